@@ -52,7 +52,7 @@ public struct Outcome: Hashable, Sendable {
     public var succeeded: Bool { status == .success }
 }
 
-/// Why execution stopped against the code's will, and took all gas.
+/// Why execution stopped against the code's will, and took all gas. Letters between chains carry the names.
 public enum Halt: String, Hashable, Sendable, CaseIterable {
     case outOfGas
     case stackUnderflow

@@ -19,8 +19,11 @@ extension Journal {
     public mutating func run(
         _ message: CallMessage, in environment: Environment, on machine: Machine
     ) throws(State.Failure) -> Outcome {
-        var tracer = NoTracer()
-        return try run(message, in: environment, on: machine, tracer: &tracer)
+        guard var watcher = innerTracer else {
+            var tracer = NoTracer()
+            return try run(message, in: environment, on: machine, tracer: &tracer)
+        }
+        return try run(message, in: environment, on: machine, tracer: &watcher)
     }
 
     /// The same under the eyes of `tracer`.
@@ -152,7 +155,7 @@ extension Journal {
             caller: callee.caller, address: callee.address, value: callee.value, input: Bytes(input),
             isStatic: callee.isStatic, in: environment)
         do throws(NativeFailure<State.Failure>) {
-            let output = try contract.run(call, in: &self, gas: &meter)
+            let output = try run(contract, call, gas: &meter, depth: stack.depth + 2, tracer: &tracer)
             return stack.finishNative(callee, .success, gasLeft: meter.left, output: output, &overlay, &tracer)
         } catch {
             switch error {
@@ -163,5 +166,19 @@ extension Journal {
             case .unreadable(let failure): throw failure
             }
         }
+    }
+
+    /// - Parameter depth: That of a call which the contract makes.
+    private mutating func run<Watcher: Tracer>(
+        _ contract: any NativeContract, _ call: NativeCall, gas: inout GasMeter, depth: Int, tracer: inout Watcher
+    ) throws(NativeFailure<State.Failure>) -> Bytes {
+        guard !(tracer is NoTracer) else { return try contract.run(call, in: &self, gas: &gas) }
+        let (outer, inner) = (innerTracer, InnerTracer(tracer, depth: depth))
+        innerTracer = inner
+        defer {
+            innerTracer = outer
+            if let told = inner.watcher as? Watcher { tracer = told }
+        }
+        return try contract.run(call, in: &self, gas: &gas)
     }
 }

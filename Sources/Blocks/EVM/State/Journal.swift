@@ -9,6 +9,8 @@ public import Primitives
 public struct Journal<State: StateReader>: ~Copyable {
     public let state: State
     var overlay = Overlay()
+    /// Who watches the native contract that runs now.
+    var innerTracer: InnerTracer?
 
     /// - Parameter fork: Whose rules the transactions have: before EIP-161 empty accounts stay.
     public init(_ state: State, fork: Fork = .osaka) {

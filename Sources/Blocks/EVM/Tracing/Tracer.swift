@@ -74,6 +74,13 @@ public struct TracedStep: ~Copyable {
         unsafe self.returned = returned
     }
 
+    /// The same as a call shows it that stands so much lower.
+    func lower(by levels: Int) -> TracedStep {
+        unsafe TracedStep(
+            opcode: opcode, position: position, gas: gas, depth: depth + levels, address: address, refund: refund,
+            stack: stack, memory: memoryBytes, returned: returned)
+    }
+
     public var stackCount: Int { unsafe stack.count }
 
     /// The word `position` places below the top, which is at 0; nil below the bottom.
