@@ -17,6 +17,9 @@ interface Mailbox:
     def send(neighbour: uint64, to: address, allowance: uint64, data: Bytes[8192]) -> uint64: payable
     def sender() -> (uint64, address): view
     def lane(neighbour: uint64) -> (uint64, uint64, uint256): view
+    def lastWord(
+        neighbour: uint64, account: address, slot: uint256, header: Bytes[HEADER_MAX],
+        witness: DynArray[Bytes[NODE_MAX], NODES_MAX]) -> (bool, uint256): view
 
 interface TwinToken:
     def mint(receiver: address, amount: uint256): nonpayable
@@ -82,6 +85,14 @@ ERC721_GAS: constant(uint64) = 3_000_000
 GIVING_GAS: constant(uint256) = 130_000
 NAME_MAX: constant(uint256) = 64
 URI_MAX: constant(uint256) = 1024
+# What shows the state of the other chain: a header, and nodes of tries.
+HEADER_MAX: constant(uint256) = 1024
+NODE_MAX: constant(uint256) = 1024
+NODES_MAX: constant(uint256) = 64
+# Where the partner keeps `twins`, and stand-ins keep who has what.
+TWINS_SLOT: constant(uint256) = 3
+BALANCES_SLOT: constant(uint256) = 1
+OWNERS_SLOT: constant(uint256) = 2
 # With the two words before a text.
 ANSWER_MAX: constant(uint256) = URI_MAX + 64
 
@@ -102,6 +113,8 @@ locked: public(HashMap[address, uint256])
 isKept: public(HashMap[address, HashMap[uint256, bool]])
 # By the number of their letter. Those that arrive stay here, since nobody reports it.
 requests: public(HashMap[uint64, Request])
+# Who has taken a token home from a frozen chain.
+hasLeft: public(HashMap[address, HashMap[address, bool]])
 
 
 @deploy
@@ -411,3 +424,66 @@ def giveBack(number: uint64):
         self._forget(request.token, request.valueOrId)
         # Its sender had it before, and so is not asked.
         extcall IERC721(request.token).transferFrom(self, request.sender, request.valueOrId)
+
+
+# Home from a chain that its parent has frozen
+#
+# It sends no letters any more, so its last good state says who has what. Anybody may show it, for anybody.
+
+@external
+@nonreentrant
+def leaveERC20(
+    token: address, owner: address, header: Bytes[HEADER_MAX], witness: DynArray[Bytes[NODE_MAX], NODES_MAX]
+):
+    assert not self.hasLeft[token][owner], "the tokens are back already"
+    self.hasLeft[token][owner] = True
+    twin: address = self._lastTwin(token, header, witness)
+    amount: uint256 = self._lastEntry(twin, BALANCES_SLOT, convert(owner, bytes32), header, witness)
+    assert amount > 0, "there were none"
+    self._requirePerson(owner, header, witness)
+    self._release(token, owner, amount)
+
+
+@external
+@nonreentrant
+def leaveERC721(
+    token: address, id: uint256, header: Bytes[HEADER_MAX], witness: DynArray[Bytes[NODE_MAX], NODES_MAX]
+):
+    twin: address = self._lastTwin(token, header, witness)
+    entry: uint256 = self._lastEntry(twin, OWNERS_SLOT, convert(id, bytes32), header, witness)
+    owner: address = convert(convert(entry, uint160), address)
+    assert owner != empty(address), "the token was not there"
+    self._requirePerson(owner, header, witness)
+    self._forget(token, id)
+    extcall IERC721(token).transferFrom(self, owner, id)
+
+
+@internal
+@view
+def _lastTwin(
+    token: address, header: Bytes[HEADER_MAX], witness: DynArray[Bytes[NODE_MAX], NODES_MAX]
+) -> address:
+    entry: uint256 = self._lastEntry(self.partner, TWINS_SLOT, convert(token, bytes32), header, witness)
+    assert entry != 0, "nothing stood for the token"
+    return convert(convert(entry, uint160), address)
+
+
+@internal
+@view
+def _lastEntry(
+    account: address, slot: uint256, key: bytes32, header: Bytes[HEADER_MAX],
+    witness: DynArray[Bytes[NODE_MAX], NODES_MAX]
+) -> uint256:
+    """What a contract there had under a key."""
+    place: uint256 = convert(keccak256(concat(convert(slot, bytes32), key)), uint256)
+    return (staticcall Mailbox(MAILBOX).lastWord(self.neighbour, account, place, header, witness))[1]
+
+
+@internal
+@view
+def _requirePerson(
+    owner: address, header: Bytes[HEADER_MAX], witness: DynArray[Bytes[NODE_MAX], NODES_MAX]
+):
+    """The address of a contract there can be somebody else's here."""
+    isContract: bool = (staticcall Mailbox(MAILBOX).lastWord(self.neighbour, owner, 0, header, witness))[0]
+    assert not isContract, "they belong to a contract there"

@@ -16,6 +16,7 @@ import sys
 from eth_account import Account
 from eth_utils import keccak
 from vyper import compile_code
+from web3 import Web3
 from web3.exceptions import ContractLogicError
 
 from nodes import Difference, Node, expect, fees, rangers, validated
@@ -116,12 +117,16 @@ class Chain:
         self.id, self.first = self.eth.chain_id, self.eth.block_number
         self.deployer, self.owner, self.friend, self.stranger = (
             Account.from_key(account["privateKey"]) for account in self.network["accounts"][:4])
-        listed = {entry["name"]: entry["abi"] for entry in self.node.ask("council_contracts")}
-        expect("Mailbox" in listed, f"{self.node.url} has no mailbox: there is no chain above or below")
-        self.mailbox = self.eth.contract(address=MAILBOX, abi=listed["Mailbox"])
+        self.mailbox = self.contract("Mailbox")
         self.node.wait("the accounts have money", lambda: all(
             self.eth.get_balance(a.address) > 10 * KLAY
             for a in (self.deployer, self.owner, self.friend, self.stranger)))
+
+    def contract(self, name):
+        """One that the chain itself has."""
+        [found] = [entry for entry in self.node.ask("council_contracts") if entry["name"] == name] or [None]
+        expect(found, f"{self.node.url} has no {name}: there is no chain above or below")
+        return self.eth.contract(address=Web3.to_checksum_address(found["address"]), abi=found["abi"])
 
     def sign(self, account, transaction):
         transaction |= {"chainId": self.id, "nonce": self.eth.get_transaction_count(account.address, "pending")}
@@ -441,28 +446,81 @@ def resist_false_returns(family):
     sum_up(above, below, above.token)
 
 
+def leave(family):
+    """Where the parent has frozen the child, people take home the tokens that they had there, each once."""
+    above, below = family.above, family.below
+    [ranger] = rangers(below.nodes, below.network)
+    below.node.ask("testnet_command", ["inject", "hidden-mint", "--level", "S"])
+    registry = above.contract("ChainRegistry").functions
+    above.node.wait("the child is frozen", lambda: registry.child(below.id).call()[5])
+    [height] = above.node.wait("its last good block counts", lambda: {
+        registry.latest(below.id).call()[0]} & {registry.finalized(below.id).call()[0]})
+    header = ranger.ask("debug_getRawHeader", hex(height))
+
+    def witness(*places):
+        nodes = set()
+        for account, slot in places:
+            proof = ranger.eth.get_proof(account, [slot], height)
+            nodes |= {bytes(node) for node in proof["accountProof"] + proof["storageProof"][0]["proof"]}
+        return header, list(nodes)
+
+    def entry(slot, key):
+        return int.from_bytes(keccak(slot.to_bytes(32) + int(key).to_bytes(32)))
+
+    def shown(token, twin, slot, key, owner):
+        return witness(
+            (below.bridge.address, entry(3, int(token.address, 16))), (twin.address, entry(slot, key)), (owner, 0))
+
+    bridge = above.bridge.functions
+    for account in (above.owner, above.friend):
+        twin = below.stand_in(above.token)
+        there = twin.functions.balanceOf(account.address).call(block_identifier=height)
+        expect(there > 0, f"{account.address} had nothing to lose")
+        before = above.token.functions.balanceOf(account.address).call()
+        call = bridge.leaveERC20(
+            above.token.address, account.address, *shown(above.token, twin, 1, int(account.address, 16), account.address))
+        above.send(above.stranger, call)
+        above.refuse("back already", call, above.stranger)
+        expect(above.token.functions.balanceOf(account.address).call() == before + there, "the tokens are not home")
+    art = below.stand_in(above.art, "TwinCollectible.vy")
+    for id, owner in ((9, above.friend.address), (6, None)):
+        owner = owner or art.functions.ownerOf(id).call(block_identifier=height)
+        call = bridge.leaveERC721(above.art.address, id, *shown(above.art, art, 2, id, owner))
+        if id == 6:
+            above.refuse("belong to a contract", call, above.stranger)
+            continue
+        above.send(above.stranger, call)
+        above.refuse("was not sent", call, above.stranger)
+        expect(above.art.functions.ownerOf(id).call() == owner, "the collectible is not home")
+
+
 CHECKS = (
     join, move_tokens, move_klay, move_collectibles, move_odd_tokens, resist_a_false_partner, resist_strangers,
     add_up, resist_false_returns,
 )
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+def main(documentation, checks):
+    parser = argparse.ArgumentParser(description=documentation, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--network", required=True, help="the network.json of the chain above")
     parser.add_argument("--child", required=True, help="that of the chain below it")
+    parser.add_argument(
+        "--freeze", action="store_true", help="at last has the child's council lie, which must have a single member")
     found = parser.parse_args()
     try:
         family = Family(Chain(found.network), Chain(found.child))
-        for check in CHECKS:
+        for check in checks:
             check(family)
             print(check.__doc__, flush=True)
         for chain in (family.above, family.below):
             validated(rangers(chain.nodes, chain.network), chain.eth.block_number)
+        if found.freeze:
+            leave(family)
+            print(leave.__doc__, flush=True)
     except Difference as difference:
         sys.exit(f"{parser.prog}: {difference}")
     print("Rangers of both chains have found no fault.")
 
 
 if __name__ == "__main__":
-    main()
+    main(__doc__, CHECKS)

@@ -108,6 +108,25 @@ struct `The registry of chains below a chain` {
     }
 
     @Test
+    func `whoever has registered a child can end it once all that it has sealed is final`() throws {
+        var (parent, child) = try family()
+        func close(by caller: Address = Notebook.someone) throws -> Ending {
+            try parent.call("close(uint64)", [SampleChain.chainID.abiValue], from: caller)
+        }
+        #expect(
+            try close(by: ParentChain.finder).reason?.contains("who has registered chain 1337, can close it") == true)
+        try child.grow()
+        #expect(try parent.commit(child).status == .success)
+        #expect(try close().reason == "ChainRegistry: block 1 of chain 1337 is not final yet")
+        parent.height += 3
+        let before = try parent.balance(of: Notebook.someone)
+        #expect(try close().status == .success)
+        #expect(try parent.balance(of: Notebook.someone) - before == 400 * ParentChain.klay)
+        try child.grow()
+        #expect(try parent.commit(child).reason == "ChainRegistry: chain 1337 is frozen")
+    }
+
+    @Test
     func `a child whose whole council has lied freezes`() throws {
         var (parent, child) = try family()
         let (_, _, proof) = try forgery(on: child, seats: [0, 1, 2, 3])

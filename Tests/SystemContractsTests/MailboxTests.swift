@@ -206,6 +206,25 @@ struct `Letters between a chain and the one below it` {
     }
 
     @Test
+    func `tell why they have failed, also where code has run out of gas`() throws {
+        var family = try Family()
+        #expect(try family.send(from: \.parent, to: Family.listener, gas: 1_000))
+        #expect(try family.carryDown())
+        #expect(
+            try #require(family.posted[SampleChain.chainID]).map(\.data) == [RevertReason.message("outOfGas").output])
+    }
+
+    @Test
+    func `keep whoever has registered a child from ending it while people have money there`() throws {
+        var family = try Family()
+        #expect(try family.send(from: \.parent, to: Family.friend, value: 1))
+        let close = RegistryCall.close(Family.childID)
+        #expect(try !family.run(on: \.parent, close, to: SystemAddress.chainRegistry))
+        #expect(try family.carryDown())
+        #expect(try !family.run(on: \.parent, close, to: SystemAddress.chainRegistry))
+    }
+
+    @Test
     func `tell the contract that has sent them when they fail`() throws {
         var family = try Family()
         let call = MailboxCall.send(to: Family.childID, Family.refuser, gas: 100_000, [1])

@@ -136,6 +136,8 @@ struct SystemCall<State: StateReader>: ~Copyable {
         do throws(State.Failure) {
             let outcome = try journal.run(message, in: environment, on: machine)
             gas.restore(outcome.gasLeft)
+            // Code that halts says nothing.
+            if case .halted(let halt) = outcome.status { return (false, Mailbox.reason(halt.rawValue)) }
             return (outcome.succeeded, machine.output)
         } catch {
             throw .unreadable(error)

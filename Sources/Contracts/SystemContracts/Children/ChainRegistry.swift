@@ -15,7 +15,7 @@ struct ChainRegistry: SystemContract {
     static let address = SystemAddress.chainRegistry
     static let events = [
         registered.declaration, committed.declaration, announced.declaration, wentBack.declaration, frozen.declaration,
-        demanded.declaration, shown.declaration, transactionsShown.declaration,
+        demanded.declaration, shown.declaration, transactionsShown.declaration, closed.declaration,
     ]
 
     private static let registered = SystemEvent<UInt64, Address, Hash32, UInt256>(
@@ -28,6 +28,9 @@ struct ChainRegistry: SystemContract {
         "WentBack", .indexed("child"), .indexed("finder"), .plain("height"), .plain("guilty"), .plain("toFinder"),
         .plain("continuation"))
     static let frozen = SystemEvent<UInt64, UInt64>("Frozen", .indexed("child"), .plain("height"))
+
+    private static let closed = SystemEvent<UInt64, Address, UInt256>(
+        "Closed", .indexed("child"), .indexed("owner"), .plain("bond"))
 
     /// The least that a child has at stake.
     static let bondMin = UInt256(100) * UInt256(1_000_000_000_000_000_000)
@@ -47,6 +50,7 @@ struct ChainRegistry: SystemContract {
             .nonpayable(
                 "refute", Named<UInt64>("child"), Named<Bytes>("genesis"), Named<Bytes>("proof"),
                 Named<Bytes>("council"), body: refute),
+            .nonpayable("close", Named<UInt64>("child"), body: close),
         ] + views() + demands()
     }
 
@@ -117,6 +121,28 @@ struct ChainRegistry: SystemContract {
             "a child has at least \(Self.bondMin.inKLAY) at stake, and not \(call.value.inKLAY)")
         try ChildChain.create(genesis, window: window, &call)
         try call.emit(Self.registered, id, call.caller, genesis.hash, call.value)
+    }
+
+    /// Ends a child, and gives back what its council has at stake. Whoever has registered it may do that once nobody has KLAY
+    /// there, and nothing that it has sealed can turn out to be wrong.
+    private func close<State: StateReader>(
+        _ call: inout SystemCall<State>, _ id: UInt64
+    ) throws(NativeFailure<State.Failure>) {
+        var child = try ChildChain(id, &call)
+        let owner = Address(lastBytesOf: try call.storage(child.slot(.owner)).hash)
+        try call.require(call.caller == owner, "only \(owner), who has registered chain \(id), can close it")
+        let held = try call.inside(Mailbox.self) { (call) throws(NativeFailure<State.Failure>) in
+            try call.storage(Lane(to: id).slot(.held))
+        }
+        try call.require(held.isZero, "people still have \(held.inKLAY) on chain \(id)")
+        let last = try child.commitment(child.terms.count - 1, &call)
+        try call.require(
+            child.isFinal(last, at: call.moment), "block \(last.height) of chain \(id) is not final yet")
+        let bond = try call.storage(child.slot(.bond))
+        try call.setStorage(child.slot(.bond), to: 0)
+        try child.freeze(after: child.terms.count - 1, &call)
+        try call.transfer(bond, to: owner)
+        try call.emit(Self.closed, id, owner, bond)
     }
 
     private func genesis<State: StateReader>(

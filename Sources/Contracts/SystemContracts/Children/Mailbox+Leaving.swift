@@ -14,6 +14,10 @@ extension Mailbox {
             .nonpayable(
                 "takeBack", Named<UInt64>("chain"), Named<Bytes>("header"), Named<[Bytes]>("witness"),
                 Named<[Bytes]>("letters"), body: takeBack),
+            .view(
+                "lastWord", Named<UInt64>("chain"), Named<Address>("account"), Named<UInt256>("slot"),
+                Named<Bytes>("header"), Named<[Bytes]>("witness"), returns: Named<Bool>("isContract"),
+                Named<UInt256>("word"), body: lastWord),
         ]
     }
 
@@ -28,7 +32,7 @@ extension Mailbox {
         }
         // The same address need not be anybody's here.
         try call.require(found?.hasCode != true, "\(account) is a contract on chain \(chain): it cannot leave")
-        let slot = UInt256(keccak256(Bytes("left".utf8) + UInt256(chain).hash.bytes + account.bytes))
+        let slot = Self.slot(of: account, leaving: chain)
         try call.require(try call.storage(slot).isZero, "\(account) has left chain \(chain) already")
         let balance = found?.balance ?? 0
         try call.require(!balance.isZero, "\(account) had nothing on chain \(chain)")
@@ -37,6 +41,25 @@ extension Mailbox {
         try call.setStorage(slot, to: 1)
         try call.transfer(balance, to: account)
         try call.emit(Self.left, chain, account, balance)
+    }
+
+    /// Where it stands that an account has left a chain.
+    static func slot(of account: Address, leaving chain: UInt64) -> UInt256 {
+        UInt256(keccak256(Bytes("left".utf8) + UInt256(chain).hash.bytes + account.bytes))
+    }
+
+    /// Whether an account was a contract on a frozen chain, and a word of its storage: so contracts here can give people back
+    /// what they keep for them.
+    private func lastWord<State: StateReader>(
+        _ call: inout SystemCall<State>, _ chain: UInt64, _ account: Address, _ slot: UInt256, _ header: Bytes,
+        _ witness: [Bytes]
+    ) throws(NativeFailure<State.Failure>) -> (Bool, UInt256) {
+        let state = try lastGoodState(of: chain, header, witness, &call)
+        do throws(StateGap) {
+            return (try state.account(account)?.hasCode ?? false, try state.storage(account, slot))
+        } catch {
+            throw call.reverted("the witness does not show slot \(slot) of \(account) on chain \(chain): \(error)")
+        }
     }
 
     /// Gives back letters that a frozen chain has not taken, in their order.
@@ -72,7 +95,7 @@ extension Mailbox {
             }
             let answer = Letter(
                 from: Self.address, to: letter.from, value: letter.value, gas: Self.returnGas,
-                data: Bytes("chain \(chain) is frozen".utf8), answers: number)
+                data: Self.reason("chain \(chain) is frozen"), answers: number)
             try giveBack(answer, from: lane, on: machine, &call)
         }
         try call.setStorage(Self.senderSlot, to: 0)

@@ -90,7 +90,7 @@ struct Mailbox: SystemContract {
             let child = try call.inside(ChainRegistry.self) { (call) throws(NativeFailure<State.Failure>) in
                 try ChildChain(chain, &call)
             }
-            try call.require(!child.terms.isFrozen, "chain \(chain) is frozen")
+            try call.require(!child.terms.isFrozen, "chain \(chain) is frozen, or was closed")
         }
         let letter = Letter(from: call.caller, to: to, value: call.value, gas: gas, data: data)
         try part(with: call.value, to: Lane(to: chain), &call)
@@ -170,6 +170,9 @@ struct Mailbox: SystemContract {
         try call.setStorage(Self.senderSlot, to: 0)
     }
 
+    /// As Solidity's contracts revert with it, so that clients read each reason in the same way.
+    static func reason(_ text: String) -> Bytes { RevertReason.message(text).output }
+
     func read<State: StateReader>(
         _ encoded: [Bytes], after previous: Hash32, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) -> ([Letter], Hash32) {
@@ -197,12 +200,12 @@ struct Mailbox: SystemContract {
         try call.setStorage(Self.senderSlot, to: UInt256(lane.chain) << 160 | UInt256(letter.from))
         let (succeeded, output) =
             if !isCovered {
-                (false, Bytes("the chain has less than it sends".utf8))
+                (false, Self.reason("the chain has less than it sends"))
             } else if !hasRoom {
-                (false, Bytes("\(letter.gas) gas is more than half a block has".utf8))
+                (false, Self.reason("\(letter.gas) gas is more than half a block has"))
             } else if letter.to == Self.address {
                 // It would send letters in its own name, and those tell contracts that letters of theirs have failed.
-                (false, Bytes("a mailbox gets no letters".utf8))
+                (false, Self.reason("a mailbox gets no letters"))
             } else {
                 try call.run(letter.to, value: letter.value, letter.data, gas: letter.gas, on: machine)
             }

@@ -62,6 +62,8 @@ public enum RegistryCall {
         return (try? [UInt64](abiValue: values[0])) ?? []
     }
 
+    public static func close(_ child: UInt64) -> Bytes { encodedCall("close(uint64)", [child.abiValue]) }
+
     public static func child(_ id: UInt64) -> Bytes { encodedCall("child(uint64)", [id.abiValue]) }
 
     /// What the registry says of a child.
@@ -150,6 +152,11 @@ public enum MailboxCall {
         encodedCall(
             "leave(uint64,address,bytes,bytes[])",
             [chain.abiValue, account.abiValue, .bytes(header), witness.abiValue])
+    }
+
+    /// Where the parent keeps that an account has left; 0 where it has not.
+    public static func slot(of account: Address, leaving chain: UInt64) -> UInt256 {
+        Mailbox.slot(of: account, leaving: chain)
     }
 
     /// Gives back letters that a frozen chain has not taken.
