@@ -171,6 +171,24 @@ extension Processes {
         }
 
         @Test
+        func `sends all money home before it is removed, also what comes while it does`() async throws {
+            try await family { chains in
+                let (parent, child) = (chains[0], chains[1])
+                let accounts = child.record.accounts.map(\.address)
+                let before = try await balance(parent, accounts[9])
+                // Its letters are still under way, and one more is sent.
+                try await send(5 * Self.klay, of: 8, from: parent, to: child)
+                try await child.folder.goHome { _ in }
+                let end = try await ChainEnd(RPCAddress(parent.record.nodes[0].rpc))
+                #expect(try await end.letters(to: child.record.chainID).held == 0)
+                let standing = try #require(try await end.standing(of: child.record.chainID))
+                #expect(standing.isFrozen && standing.bond == 0)
+                #expect(try await balance(parent, accounts[9]) == before + 1_000 * Self.klay)
+                #expect(child.network.runningNodes.isEmpty)
+            }
+        }
+
+        @Test
         func `can stand below a chain that is below others itself, and outlasts it when it goes back`() async throws {
             try await family(3) { chains in
                 let (middle, last) = (chains[1], chains[2])

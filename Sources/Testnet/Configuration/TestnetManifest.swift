@@ -60,7 +60,7 @@ public struct TestnetManifest: Hashable, Sendable {
     /// What members have at stake, and who is paid beside them; nil: nobody has anything to lose.
     public var economy: EconomyRules?
     /// Whether other chains can stand below this one.
-    public var children = false
+    public var children = true
     /// The chain that this one stands below; nil for most.
     public var parent: ParentTerms?
     /// JSON-RPC of a node there: nodes follow how it judges this chain.

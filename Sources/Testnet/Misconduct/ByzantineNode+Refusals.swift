@@ -23,6 +23,10 @@ extension ByzantineNode {
             return "\(fault.rawValue) can be committed in round \(low)\(low == high ? "" : " to \(high)"), "
                 + "not \(order.round)"
         }
+        let rules = node.rules
+        if fault == .wrongReward, rules.blockReward.isZero, rules.hasFixedBaseFee {
+            return "blocks of this chain pay nobody, so there is nothing to take"
+        }
         return nil
     }
 

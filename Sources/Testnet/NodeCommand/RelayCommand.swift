@@ -21,6 +21,10 @@ struct RelayCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Blocks of the child between commitments.", valueName: "blocks"))
     var period: UInt64 = 10
 
+    func validate() throws {
+        guard period > 0 else { throw ValidationError("--period: expected 1 block or more, found 0") }
+    }
+
     /// After a step in which there was nothing to do.
     private static let pause = Duration.milliseconds(250)
     /// After one that failed.

@@ -28,6 +28,7 @@ struct StatusCommand: AsyncParsableCommand {
             for line in Reports.status(statuses, condition, of: network) { say(line) }
             let economy = await EconomySurvey.lines(of: network)
             for line in economy.isEmpty ? [] : [""] + economy { say(line) }
+            for line in await FamilySurvey.lines(of: network) { say(line) }
         }
     }
 }

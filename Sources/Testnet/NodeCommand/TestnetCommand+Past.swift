@@ -20,6 +20,7 @@ struct RecoverCommand: AsyncParsableCommand {
     func run() async throws {
         let network = try options.network()
         let way = WayBack(network)
+        try way.requireOwnDecision()
         guard let fault = await way.fault() else { return say("nothing to recover from: no node has stopped") }
         let names = fault.signers.map(\.name).joined(separator: ", ")
         say("\(fault.reason)\(names.isEmpty ? "" : "; signed by \(names)")")

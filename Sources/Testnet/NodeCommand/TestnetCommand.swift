@@ -54,7 +54,7 @@ struct FolderOptions: ParsableArguments {
     }
 
     /// The network above the child; nil where none was asked for.
-    private var above: NetworkFolder? {
+    var above: NetworkFolder? {
         guard let child else { return nil }
         let names = child.split(separator: "/").dropLast()
         let own = NetworkFolder(directory)
@@ -141,7 +141,9 @@ struct UpCommand: AsyncParsableCommand {
         name: .customLong("economy"),
         help: "Members of a new network have stakes to lose, and whoever contributes is paid.")
     var hasEconomy = false
-    @Flag(name: .customLong("children"), help: "Other chains can stand below the new one.")
+    @Flag(
+        name: .customLong("children"),
+        help: "Other chains can stand below the new one, whatever the manifest says; usual where it says nothing.")
     var canHaveChildren = false
     @Option(
         help: ArgumentHelp(
@@ -177,18 +179,8 @@ struct UpCommand: AsyncParsableCommand {
         (wishes.hasEconomy, wishes.canHaveChildren) = (hasEconomy, canHaveChildren)
         let isNew = try !options.folder.holdsNetwork()
         wishes.parentNode = try parent ?? options.parentNode()
-        if let node = wishes.parentNode, isNew {
-            wishes.parent = try await ChainEnd(RPCAddress(option: "parent", node)).placement()
-            if options.child != nil, wishes.manifest?.document["basePort"] == nil { wishes.basePort = basePort ?? 0 }
-            try wishes.merged.requireMoneyFromAbove()
-        }
         if Container.isOurs, wishes.manifest?.document["rpcHost"] == nil { wishes.rpcHost = Container.rpcHost }
-        let up = Up(options.folder, executable: try program.path(), deadline: timeout?.duration)
-        let wanted = wishes
-        let (network, outcome) = try await interruptible { () throws(TestnetError) in
-            // Whoever reads what this prints, gets the page's address first.
-            try await up.run(wanted) { Console.complain("\($0)\n") }
-        }
+        let (network, outcome) = try await start(wishes, isNew: isNew)
         if let first = network.record.nodes.first { say("watch it in a browser: \(first.url)\n") }
         for line in Reports.nodes(network) { say(line) }
         say("")
@@ -215,10 +207,32 @@ struct UpCommand: AsyncParsableCommand {
         if Container.isOurs { try await Container.keep(network.folder) }
     }
 
+    private func start(
+        _ wishes: Up.Wishes, isNew: Bool
+    ) async throws -> (network: LocalNetwork, outcome: Up.Outcome) {
+        let up = Up(options.folder, executable: try program.path(), deadline: timeout?.duration)
+        func run(_ wishes: Up.Wishes) async throws -> (network: LocalNetwork, outcome: Up.Outcome) {
+            try await interruptible { () throws(TestnetError) in
+                // Whoever reads what this prints, gets the page's address first.
+                try await up.run(wishes) { Console.complain("\($0)\n") }
+            }
+        }
+        guard let node = wishes.parentNode, isNew else { return try await run(wishes) }
+        func placed(besides taken: [UInt64]) async throws -> Up.Wishes {
+            var wishes = wishes
+            wishes.parent = try await ChainEnd(RPCAddress(option: "parent", node)).placement(besides: taken)
+            if options.child != nil, wishes.manifest?.document["basePort"] == nil { wishes.basePort = basePort ?? 0 }
+            try wishes.merged.requireMoneyFromAbove()
+            return wishes
+        }
+        guard let above = options.above else { return try await run(placed(besides: [])) }
+        return try await above.placing { try await run(placed(besides: $0)) }
+    }
+
     /// Sees to the chain's place among others.
     private func settle(_ network: LocalNetwork, isNew: Bool) async throws {
-        do throws(TestnetError) {
-            if try await network.settle() {
+        do {
+            if try await interruptible({ () throws(TestnetError) in try await network.settle() }) {
                 say(
                     "chain \(network.record.chainID) stands below its parent now. In some seconds each account has a tenth "
                         + "of what it has there")
@@ -227,9 +241,9 @@ struct UpCommand: AsyncParsableCommand {
                 }
             }
         } catch {
-            if isNew { throw error }
+            if isNew || error is ExitCode { throw error }
             // It goes on without: what the two have to tell each other waits.
-            Console.complain("its parent cannot be asked: \(error)\n")
+            Console.complain("between it and its parent: \(error)\n")
         }
         for (name, child) in network.folder.children {
             let isUp = (try? LocalNetwork(child).runningNodes.isEmpty) == false
@@ -251,11 +265,25 @@ struct DownCommand: AsyncParsableCommand {
 
 struct ResetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "reset", abstract: "Stops every node and removes the network's folder.")
+        commandName: "reset", abstract: "Stops every node and removes the network's folder.",
+        discussion: "With --child it first brings home what people have on the chain, as far as their keys are here.")
 
+    @Flag(help: "Leave what people have on a child to its parent.")
+    var now = false
     @OptionGroup var options: FolderOptions
 
     func run() async throws {
+        if options.child != nil, !now, try options.folder.holdsNetwork() {
+            let folder = options.folder
+            do {
+                try await interruptible { () throws(TestnetError) in try await folder.goHome { say($0) } }
+            } catch let error as TestnetError {
+                if case .waitGivenUp = error { throw error }
+                throw TestnetError.operation(
+                    "the chain is still there, for people would lose what they have on it",
+                    reason: "\(error). \(Invocation.testnet("reset --now", in: folder.path)) removes it all the same")
+            }
+        }
         try await options.folder.reset { say($0) }
     }
 }

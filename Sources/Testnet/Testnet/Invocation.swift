@@ -30,7 +30,9 @@ public enum Invocation {
 
     /// `arguments` for the network in `directory`: "firetower down --dir 'my net'".
     public static func testnet(_ arguments: String, in directory: String = usualDirectory) -> String {
-        alone(arguments) + (directory == usualDirectory ? "" : " --dir \(quoted(directory))")
+        let (top, child) = NetworkFolder(directory).place
+        return alone(arguments) + (top == usualDirectory ? "" : " --dir \(quoted(top))")
+            + (child.map { " --child \($0)" } ?? "")
     }
 
     /// `arguments` for this program itself, without a network: "/opt/firetower verify-fault FILE".

@@ -135,8 +135,8 @@ public struct Load: Sendable {
         guard cap > baseFee * 2 else {
             throw .operation(
                 "cannot send \(total) transfers",
-                reason: "the development accounts cannot pay for them at a base fee of \(baseFee) peb; send fewer, or "
-                    + "begin a new chain: \(network.command("reset"))")
+                reason: "the development accounts cannot pay for them at a base fee of \(baseFee) peb; send fewer; "
+                    + network.wayToMoney)
         }
         return cap
     }

@@ -84,8 +84,7 @@ struct LoadAccounts {
             guard states[payer].balance >= cost else {
                 throw .operation(
                     "cannot fund accounts",
-                    reason: "the development accounts have too little left; to begin a new chain: "
-                        + network.command("reset"))
+                    reason: "the development accounts have too little left; \(network.wayToMoney)")
             }
             let transfer = Transaction.signed(
                 Transaction.Content(
@@ -147,5 +146,14 @@ struct LoadAccounts {
             start = end
         }
         return results
+    }
+}
+
+extension LocalNetwork {
+    /// What helps where accounts have too little.
+    var wayToMoney: String {
+        parentNode == nil
+            ? "to begin a new chain: \(command("reset"))"
+            : "what this chain has comes from its parent: it may be on its way, or send some down"
     }
 }

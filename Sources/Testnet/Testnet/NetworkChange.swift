@@ -127,6 +127,7 @@ struct Demand {
         if wishes.basePort != nil { options.insert("basePort") }
         if wishes.locksAccounts { options.insert("unlockAccounts") }
         if wishes.hasEconomy { options.insert("economy") }
+        if wishes.canHaveChildren { options.insert("children") }
         if wishes.hosts != nil { options.insert("hosts") }
         if wishes.rpcHost != nil { options.insert("rpcHost") }
         if wishes.parentNode != nil { options.insert("parentNode") }
@@ -179,6 +180,10 @@ struct Demand {
             (
                 "economy", manifest.economy == rules.economy,
                 rules.economy == nil ? "no economy" : "an economy with other numbers"
+            ),
+            (
+                "children", manifest.children == rules.canHaveChildren,
+                "\(rules.canHaveChildren ? "a" : "no") place for chains below it"
             ),
             ("mnemonic", isMnemonic(of: record), "the accounts of another mnemonic"),
             ("accounts", manifest.accounts == record.accounts.count, "\(record.accounts.count) development accounts"),

@@ -114,6 +114,17 @@ struct FolderLock: ~Copyable {
         }
     }
 
+    /// Waits for another launcher to give it back.
+    static func waiting(for folder: NetworkFolder, within patience: Duration) async throws(TestnetError) -> FolderLock {
+        let end = ContinuousClock.now + patience
+        while true {
+            do throws(TestnetError) { return try FolderLock(folder) } catch {
+                guard case .busy = error, ContinuousClock.now < end, !Task.isCancelled else { throw error }
+            }
+            await pause(.milliseconds(50))
+        }
+    }
+
     deinit {
         // Closing alone leaves it locked for as long as a process that is just being started has a copy.
         _ = flock(file, LOCK_UN)

@@ -23,7 +23,8 @@ public enum Reports {
         for (index, account) in network.record.accounts.enumerated() {
             table.add("\(index)", account.address.checksummed, account.secret.hex)
         }
-        return ["\(first.balance.inKLAY) each, mnemonic \"\(network.record.mnemonic)\":"] + table.lines
+        let wealth = first.balance.isZero ? "Accounts with what was sent here" : "\(first.balance.inKLAY) each"
+        return ["\(wealth), mnemonic \"\(network.record.mnemonic)\":"] + table.lines
     }
 
     /// Snapshots with their last blocks, and when they were saved in seconds since 1970.
@@ -68,11 +69,10 @@ public enum Reports {
                     " \(network.command("faults show \($0.prefix(10))")) tells what happened, and how to save the proof."
                 } ?? ""
             let advice = Invocation.pastable(WatchFrame.cut(stopped.advice, 600), in: network.folder.path)
-            let way =
+            notices.append(
                 network.parentNode == nil
-                ? "In this network, \(network.command("recover")) does that."
-                : "Its parent says how this chain goes on, as soon as a ranger has shown it the proof."
-            notices.append("\(advice)\(proof) \(way)")
+                    ? "\(advice)\(proof) In this network, \(network.command("recover")) does that."
+                    : "\(proof.dropFirst()) What comes of it is up to its parent, whom a ranger shows the proof.")
         }
         for address in statuses.flatMap(\.keyClashes) {
             let name = statuses.first { $0.node.address.hex == address.lowercased() }?.node.name ?? address

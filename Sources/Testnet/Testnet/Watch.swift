@@ -94,6 +94,7 @@ struct LineMode {
         if condition.cause != trouble || condition.goesOn != goesOn { lines.append(condition.text) }
         (trouble, goesOn) = (condition.cause, condition.goesOn)
         if let height = frame.leader?.height, height != head {
+            if let head, height < head { lines.append("The chain has gone back: block \(head) was left.") }
             head = height
             lines.append(frame.headLine)
         }

@@ -54,6 +54,16 @@ public struct WayBack: Sendable {
             areAllMembers: !members.isEmpty && members.allSatisfy(addresses.contains))
     }
 
+    /// - Throws: Where it is the chain above that decides.
+    public func requireOwnDecision() throws(TestnetError) {
+        guard network.parentNode != nil else { return }
+        throw .operation(
+            "a chain below another one does not go back by itself",
+            reason:
+                "its parent would take no commitment any more. After a wrong block that says how the chain goes on: "
+                + "\(network.command("status")) tells what it has said")
+    }
+
     /// Goes on from block `height`, and returns once all running nodes have the next one.
     ///
     /// - Parameters:
@@ -63,12 +73,7 @@ public struct WayBack: Sendable {
         from height: Height, without guilty: [NodeRecord] = [], keepsTransactions: Bool
     ) async throws(TestnetError) -> Outcome {
         let start = ContinuousClock.now
-        guard network.parentNode == nil else {
-            throw .operation(
-                "a chain below another one does not go back by itself",
-                reason:
-                    "its parent would take no commitment any more. After a wrong block that says how the chain goes on")
-        }
+        try requireOwnDecision()
         let running = network.record.nodes.filter { network.isRunning($0) }
         guard let guide = running.first(where: { !guilty.contains($0) }) ?? running.first else {
             throw .operation(

@@ -42,8 +42,9 @@ async function findTop(chain) {
 }
 
 async function readChildren(chain, level) {
-  const [found, head] = chain.url ? await ask(chain, ["council_children"], ["eth_blockNumber"]).catch(() => []) : [];
-  [chain.children, chain.head] = [(found ?? []).slice(0, shownMax), head];
+  const questions = [["council_children"], ["eth_blockNumber"], ["council_parent"]];
+  const [found, head, parent] = chain.url ? await ask(chain, ...questions).catch(() => []) : [];
+  [chain.children, chain.head, chain.parent] = [(found ?? []).slice(0, shownMax), head, parent];
   chain.others = (found ?? []).length - chain.children.length;
   if (level < levelsMax) await Promise.all(chain.children.map((child) => readChildren(child, level + 1)));
 }
@@ -57,16 +58,25 @@ function draw(chain) {
   return el("li", {},
     isHere || !chain.url ? el("strong", {}, title) : el("a", { href: `${chain.url}/` }, title),
     isHere ? " (this page)" : null, chain.head ? `, block ${grouped(number(chain.head))}` : ", does not answer", chain.committed ? standing(chain) : null,
+    chain.parent?.trouble ? el("p", {}, el("span", { class: "chip bad" }, `with its parent: ${chain.parent.trouble}`)) : null,
     chain.children.length ? el("ul", {}, chain.children.map(draw)) : null,
     chain.others ? el("p", {}, `and ${plural(chain.others, "other")}`) : null);
 }
 
 /** What its parent says of a chain. */
-function standing({ committed, final, sent, received, held, bond, era, frozen }) {
+function standing({ committed, final, sent, received, held, bond, era, frozen, parent }) {
   const times = number(era);
   return el("p", {},
-    frozen ? el("span", { class: "chip bad" }, "frozen: its whole council has lied") : null,
+    frozen ? el("span", { class: "chip bad" }, number(held) || number(bond) ? "frozen: its council has lied, or shown nobody its blocks" : "closed") : null,
     times ? el("span", { class: "chip bad" }, `sent back ${times === 1 ? "once" : `${times} times`} for a wrong block`) : null,
     ` Committed to block ${grouped(number(committed))}, final up to ${grouped(number(final))}. `,
-    `${plural(number(sent), "letter")} down, ${number(received)} up. Its people have `, amount(held), ", its council has ", amount(bond), " at stake.");
+    `${plural(number(sent), "letter")} down, ${number(received)} up${underWay(sent, received, parent)}. Its people have `, amount(held), ", its council has ", amount(bond), " at stake.");
+}
+
+/** Letters that one of two chains has sent and the other has not taken. `own` is what the lower one says. */
+function underWay(sent, received, own) {
+  if (!own?.sent) return "";
+  // The two were not asked at the same moment.
+  const [down, up] = [number(sent) - number(own.received), number(own.sent) - number(received)].map((count) => Math.max(0, count));
+  return down || up ? `; on their way: ${grouped(down)} down, ${grouped(up)} up` : "; none on its way";
 }

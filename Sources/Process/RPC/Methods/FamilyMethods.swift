@@ -9,23 +9,29 @@ func familyMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
             "council_parent",
-            "The chain above this one, and a node there that this one asks; null where there is none.",
+            "The chain above this one, a node there that this one asks, how many letters have left for it and come from it, "
+                + "and what is wrong between the two; null where there is none above.",
             result: "object or null",
-            .immediate { _, writer in
+            .reading { _, writer throws(RPCError) in
                 guard case .own(let chain) = context.profile.rules, let parent = chain.rules.parent else {
                     return writer.null()
                 }
+                let letters = try context.letters(to: parent.parentID, at: context.chain.headHeight)
                 writer.object { writer in
                     writer.name("chainId")
                     writer.quantity(parent.parentID)
                     writer.name("node")
-                    if let node = context.parentNode { writer.string(node) } else { writer.null() }
+                    if let node = context.parent?.node { writer.string(node) } else { writer.null() }
+                    writer.name("trouble")
+                    if let trouble = context.parent?.trouble { writer.string(trouble) } else { writer.null() }
+                    writer.quantities([("sent", UInt256(letters.sent)), ("received", UInt256(letters.received))])
                 }
             }),
         RPCMethod(
             "council_children",
             "The chains below this one: to which block each has committed and which is final, how many letters have left for it "
-                + "and come from it, what it has at stake and what is kept for its people, in peb.",
+                + "and come from it, what it has at stake and what is kept for its people, in peb. Where somebody has asked for "
+                + "a block, also which is missing, and until which block here it can be shown.",
             result: "array of objects",
             .asking { _, writer throws(RPCError) in
                 guard case .own(let chain) = context.profile.rules, chain.rules.canHaveChildren else {
@@ -52,22 +58,34 @@ private struct ChildReport {
     let committed, final: Height
     let sent, received: UInt64
     let held: UInt256
+    let demanded: RegistryCall.Demanded?
 }
 
 extension RPCContext {
+    fileprivate func letters(
+        to neighbour: UInt64, at height: Height
+    ) throws(RPCError) -> (sent: UInt64, received: UInt64, held: UInt256) {
+        let lane = try ask(SystemAddress.mailbox, MailboxCall.lane(to: neighbour), at: height)
+        guard let counts = MailboxCall.counts(in: lane) else {
+            throw .server("the mailbox does not tell of chain \(neighbour)")
+        }
+        return counts
+    }
+
     fileprivate func child(_ id: UInt64, at height: Height) throws(RPCError) -> ChildReport {
         func registry(_ question: Bytes) throws(RPCError) -> Bytes {
             try ask(SystemAddress.chainRegistry, question, at: height)
         }
-        let lane = try ask(SystemAddress.mailbox, MailboxCall.lane(to: id), at: height)
-        guard let standing = RegistryCall.standing(in: try registry(RegistryCall.child(id))),
-            let counts = MailboxCall.counts(in: lane)
-        else { throw .server("the registry does not tell of chain \(id)") }
+        let counts = try letters(to: id, at: height)
+        guard let standing = RegistryCall.standing(in: try registry(RegistryCall.child(id))) else {
+            throw .server("the registry does not tell of chain \(id)")
+        }
         return ChildReport(
             chainID: id, standing: standing,
             committed: RegistryCall.height(in: try registry(RegistryCall.latest(id))) ?? 0,
             final: RegistryCall.height(in: try registry(RegistryCall.finalized(id))) ?? 0,
-            sent: counts.sent, received: counts.received, held: counts.held)
+            sent: counts.sent, received: counts.received, held: counts.held,
+            demanded: RegistryCall.demanded(in: try registry(RegistryCall.demanded(id))))
     }
 }
 
@@ -89,6 +107,10 @@ extension JSONWriter {
                 ("sent", UInt256(child.sent)), ("received", UInt256(child.received)),
                 ("bond", child.standing.bond), ("held", child.held),
             ])
+            writer.name("missing")
+            writer.optionalQuantity(child.demanded?.height)
+            writer.name("shownUntil")
+            writer.optionalQuantity(child.demanded.map { $0.since + RegistryCall.demandBlocks })
         }
     }
 }

@@ -21,8 +21,7 @@ struct RPCContext: Sendable {
     let network: (any NetworkService)?
     let rhythm: BlockRhythm?
     let eras: (any EraService)?
-    /// JSON-RPC of a node of the chain above.
-    let parentNode: String?
+    let parent: (any ParentService)?
     let impersonation = Impersonation()
     private let demand = BlocksOnDemand()
     let pending: PendingBlocks
@@ -39,7 +38,7 @@ struct RPCContext: Sendable {
         accounts = DevelopmentAccounts(configuration.developmentAccounts, rewardKey: configuration.rewardKey)
         checksOthers = configuration.checksOthers
         (identity, network, rhythm) = (configuration.identity, configuration.network, configuration.rhythm)
-        (eras, parentNode) = (configuration.eras, configuration.parentNode)
+        (eras, parent) = (configuration.eras, configuration.parent)
         pending = PendingBlocks()
         largeAnswers = LargeAnswers(limits: configuration.limits)
     }
@@ -90,7 +89,7 @@ func methodTable(_ context: RPCContext, testnet: (any TestnetService)?) -> [RPCM
     // Nobody of ours seals or watches another chain.
     if case .own = context.profile.rules {
         table += councilMethods(context) + familyMethods(context) + rangerMethods(context) + watchMethods(context)
-        table += badBlockMethods(context)
+        table += badBlockMethods(context) + subbridgeMethods(context)
         table += klaytnMethods(context, besides: table)
     } else if context.checksOthers {
         table += rangerMethods(context).filter {

@@ -3,6 +3,7 @@ import Crypto
 import Logging
 import Node
 import Primitives
+import RPC
 import SystemContracts
 import Testnet
 
@@ -16,13 +17,15 @@ struct ParentLink: Sendable {
     let relayKey: AccountKey?
     /// Signs what the registry has decided, for peers that have not asked it yet.
     let decider: NodeKey?
+    /// Where clients hear of what is wrong.
+    let board: Board
     let log: Logger
 
     private static let interval = Duration.milliseconds(250)
     /// After something that failed.
     private static let failurePause = Duration.seconds(2)
     /// Blocks of this chain from one commitment to the next, where no letter waits.
-    private static let period: Height = 10
+    let period: Height = 10
 
     func run() async {
         var (relay, told): (Relay?, String) = (nil, "")
@@ -36,14 +39,14 @@ struct ParentLink: Sendable {
                     let known = await above.nodes()
                     if !known.isEmpty { nodes = known }
                     relay = try await Relay(
-                        parent: above, child: try await ChainEnd(child, key: relayKey), period: Self.period)
+                        parent: above, child: try await ChainEnd(child, key: relayKey), period: period)
                 }
                 if let relay { try await step(relay) }
-                told = ""
+                (told, board.parentTrouble) = ("", nil)
             } catch {
                 // The parent is down, or another relay was quicker: once is enough for the same news.
                 if told != error.description, !Task.isCancelled { log.warning("the chain above: \(error)") }
-                (told, pause) = (error.description, Self.failurePause)
+                (told, pause, board.parentTrouble) = (error.description, Self.failurePause, error.description)
                 (relay, turn) = (nil, turn + 1)
             }
             // It fails only where this task is cancelled, which ends the loop.
@@ -79,4 +82,13 @@ struct ParentLink: Sendable {
         guard relayKey != nil else { return }
         for line in try await relay.step() { log.info("\(line)") }
     }
+}
+
+extension ParentLink: ParentService {
+    /// Without what it may have of paths and passwords.
+    var node: String { parent.description }
+    var trouble: String? { board.parentTrouble }
+    var relayAccount: Address? { relayKey?.address }
+
+    func committedHeight() async throws -> Height { try await ChainEnd(parent).committedHeight(of: chain.chainID) }
 }

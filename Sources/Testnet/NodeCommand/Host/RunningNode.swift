@@ -136,18 +136,21 @@ struct RunningNode {
         }
         await host.start(on: network)
         await host.recall(envelopes)
+        let link = try parentLink(settings, chain, board)
         // Clients come last: whoever gets an answer talks to a node that has begun.
-        server = try await Self.serve(settings, chain, key, host, board, readers)
+        server = try await Self.serve(settings, chain, key, host, board, readers, below: link)
         let neighbours = HostNeighbours(name: settings.name, keyPath: settings.keyPath)
         if settings.recoverByItself, let eras = Self.eras(settings, host, board, neighbours) {
             await host.recover(by: SelfRecovery(eras: eras, readers: readers, log: log))
         }
-        if let link = try parentLink(settings, chain) { parentLink = Task { await link.run() } }
+        if let link { parentLink = Task { await link.run() } }
         log.info(
             "\(settings.role.rawValue) \(key.publicKey.address) listens on \(listening), JSON-RPC on \(settings.rpc)")
     }
 
-    private func parentLink(_ settings: NodeConfiguration, _ chain: ChainSpec) throws -> ParentLink? {
+    private func parentLink(
+        _ settings: NodeConfiguration, _ chain: ChainSpec, _ board: Board
+    ) throws -> ParentLink? {
         guard let url = settings.parentNode else { return nil }
         let parent: RPCAddress
         do throws(RPCAddressError) {
@@ -157,7 +160,8 @@ struct RunningNode {
         }
         return ParentLink(
             host: host, chain: chain.genesis.identity, parent: parent, child: RPCAddress(settings.rpc),
-            relayKey: try settings.relayKey.map { try AccountKey($0) }, decider: settings.decider, log: log)
+            relayKey: try settings.relayKey.map { try AccountKey($0) }, decider: settings.decider,
+            board: board, log: log)
     }
 
     private static func journal(of disk: NodeDisk, on loop: any EventLoop, _ log: Logger) -> JournalWorker? {
@@ -197,7 +201,7 @@ struct RunningNode {
 
     private static func serve(
         _ settings: NodeConfiguration, _ chain: ChainSpec, _ key: NodeKey, _ host: Host, _ board: Board,
-        _ readers: StoreReaderPool
+        _ readers: StoreReaderPool, below parent: ParentLink?
     ) async throws -> RPCServer {
         var configuration = RPCConfiguration(
             port: settings.rpc.port, clientVersion: "Firetower/\(version)/\(settings.name)", chain: chain)
@@ -216,8 +220,7 @@ struct RunningNode {
         configuration.network = neighbours
         configuration.identity = NodeIdentity(
             address: key.publicKey.address, protocolVersion: ChainProtocol.version)
-        // Without what it may have of paths and passwords.
-        configuration.parentNode = settings.parentNode.flatMap { try? RPCAddress(parsing: $0).description }
+        configuration.parent = parent
         configuration.eras = eras(settings, host, board, neighbours)
         configuration.developmentAccounts = try settings.developmentAccounts?.keys ?? []
         if let wallet = settings.developmentAccounts {

@@ -26,12 +26,7 @@ extension LocalNetwork {
     /// - Returns: Whether there was anything to do. A chain without a parent is settled.
     /// - Throws: Where the accounts have too little there, or no node of the parent answers.
     public func settle() async throws(TestnetError) -> Bool {
-        let settings = try configured { () throws(ConfigurationError) in
-            try record.nodes.map { (node) throws(ConfigurationError) in
-                try NodeConfiguration(file: folder.configPath(of: node.name))
-            }
-        }
-        guard let url = settings.first?.parentNode else { return false }
+        guard let url = parentNode else { return false }
         let address: RPCAddress
         do throws(RPCAddressError) {
             address = try RPCAddress(parsing: url)
@@ -43,32 +38,56 @@ extension LocalNetwork {
             throw .operation("nobody pays for the chain", reason: "it takes a funded account")
         }
         let parent = try await ChainEnd(address, key: first)
+        try await requireSameTop(above: parent)
         let isNew = try await !isKnown(to: parent)
-        if isNew {
-            // The parent may be a new child itself, to which money is on its way.
-            try await wait(
-                within: Self.patience, orSay: "nobody can pay for the chain",
-                "\(first.address) has nothing on its parent"
-            ) { () throws(TestnetError) in try await !parent.balance(of: first.address).isZero }
-            let bond = min(Self.bondMax, try await parent.balance(of: first.address) * 4 / 10)
-            let council = try await parent.council(at: parent.head())
-            try await parent.register(
-                try genesis(), window: Self.commitmentWindow(below: council), bond: bond)
-        }
-        guard try await parent.letters(to: record.chainID).sent == 0 else { return isNew }
-        if let secret = settings.lazy.compactMap(\.relayKey).first, let relay = try? AccountKey(secret) {
-            let purse = min(Self.relayPurse, try await parent.balance(of: first.address) / 10)
-            try await parent.send([], to: relay.address, value: purse)
-            // There are tips on the child where it is busy.
-            try await parent.send(
-                MailboxCall.send(to: record.chainID, relay.address, gas: 0), to: SystemAddress.mailbox, value: purse / 2
-            )
-        }
-        _ = try await together(keys) { key throws(TestnetError) in
+        if isNew { try await register(with: parent, by: first.address) }
+        try await equipRelay(for: parent, by: first.address)
+        let poor = try await parent.silent(among: keys.map(\.address), to: record.chainID)
+        let funded = try await together(keys.filter { poor.contains($0.address) }) { key throws(TestnetError) in
             let own = try await ChainEnd(address, key: key)
-            try await own.sendMoney(own.balance(of: key.address) / 10, to: record.chainID)
+            let part = try await own.balance(of: key.address) / 10
+            if !part.isZero { try await own.sendMoney(part, to: record.chainID) }
+            return !part.isZero
         }
-        return true
+        return isNew || funded.contains(true)
+    }
+
+    private func register(with parent: ChainEnd, by payer: Address) async throws(TestnetError) {
+        // The parent may be a new child itself, to which money is on its way.
+        try await wait(
+            within: Self.patience, orSay: "nobody can pay for the chain", "\(payer) has nothing on its parent"
+        ) { () throws(TestnetError) in try await !parent.balance(of: payer).isZero }
+        let bond = min(Self.bondMax, try await parent.balance(of: payer) * 4 / 10)
+        let council = try await parent.council(at: parent.head())
+        do throws(TestnetError) {
+            try await parent.register(try genesis(), window: Self.commitmentWindow(below: council), bond: bond)
+        } catch {
+            // An earlier try was interrupted while its call was on the way.
+            guard try await isKnown(to: parent) else { throw error }
+        }
+    }
+
+    /// Sees to it that whoever carries letters can pay for that.
+    private func equipRelay(for parent: ChainEnd, by payer: Address) async throws(TestnetError) {
+        guard let account = relay?.key.address else { return }
+        let (left, wealth) = (try await parent.balance(of: account), try await parent.balance(of: payer))
+        let purse = min(Self.relayPurse, wealth / 10)
+        guard left < purse / 10 else { return }
+        try await parent.send([], to: account, value: purse)
+        // There are tips on the child where it is busy.
+        try await parent.send(
+            MailboxCall.send(to: record.chainID, account, gas: 0), to: SystemAddress.mailbox, value: purse / 2)
+    }
+
+    /// Letters from any other chain than the one that its genesis names would never come.
+    private func requireSameTop(above parent: ChainEnd) async throws(TestnetError) {
+        let top = try await parent.lineage()[0]
+        let identity = try await top.sealers(of: top.genesis().identity).identity
+        guard let terms = try genesis().rules.parent, terms.identity != identity else { return }
+        throw .operation(
+            "chain \(record.chainID) does not stand below chain \(parent.id) any more",
+            reason: "chain \(top.id) has gone back, or was made anew, since then. Make this one anew too: "
+                + "\(command("reset --now")), \(command("up"))")
     }
 
     /// Whether the parent has registered this chain.

@@ -8,18 +8,22 @@ public import SystemContracts
 // What a chain says of those below it.
 extension ChainEnd {
     /// What a chain has to know that is made to stand below this one.
-    public func placement() async throws(TestnetError) -> Placement {
+    ///
+    /// - Parameter taken: Chain ids of others, which may not be registered yet.
+    public func placement(besides taken: [UInt64] = []) async throws(TestnetError) -> Placement {
         guard
             try await results([RPCRequest("eth_getCode", .string(SystemAddress.chainRegistry.hex), "latest")])[0]
                 .text != "0x"
         else {
             throw .operation(
                 "no chain can stand below chain \(id)",
-                reason: "it was made without a registry of such chains: `up --children` makes one with it")
+                reason: "its manifest, or its genesis, says so: \"children\" is not true there")
         }
-        var child = id + 1
-        while try await standing(of: child) != nil { child += 1 }
         let line = try await lineage()
+        // What somebody signs for one chain must not hold on another.
+        let known = Set(taken + line.map(\.id)).union(await line[0].descendantIDs(levels: ParentTerms.lineMax + 1))
+        var child = line[0].id + 1
+        while try await standing(of: child) != nil || known.contains(child) { child += 1 }
         let genesis = try await line[0].genesis()
         let (identity, council) = try await line[0].sealers(of: genesis.identity)
         var terms = ParentTerms(
@@ -37,6 +41,40 @@ extension ChainEnd {
     public func nodes() async -> [RPCAddress] {
         let network = try? await client.call("testnet_network")
         return (network?["nodes"]?.items ?? []).compactMap { $0["url"]?.text.flatMap { try? RPCAddress(parsing: $0) } }
+    }
+
+    /// The last block that a child has committed to.
+    public func committedHeight(of child: UInt64, inNextBlock: Bool = false) async throws(TestnetError) -> Height {
+        try await commitment(RegistryCall.latest(child), inNextBlock: inNextBlock)
+    }
+
+    /// The last block of a child that is final.
+    func finalHeight(of child: UInt64, inNextBlock: Bool = false) async throws(TestnetError) -> Height {
+        try await commitment(RegistryCall.finalized(child), inNextBlock: inNextBlock)
+    }
+
+    private func commitment(_ question: Bytes, inNextBlock: Bool) async throws(TestnetError) -> Height {
+        let answer = try await ask(SystemAddress.chainRegistry, question, inNextBlock: inNextBlock)
+        guard let height = RegistryCall.height(in: answer) else {
+            throw .operation("chain \(id) has no registry", reason: "it was made without children")
+        }
+        return height
+    }
+
+    /// Chain ids of those below, as far as their nodes answer.
+    private func descendantIDs(levels: Int) async -> Set<UInt64> {
+        guard levels > 0, let children = try? await results([RPCRequest("council_children")])[0].items else {
+            return []
+        }
+        var found: Set<UInt64> = []
+        for child in children {
+            if let id = child["chainId"]?.number.asUInt64 { found.insert(id) }
+            guard let url = child["url"]?.text, let address = try? RPCAddress(parsing: url),
+                let end = try? await ChainEnd(address)
+            else { continue }
+            found.formUnion(await end.descendantIDs(levels: levels - 1))
+        }
+        return found
     }
 
     /// This chain and those above it, from the top down.

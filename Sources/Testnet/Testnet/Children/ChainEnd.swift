@@ -11,6 +11,8 @@ public struct ChainEnd: Sendable {
     let key: AccountKey?
     /// The chain id.
     let id: UInt64
+    /// Whether it pays what others pay, to come at once, and not as little as it can.
+    var isInHurry = true
 
     /// The most that one transaction may have (EIP-7825).
     private static let gasMax: Gas = 1 << 24
@@ -72,6 +74,23 @@ public struct ChainEnd: Sendable {
         guard let key else { return }
         try await send(MailboxCall.send(to: chain, key.address, gas: 0), to: SystemAddress.mailbox, value: amount)
     }
+
+    /// What the account can send, and pay for: all that it has where there are no fees.
+    func spendable() async throws(TestnetError) -> UInt256 {
+        guard let key else { return 0 }
+        let (price, balance) = (try await gasPrice(), try await balance(of: key.address))
+        let cost = price.isZero ? 0 : (price * 2 + LoadAccounts.tip) * UInt256(Self.spendingGas)
+        return balance > cost ? balance - cost : 0
+    }
+
+    private func gasPrice() async throws(TestnetError) -> UInt256 {
+        let call = isInHurry ? RPCRequest("eth_gasPrice") : RPCRequest("eth_getBlockByNumber", "latest", false)
+        let answer = try await results([call])[0]
+        return isInHurry ? answer.number : answer["baseFeePerGas"]?.number ?? 0
+    }
+
+    /// More than it takes to send money, also to another chain.
+    private static let spendingGas: Gas = 200_000
 
     /// How many letters have left for a neighbour after block `height`, how many have come, and what is kept for its people,
     /// in peb.
@@ -152,6 +171,21 @@ public struct ChainEnd: Sendable {
         return hasSent
     }
 
+    /// Which accounts have never sent themselves a letter to `neighbour`.
+    func silent(among accounts: [Address], to neighbour: UInt64) async throws(TestnetError) -> Set<Address> {
+        var silent = Set(accounts)
+        let head = try await head()
+        let first = try await height(ofLetter: 1, to: neighbour, through: head)
+        try await readMail(to: neighbour, in: first...head) { (logs) throws(TestnetError) in
+            for log in logs {
+                guard let letter = try Self.letter(log)?.letter, letter.from == letter.to else { continue }
+                silent.remove(letter.to)
+            }
+            return !silent.isEmpty
+        }
+        return silent
+    }
+
     /// Letters to `neighbour` from `first` on, as many as `countMax`, of blocks up to `height`.
     func letters(
         to neighbour: UInt64, from first: UInt64, countMax: Int, through height: Height
@@ -161,16 +195,22 @@ public struct ChainEnd: Sendable {
         guard start <= height else { return letters }
         try await readMail(to: neighbour, in: start...height) { (logs) throws(TestnetError) in
             for log in logs {
-                var number: UInt64 = 0
-                let topics = (log["topics"]?.items ?? []).compactMap { $0.text.flatMap { try? Hash32(hex: $0) } }
-                guard let data = log["data"],
-                    let letter = Letter(topics: topics, data: try Self.bytes(data), number: &number)
-                else { continue }
+                guard let (number, letter) = try Self.letter(log) else { continue }
                 if number == first + UInt64(letters.count), letters.count < countMax { letters.append(letter) }
             }
             return letters.count < countMax
         }
         return letters
+    }
+
+    /// The letter of which a log tells, with its number; nil where it tells of something else.
+    private static func letter(_ log: JSONTree) throws(TestnetError) -> (number: UInt64, letter: Letter)? {
+        var number: UInt64 = 0
+        let topics = (log["topics"]?.items ?? []).compactMap { $0.text.flatMap { try? Hash32(hex: $0) } }
+        guard let data = log["data"], let letter = Letter(topics: topics, data: try bytes(data), number: &number) else {
+            return nil
+        }
+        return (number, letter)
     }
 
     /// Blocks that a first question for letters covers.
@@ -225,7 +265,8 @@ public struct ChainEnd: Sendable {
     }
 
     /// What nodes say where somebody else has used the same nonce of the account in the meantime.
-    private static let clashes = ["underpriced", "nonce too low", "already known"]
+    private static let clashes = ["underpriced", "nonce too low", "already known", replaced]
+    private static let replaced = "another transaction has taken its place"
     private static let triesMax = 10
 
     /// Calls a contract and waits for the block. A call that would fail is refused before, with its reason.
@@ -247,32 +288,55 @@ public struct ChainEnd: Sendable {
             "from": .string(key.address.hex), "to": .string(contract.hex), "data": .string(data.hex),
             "value": .string(value.quantity),
         ]
+        let usual = try await gasPrice()
         let answers = try await results([
-            RPCRequest("eth_getTransactionCount", .string(key.address.hex), "pending"), RPCRequest("eth_gasPrice"),
+            RPCRequest("eth_getTransactionCount", .string(key.address.hex), "pending"),
             RPCRequest("eth_estimateGas", call, "pending"),
             RPCRequest("eth_getBalance", .string(key.address.hex), "latest"),
         ]).map(\.number)
         // Where there are no fees the account may have nothing, though others pay tips.
-        let price = answers[3].isZero ? 0 : answers[1]
+        let price = answers[2].isZero ? 0 : usual
         let tip = price.isZero ? 0 : LoadAccounts.tip
         let content = Transaction.Content(
             chainID: id, nonce: answers[0].asUInt64 ?? 0, maxPriorityFeePerGas: tip, maxFeePerGas: price * 2 + tip,
-            gasLimit: min(Self.gasMax, (answers[2].asUInt64 ?? 0) * 5 / 4), to: contract, value: value, data: data)
+            gasLimit: min(Self.gasMax, (answers[1].asUInt64 ?? 0) * 5 / 4), to: contract, value: value, data: data)
         let signed = Transaction.signed(content, by: key)
-        let hash = try await results([RPCRequest("eth_sendRawTransaction", .string(signed.envelope.hex))])[0]
+        let hash: JSONTree
+        do throws(TestnetError) {
+            hash = try await results([RPCRequest("eth_sendRawTransaction", .string(signed.envelope.hex))])[0]
+        } catch {
+            guard answers[2].isZero else { throw error }
+            throw .operation("\(key.address) has nothing on chain \(id) to pay with", reason: "\(error)")
+        }
+        try await settle(hash, of: key.address, nonce: content.nonce)
+    }
+
+    /// Waits until a block has a transaction.
+    private func settle(_ hash: JSONTree, of account: Address, nonce: UInt64) async throws(TestnetError) {
         let end = ContinuousClock.now + Self.patience
+        var next: UInt256 = 0
         while ContinuousClock.now < end, !Task.isCancelled {
-            let receipt = try await results([RPCRequest("eth_getTransactionReceipt", hash)])[0]
-            if !receipt.isNull {
-                guard receipt["status"]?.text == "0x1" else {
-                    throw .operation("chain \(id) has refused a call", reason: "see transaction \(hash.text ?? "")")
-                }
-                return
+            // The count first: it does not rise after the receipt has been asked for.
+            let answers = try await results([
+                RPCRequest("eth_getTransactionCount", .string(account.hex), "latest"),
+                RPCRequest("eth_getTransactionReceipt", hash),
+            ])
+            next = answers[0].number
+            guard answers[1].isNull else {
+                if answers[1]["status"]?.text == "0x1" { return }
+                throw .operation("chain \(id) has refused a call", reason: "see transaction \(hash.text ?? "")")
+            }
+            guard next <= UInt256(nonce) else {
+                throw .operation("a call of \(account) has not come about", reason: Self.replaced)
             }
             await pause(Self.interval)
         }
         if Task.isCancelled { throw .waitGivenUp }
-        throw .operation("\(hash.text ?? "a transaction") waits for a block", reason: "none came on chain \(id)")
+        throw .operation(
+            "\(hash.text ?? "a transaction") waits for a block of chain \(id)",
+            reason: next < UInt256(nonce)
+                ? "transaction \(next) of \(account) comes first, and no block takes it: send another one in its place that "
+                    + "pays more" : "none has taken it within \(Self.patience.text)")
     }
 
     static func bytes(_ answer: JSONTree) throws(TestnetError) -> Bytes {

@@ -16,12 +16,46 @@ extension NetworkFolder {
         return folder
     }
 
+    /// The folder of the chain at the top, and the name by which this one is known there; nil for that chain itself.
+    var place: (top: String, child: String?) {
+        let parts = path.split(separator: "/\(Self.childrenName)/", omittingEmptySubsequences: false).map(String.init)
+        let names = parts.dropFirst()
+        // Somebody may have a folder of that name for other things.
+        guard !names.isEmpty, names.allSatisfy(PlainName.isOne), System.exists(NetworkFolder(parts[0]).recordPath)
+        else { return (path, nil) }
+        return (parts[0], names.joined(separator: "/"))
+    }
+
     /// The networks in `children`, by their names.
     public var children: [(name: String, folder: NetworkFolder)] {
         let place = "\(path)/\(Self.childrenName)"
         return System.names(in: place).filter(PlainName.isOne).sorted()
             .map { (name: $0, folder: NetworkFolder("\(place)/\($0)")) }
             .filter { (try? $0.folder.holdsNetwork()) == true }
+    }
+}
+
+extension NetworkFolder {
+    private static let placingPatience = Duration.seconds(120)
+
+    /// Makes a chain of this family while no other launcher does: two could take the same chain id.
+    ///
+    /// - Parameter make: Is given the chain ids of those that are there.
+    public func placing<Value>(
+        _ make: ([UInt64]) async throws -> Value
+    ) async throws -> Value {
+        let top = NetworkFolder(place.top)
+        let place = NetworkFolder("\(top.path)/\(Self.childrenName)")
+        try place.make()
+        let lock = try await FolderLock.waiting(for: place, within: Self.placingPatience)
+        defer { _ = lock }
+        return try await make(top.descendantIDs)
+    }
+
+    private var descendantIDs: [UInt64] {
+        children.flatMap { child in
+            ((try? child.folder.record().chainID).map { [$0] } ?? []) + child.folder.descendantIDs
+        }
     }
 }
 

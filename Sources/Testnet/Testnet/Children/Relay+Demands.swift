@@ -9,7 +9,7 @@ extension Relay {
     /// The next block of the child's node, where the child has committed to it and the node does not get it.
     public func missingBlock() async throws(TestnetError) -> Height? {
         let head = try await child.head()
-        return gap.height(after: head, committed: try await commitment(RegistryCall.latest(child.id)))
+        return gap.height(after: head, committed: try await parent.committedHeight(of: child.id))
     }
 
     /// A block of the child that somebody has shown on the parent; nil where nobody has.
@@ -41,7 +41,7 @@ extension Relay {
                 try await shownBlock(height) == nil
             else { return nil }
             // What is final cannot be refuted any more, so there is time to ask peers for it.
-            let final = try await commitment(RegistryCall.finalized(child.id))
+            let final = try await parent.finalHeight(of: child.id)
             guard final < height || gap.isOld else { return nil }
             try await parent.send(
                 RegistryCall.demand(height, of: child.id), to: registry, value: RegistryCall.demandPrice)

@@ -15,18 +15,21 @@ extension Relay {
                 "nobody has to leave chain \(child.id) this way", reason: "it is not frozen: a letter brings money home"
             )
         }
-        let height = try await commitment(RegistryCall.latest(child.id))
+        let height = try await parent.committedHeight(of: child.id)
         // It counts a few blocks later.
-        for _ in 0..<Self.looksMax where try await commitment(RegistryCall.finalized(child.id)) < height {
+        for _ in 0..<Self.looksMax where try await parent.finalHeight(of: child.id) < height {
             await pause(.milliseconds(250))
         }
         // The genesis has no seals, and nobody has anything there.
         let header =
             height == 0 ? try await child.genesis().block().header : try await child.block(at: height).block.header
         var lines = try await takeBack(header)
-        for account in accounts {
+        let left = try await parent.storage(
+            of: SystemAddress.mailbox, accounts.map { MailboxCall.slot(of: $0, leaving: child.id) },
+            at: parent.head())
+        for (account, hasLeft) in zip(accounts, left) {
             let balance = try await child.balance(of: account, at: height)
-            guard !balance.isZero else { continue }
+            guard !balance.isZero, hasLeft.isZero else { continue }
             let witness = try await child.witness(of: account, [], at: height)
             try await parent.send(
                 MailboxCall.leave(child.id, account, header: header.rlp, witness: witness), to: SystemAddress.mailbox)

@@ -30,9 +30,10 @@ public struct Relay: Sendable {
         line = try await parent.lineage()
         top = try await line[0].genesis().identity
         guard let terms = try await child.genesis().rules.parent, terms.parentID == parent.id else {
+            let isSwapped = try await parent.genesis().rules.parent?.parentID == child.id
             throw .operation(
                 "chain \(child.id) does not stand below chain \(parent.id)",
-                reason: "its genesis names another parent, or none")
+                reason: isSwapped ? "it is the other way round" : "its genesis names another parent, or none")
         }
         self.terms = terms
     }
@@ -88,17 +89,8 @@ public struct Relay: Sendable {
         return "chain \(child.id) has sealed a wrong block \(proof.height): its parent sends it back"
     }
 
-    /// The last block that the child has committed to, or the last final one.
-    func commitment(_ question: Bytes, inNextBlock: Bool = false) async throws(TestnetError) -> Height {
-        let answer = try await parent.ask(SystemAddress.chainRegistry, question, inNextBlock: inNextBlock)
-        guard let height = RegistryCall.height(in: answer) else {
-            throw .operation("chain \(parent.id) has no registry", reason: "it was made without children")
-        }
-        return height
-    }
-
     private func commit() async throws(TestnetError) -> String? {
-        let (last, head) = (try await commitment(RegistryCall.latest(child.id)), try await child.head())
+        let (last, head) = (try await parent.committedHeight(of: child.id), try await child.head())
         guard head > last else { return nil }
         // Also letters to those below it: they are brought once the block counts that has them.
         if head < last + period, try await !child.hasSent(in: last + 1...head) { return nil }
@@ -166,7 +158,7 @@ public struct Relay: Sendable {
 
     private func bringUp() async throws(TestnetError) -> String? {
         // The letters will stand in the next block.
-        let final = try await commitment(RegistryCall.finalized(child.id), inNextBlock: true)
+        let final = try await parent.finalHeight(of: child.id, inNextBlock: true)
         guard final > 0 else { return nil }
         let (sent, received) = (
             try await child.letters(to: parent.id, at: final).sent, try await parent.letters(to: child.id).received

@@ -1,0 +1,75 @@
+internal import Chain
+internal import Configuration
+internal import Primitives
+
+/// What a network's nodes say of the chains above and below.
+public enum FamilySurvey {
+    /// A line for each of them; none where the chain stands alone, or no node answers.
+    public static func lines(of network: LocalNetwork) async -> [String] {
+        var lines = await above(network).map(line) ?? []
+        guard let children = await answers("council_children", of: network).first?.items else { return lines }
+        let launched = network.folder.children.compactMap { try? LocalNetwork($0.folder) }
+        for child in children {
+            guard let own = launched.first(where: { UInt256($0.record.chainID) == child["chainId"]?.number }) else {
+                lines += below(child, advice: "`leave` takes home what people had there")
+                continue
+            }
+            let trouble =
+                own.runningNodes.isEmpty
+                ? "nothing, for none runs: \(own.command("up"))" : await above(own)?["trouble"]?.text
+            lines += below(child, trouble, advice: "\(own.command("reset")) first takes home what people had there")
+        }
+        return lines
+    }
+
+    /// What its running nodes answer, the first of them first.
+    private static func answers(_ method: String, of network: LocalNetwork) async -> [JSONTree] {
+        let nodes = network.record.nodes.filter { network.isRunning($0) }
+        let answers = try? await together(nodes) { node throws(TestnetError) -> JSONTree? in
+            let client = network.client(node)
+            defer { client.close() }
+            // Earlier versions know nothing of other chains.
+            return try? await client.call(method)
+        }
+        return (answers ?? []).compactMap { $0 }
+    }
+
+    /// What `council_parent` says; one node carries the letters, and knows best what is wrong.
+    private static func above(_ network: LocalNetwork) async -> JSONTree? {
+        let answers = await answers("council_parent", of: network).filter { !$0.isNull }
+        let found = answers.first { $0["trouble"]?.text != nil } ?? answers.first
+        guard case .object(var parent) = found, let relay = network.relay?.node, !network.isRunning(relay) else {
+            return found
+        }
+        parent["trouble"] = .string(
+            "\(relay.name) carries their letters, and does not run: \(network.command("start \(relay.name)"))")
+        return .object(parent)
+    }
+
+    private static func line(_ parent: JSONTree) -> [String] {
+        guard let id = parent["chainId"]?.number else { return [] }
+        let trouble = parent["trouble"]?.text.map { ", but \(WatchFrame.cut($0, 400))" }
+        return ["It stands below chain \(id)\(trouble ?? ", and all is well between them")."]
+    }
+
+    /// Nothing for one that was closed.
+    private static func below(_ child: JSONTree, _ trouble: String? = nil, advice: String) -> [String] {
+        func number(_ key: String) -> UInt256 { child[key]?.number ?? 0 }
+        let (isFrozen, held, bond, era) = (child["frozen"] == true, number("held"), number("bond"), number("era"))
+        guard !isFrozen || !held.isZero || !bond.isZero else { return [] }
+        let name = child["name"]?.text.map { "\(WatchFrame.cut($0, 60)), " } ?? ""
+        var sentences = [
+            "Below it: \(name)chain \(number("chainId")), final up to block \(number("final")).",
+            "Its people have \(held.inShort), its council has \(bond.inShort) at stake.",
+        ]
+        if isFrozen { sentences.append("It is frozen: its council has lied, or shown nobody its blocks. \(advice).") }
+        if !era.isZero { sentences.append("It was sent back \(era == 1 ? "once" : "\(era) times") for a wrong block.") }
+        if let missing = child["missing"]?.unsigned {
+            sentences.append(
+                "Somebody misses its block \(missing): unless a node that has it shows it by block "
+                    + "\(number("shownUntil")) here, the chain is frozen.")
+        }
+        if !isFrozen, let trouble { sentences.append("Its nodes say: \(WatchFrame.cut(trouble, 400)).") }
+        return [sentences.joined(separator: " ")]
+    }
+}
