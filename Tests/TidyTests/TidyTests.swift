@@ -7,7 +7,15 @@ struct `The repository` {
     private static let root = URL(filePath: #filePath)
         .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
 
+    /// Taking them apart is most of the work, and all laws are about the same files.
+    private static let sources = Result { try read("Sources") }
+    private static let tests = Result { try read("Tests") }
+
     private static func files(in folder: String) throws -> [SourceFile] {
+        try folder == "Sources" ? sources.get() : folder == "Tests" ? tests.get() : read(folder)
+    }
+
+    private static func read(_ folder: String) throws -> [SourceFile] {
         let base = root.appending(path: folder).path(percentEncoded: false)
         let paths = try #require(FileManager.default.enumerator(atPath: base)).compactMap { $0 as? String }
         return try paths.filter { $0.hasSuffix(".swift") }.sorted().map { path in
