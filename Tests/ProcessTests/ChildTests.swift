@@ -18,7 +18,8 @@ extension Processes {
             _ generations: Int = 2, council: Int = 4, _ body: ([TestNetwork]) async throws -> Void
         ) async throws {
             var top = TestnetManifest()
-            top.children = true
+            // As a parent that has run for days: it has more blocks than one question for logs may cover.
+            top.limits[.logBlocksMax] = 32
             try await TestNetwork.run(rangers: 0, top) { try await below([$0], generations, council, body) }
         }
 

@@ -31,6 +31,8 @@ struct ParentLink: Sendable {
         var (relay, told): (Relay?, String) = (nil, "")
         // One after the other: any of them may be down.
         var (nodes, turn) = ([parent], 0)
+        // It outlasts failures: the wait for a block must not begin anew whenever another relay was quicker.
+        let gap = BlockGap()
         while !Task.isCancelled {
             var pause = Self.interval
             do throws(TestnetError) {
@@ -39,7 +41,7 @@ struct ParentLink: Sendable {
                     let known = await above.nodes()
                     if !known.isEmpty { nodes = known }
                     relay = try await Relay(
-                        parent: above, child: try await ChainEnd(child, key: relayKey), period: period)
+                        parent: above, child: try await ChainEnd(child, key: relayKey), period: period, gap: gap)
                 }
                 if let relay { try await step(relay) }
                 (told, board.parentTrouble) = ("", nil)
@@ -57,9 +59,8 @@ struct ParentLink: Sendable {
     private func step(_ relay: Relay) async throws(TestnetError) {
         let (identity, height) = (await host.moment { $0.eras.identity.genesis }.answer, try await relay.finalHeight())
         if let judged = try await relay.parent.standing(of: chain.chainID, at: height), judged.identity != identity {
-            let next = try await relay.parent.verdicts(on: chain.chainID, through: height)
-                .map(\.continuation).first { $0.previous == identity }
-            guard let next else {
+            let verdict = try await relay.parent.verdict(on: chain.chainID, ending: identity, through: height)
+            guard let next = verdict?.continuation else {
                 throw .operation(
                     "commitments of this chain count no more there",
                     reason: "it has gone back by itself, which its parent did not decide")

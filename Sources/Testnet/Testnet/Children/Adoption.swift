@@ -96,8 +96,8 @@ extension LocalNetwork {
     private func isKnown(to parent: ChainEnd) async throws(TestnetError) -> Bool {
         guard let standing = try await parent.standing(of: record.chainID) else { return false }
         if standing.identity == record.genesisHash { return true }
-        let first = try await parent.verdicts(on: record.chainID, through: parent.head()).first
-        guard first?.continuation.previous == record.genesisHash else {
+        let first = try await parent.verdict(on: record.chainID, ending: record.genesisHash, through: parent.head())
+        guard first != nil else {
             throw .operation(
                 "chain id \(record.chainID) is taken",
                 reason: "the parent has another chain of that id: \(command("reset")) this one, and make it anew")

@@ -133,21 +133,19 @@ extension ChainEnd {
         try await send(RegistryCall.register(genesis, window: window), to: SystemAddress.chainRegistry, value: bond)
     }
 
-    /// What the registry has decided about a child in blocks up to `height`, oldest first.
-    public func verdicts(
-        on child: UInt64, through height: Height
-    ) async throws(TestnetError) -> [RegistryCall.Verdict] {
-        let filter: JSONTree = [
-            "address": .string(SystemAddress.chainRegistry.hex), "fromBlock": "0x0",
-            "toBlock": .string(height.quantity),
-            "topics": [.string(RegistryCall.wentBackTopic.hex), .string(UInt256(child).hash.hex)],
-        ]
-        var verdicts: [RegistryCall.Verdict] = []
-        for log in try await results([RPCRequest("eth_getLogs", filter)])[0].items ?? [] {
-            guard let data = log["data"], let verdict = RegistryCall.verdict(in: try Self.bytes(data)) else { continue }
-            verdicts.append(verdict)
+    /// The registry's decision, in a block up to `height`, that has ended the era in which a child signed for `identity`.
+    public func verdict(
+        on child: UInt64, ending identity: Hash32, through height: Height
+    ) async throws(TestnetError) -> RegistryCall.Verdict? {
+        let topics: [JSONTree] = [.string(RegistryCall.wentBackTopic.hex), .string(UInt256(child).hash.hex)]
+        var found: RegistryCall.Verdict?
+        try await readLogs(of: SystemAddress.chainRegistry, topics, in: 0...height, backwards: true) {
+            (logs) throws(TestnetError) in
+            found = try logs.compactMap { $0["data"] }.map(Self.bytes).compactMap(RegistryCall.verdict)
+                .first { $0.continuation.previous == identity }
+            return found == nil
         }
-        return verdicts
+        return found
     }
 
     /// Nodes of the state after block `height` that show that a child has committed to a block.

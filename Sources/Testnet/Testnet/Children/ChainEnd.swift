@@ -213,12 +213,6 @@ public struct ChainEnd: Sendable {
         return (number, letter)
     }
 
-    /// Blocks that a first question for letters covers.
-    private static let blocksAtFirst: Height = 4
-    private static let blocksPerQuestion: Height = 1_000
-    /// With more of them in an answer the next question is not about more blocks.
-    private static let logsWanted = 1_000
-
     /// Reads the logs of letters, oldest first.
     ///
     /// - Parameters:
@@ -230,26 +224,7 @@ public struct ChainEnd: Sendable {
     ) async throws(TestnetError) {
         var topics: [JSONTree] = [.string(MailboxCall.sentTopic.hex)]
         if let neighbour { topics.append(.string(UInt256(neighbour).hash.hex)) }
-        var (start, count) = (heights.lowerBound, Self.blocksAtFirst)
-        while start <= heights.upperBound {
-            let end = min(heights.upperBound, start + count - 1)
-            let filter: JSONTree = [
-                "address": .string(SystemAddress.mailbox.hex), "fromBlock": .string(start.quantity),
-                "toBlock": .string(end.quantity), "topics": .array(topics),
-            ]
-            let logs: [JSONTree]
-            do throws(TestnetError) {
-                logs = try await results([RPCRequest("eth_getLogs", filter)])[0].items ?? []
-            } catch {
-                // Nodes refuse to answer too many at once.
-                guard count > 1 else { throw error }
-                count = max(1, count / 8)
-                continue
-            }
-            guard try takes(logs) else { return }
-            count = logs.count < Self.logsWanted ? min(2 * count, Self.blocksPerQuestion) : count
-            start = end + 1
-        }
+        try await readLogs(of: SystemAddress.mailbox, topics, in: heights, takes)
     }
 
     /// The block in which a letter has left, by halving.

@@ -6,28 +6,34 @@ internal import SystemContracts
 
 // A child that commits to blocks and gives them to nobody cannot be checked. Its parent has them shown, or freezes it.
 extension Relay {
+    /// Blocks of the parent in which a shown block is looked for. One that was shown earlier is asked for again.
+    private static let shownWithin: Height = 1_000
+
     /// The next block of the child's node, where the child has committed to it and the node does not get it.
     public func missingBlock() async throws(TestnetError) -> Height? {
         let head = try await child.head()
         return gap.height(after: head, committed: try await parent.committedHeight(of: child.id))
     }
 
-    /// A block of the child that somebody has shown on the parent; nil where nobody has.
+    /// A block of the child that somebody has shown on the parent lately; nil where nobody has.
     public func shownBlock(_ height: Height) async throws(TestnetError) -> CertifiedBlock? {
-        let topics: JSONTree = [
+        let topics: [JSONTree] = [
             .array(RegistryCall.shownTopics.map { .string($0.hex) }), .string(UInt256(child.id).hash.hex),
             .string(UInt256(height).hash.hex),
         ]
-        let filter: JSONTree = [
-            "address": .string(SystemAddress.chainRegistry.hex), "fromBlock": "0x0", "toBlock": "latest",
-            "topics": topics,
-        ]
+        let head = try await parent.head()
         var logs: [(topic: Hash32, data: Bytes)] = []
-        for log in try await parent.results([RPCRequest("eth_getLogs", filter)])[0].items ?? [] {
-            guard let topic = log["topics"]?.items?.first?.text.flatMap({ try? Hash32(hex: $0) }),
-                let data = log["data"]
-            else { continue }
-            logs.append((topic, try ChainEnd.bytes(data)))
+        try await parent.readLogs(
+            of: SystemAddress.chainRegistry, topics, in: head - min(head, Self.shownWithin)...head
+        ) {
+            (found) throws(TestnetError) in
+            for log in found {
+                guard let topic = log["topics"]?.items?.first?.text.flatMap({ try? Hash32(hex: $0) }),
+                    let data = log["data"]
+                else { continue }
+                logs.append((topic, try ChainEnd.bytes(data)))
+            }
+            return true
         }
         return RegistryCall.block(in: logs)
     }
@@ -85,12 +91,14 @@ extension Relay {
 }
 
 /// Notices when a node gets no blocks though its chain has more.
-final class BlockGap: Sendable {
+public final class BlockGap: Sendable {
     /// A node that catches up gets some all the time. It is less than the time in which a commitment can be refuted.
     private static let patience = Duration.milliseconds(500)
     /// As long as a node may take to find its peers.
     private static let longPatience = Duration.seconds(10)
     private let seen = Mutex<(head: Height, since: ContinuousClock.Instant)>((0, .now))
+
+    public init() {}
 
     /// Whether nothing has come for long.
     var isOld: Bool { seen.withLock { ContinuousClock.now - $0.since >= Self.longPatience } }

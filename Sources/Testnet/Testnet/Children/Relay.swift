@@ -19,14 +19,16 @@ public struct Relay: Sendable {
     private let top: ChainIdentity
     /// Blocks of the child from one commitment to the next, where nothing else calls for one.
     let period: Height
-    let gap = BlockGap()
+    let gap: BlockGap
 
     /// What the letters of one call may take together, which is less than a transaction may have.
     private static let gasMax: Gas = 15_000_000
 
     /// - Throws: Where no node answers of one of the chains above.
-    public init(parent: ChainEnd, child: ChainEnd, period: Height) async throws(TestnetError) {
-        (self.parent, self.child, self.period) = (parent, child, period)
+    public init(parent: ChainEnd, child: ChainEnd, period: Height, gap: BlockGap = BlockGap())
+        async throws(TestnetError)
+    {
+        (self.parent, self.child, self.period, self.gap) = (parent, child, period, gap)
         line = try await parent.lineage()
         top = try await line[0].genesis().identity
         guard let terms = try await child.genesis().rules.parent, terms.parentID == parent.id else {

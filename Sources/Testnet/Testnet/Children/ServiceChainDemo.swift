@@ -89,7 +89,8 @@ public struct ServiceChainDemo: Sendable {
         let height = try await FaultLab(game.network).inject(order).height
         var found: RegistryCall.Verdict?
         try await until("main judges game") { () throws(TestnetError) in
-            found = try await main.end.verdicts(on: game.end.id, through: main.end.head()).last
+            found = try await main.end.verdict(
+                on: game.end.id, ending: game.end.genesis().hash, through: main.end.head())
             return found != nil
         }
         guard let verdict = found else { return }
