@@ -182,7 +182,7 @@ let tests: [Target] = [
         "NodeTests",
         uses: [
             "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts", "Consensus",
-            "Ranger", "Node", "Misconduct",
+            "Ranger", "Node", "Misconduct", "SampleChain",
         ]),
     tests("NetworkTests", uses: ["Primitives", "Crypto", "Network", .nio, .nioPosix, .nioEmbedded]),
     tests(

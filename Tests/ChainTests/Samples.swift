@@ -78,7 +78,7 @@ enum Sample {
     }
 
     static func transactions(_ random: inout SeededRandom) throws -> [Transaction] {
-        try Transaction.Kind.allCases.map { try transaction($0, &random) }
+        try Transaction.Kind.ethereum.map { try transaction($0, &random) }
     }
 
     static func header(_ random: inout SeededRandom) -> Header {
@@ -122,7 +122,7 @@ enum Sample {
 
     static func receipt(_ random: inout SeededRandom) -> Receipt {
         Receipt(
-            kind: Transaction.Kind.allCases[random.count(upTo: 4)], succeeded: random.flag(),
+            kind: Transaction.Kind.ethereum[random.count(upTo: 4)], succeeded: random.flag(),
             cumulativeGasUsed: random.next() % 60_000_000,
             logs: (0..<random.count(upTo: 3)).map { _ in log(&random) })
     }

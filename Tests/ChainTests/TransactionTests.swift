@@ -34,7 +34,7 @@ import Validation
         }
     }
 
-    @Test(arguments: Transaction.Kind.allCases)
+    @Test(arguments: Transaction.Kind.ethereum)
     func `whoever signs is the sender`(kind: Transaction.Kind) throws {
         var random = SeededRandom(seed: UInt64(kind.rawValue))
         let key = try Sample.accountKey(5)

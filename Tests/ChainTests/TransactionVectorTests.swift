@@ -139,6 +139,8 @@ import Validation
         case .nonceTooHigh: .nonce
         case .tipAboveFeeCap, .feeCapBelowBaseFee, .blobFeeCap: .price
         case .initCodeTooLarge: .initCode
+        // Only in Klaytn's types.
+        case .unsigned, .tooManySignatures, .chainlessV, .badSignature, .field, .accountKey: nil
         }
     }
 

@@ -29,9 +29,9 @@ struct WireType: CustomTestStringConvertible, Sendable {
     }
 
     static let all: [WireType] = [
-        WireType { try Sample.transaction(Transaction.Kind.allCases[$0.count(upTo: 4)], &$0) },
+        WireType { try Sample.transaction(Transaction.Kind.ethereum[$0.count(upTo: 4)], &$0) },
         WireType("Transaction envelope") {
-            try Sample.transaction(Transaction.Kind.allCases[$0.count(upTo: 4)], &$0).envelope
+            try Sample.transaction(Transaction.Kind.ethereum[$0.count(upTo: 4)], &$0).envelope
         } recode: {
             try Transaction(envelope: $0).envelope
         },

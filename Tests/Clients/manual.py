@@ -26,6 +26,7 @@ SHOWN = {
     "database.md": ["0x"],
     "economy.md": ["500000000000000000000"],
     "going-back.md": ["True"],
+    "klaytn.md": ["TxTypeFeeDelegatedValueTransfer 31000 gas"],
     "time-and-state.md": ["1"],
 }
 # Its Python needs the package that it is about: Tests/Packages/packages.py runs it.

@@ -24,7 +24,8 @@ import Testing
     private func node(council count: Int = 4, isRanger: Bool = false) throws -> ByzantineNode<AnySignature> {
         let council = try Self.council(of: count)
         let genesis = try Genesis(
-            rules: ChainRules(chainID: 7, pocFund: .zero, kirFund: .zero), council: council,
+            rules: ChainRules(chainID: 7, pocFund: .zero, kirFund: .zero, hasKlaytnTransactions: true),
+            council: council,
             timestampMilliseconds: 1_000, accounts: [])
         let key = isRanger ? try NodeKey(keccak256([99])).publicKey : council.members[0].publicKey
         let settings = NodeSettings(
@@ -32,7 +33,7 @@ import Testing
             wallClockStart: 2_000)
         let tail = ChainHead(genesis.block(), certificate: nil)
         let honest = Node(settings: settings, scheme: AnySignature(), memory: NodeMemory(tail: tail))
-        return ByzantineNode(honest) { vote in
+        return ByzantineNode(honest, sponsor: try AccountKey(keccak256([98]))) { vote in
             SignedVote(vote: vote, validator: key.address, signature: NodeSignature(r: .zero, s: .zero))
         }
     }

@@ -24,6 +24,7 @@ extension Processes {
                 Release(commit: "1ac9b16", storeVersion: nil, isFixture: false),
                 Release(commit: "2fe3f50", storeVersion: nil, isFixture: false),
                 Release(commit: "87dd4ef", storeVersion: nil, isFixture: false),
+                Release(commit: "d302d58", storeVersion: nil, isFixture: false),
             ]
 
             var testDescription: String { commit }

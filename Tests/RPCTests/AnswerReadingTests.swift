@@ -137,7 +137,7 @@ import Testing
     /// One block for each kind of transaction.
     private static func blocksOfAllKinds() throws -> [EthereumBlock] {
         let blocks = try recordedBlocks(RecordedChain.Source.all[1])
-        return try Transaction.Kind.allCases.map { kind in
+        return try Transaction.Kind.ethereum.map { kind in
             try #require(blocks.last { $0.transactions.contains { $0.kind == kind } && $0.transactions.count < 9 })
         }
     }

@@ -34,8 +34,11 @@ import Testing
         // A refused proposal comes without the list that says whom it pays.
         case .wrongReward where level == .proposal: "do not follow from its transactions and the reward"
         case .wrongReward: "but it pays the proposer's reward to somebody else"
-        case .wrongStorageWrite where level == .proposal: "do not follow from its transactions and the reward"
-        case .wrongStorageWrite: "but it lists a change that its transactions did not make"
+        case .wrongStorageWrite where level == .proposal, .wrongFeePayer where level == .proposal:
+            "do not follow from its transactions and the reward"
+        case .forgedFeePayer: "but one of its transactions charges a fee payer that has not signed it"
+        case .replacedKey: "but one of its transactions is signed by a key that its sender does not have"
+        case .wrongStorageWrite, .wrongFeePayer: "but it lists a change that its transactions did not make"
         case .wrongProposer: "but it was another validator's turn"
         case .fork, .crossRoundFork: "Two blocks were sealed at height"
         case .equivocatingProposer: "made two proposals"

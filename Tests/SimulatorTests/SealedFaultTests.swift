@@ -20,6 +20,7 @@ struct BlockFaultExample: Sendable, CustomTestStringConvertible {
     static let rules: [(Injection.Fault, String)] = [
         (.wrongStateRoot, "stateRoot"), (.hiddenMint, "stateRoot"), (.wrongStorageWrite, "accessListRoot"),
         (.wrongReward, "accessListRoot"), (.overspend, "balance"), (.nonceReplay, "nonce"),
+        (.wrongFeePayer, "accessListRoot"), (.forgedFeePayer, "feePayerKey"), (.replacedKey, "senderKey"),
         (.badTransactionSignature, "transactionSignature"),
     ]
 

@@ -15,10 +15,11 @@ LASTS = (1, 8)
 NOTICE = "15s"
 SEALED_FAULTS = (
     "wrong-state-root", "bad-transaction-signature", "nonce-replay", "overspend", "wrong-reward", "hidden-mint",
-    "wrong-storage-write", "fork", "cross-round-fork")
+    "wrong-storage-write", "wrong-fee-payer", "forged-fee-payer", "replaced-key", "fork", "cross-round-fork")
 PROPOSAL_FAULTS = (
     "wrong-state-root", "wrong-transactions-root", "bad-transaction-signature", "nonce-replay", "overspend",
-    "wrong-reward", "hidden-mint", "wrong-proposer", "wrong-storage-write")
+    "wrong-reward", "hidden-mint", "wrong-proposer", "wrong-storage-write", "wrong-fee-payer", "forged-fee-payer",
+    "replaced-key")
 CONDUCT_FAULTS = (
     "equivocating-proposer", "double-commit", "amnesia", "silent-validator", "silent-proposer", "unjustified-proposal",
     "lying-ranger", "too-few-seals")

@@ -14,6 +14,17 @@ public struct AccountSignature: Hashable, Sendable {
         self.yParity = yParity
     }
 
+    /// r‖s‖v in 65 bytes; nil for another length, or another `v` than these two.
+    ///
+    /// - Parameter evenV: What `v` is where y is even, 0 or 27; one more says odd.
+    public init?(packed bytes: Bytes, evenV: UInt8) {
+        guard bytes.count == Self.packedBytes, bytes[64] &- evenV <= 1 else { return nil }
+        self.init(
+            r: UInt256(bigEndian: bytes[..<32]), s: UInt256(bigEndian: bytes[32..<64]), yParity: bytes[64] != evenV)
+    }
+
+    public static let packedBytes = 65
+
     /// Whether `s` is at most half of the curve's order (EIP-2), so that no second form of this signature counts.
     public var isLowS: Bool { s <= Self.halfOrder }
 
@@ -27,13 +38,16 @@ public struct AccountSignature: Hashable, Sendable {
 /// The secret of an account, on secp256k1.
 public struct AccountKey: Sendable {
     public let secret: Hash32
-    public let address: Address
+    /// What its signatures recover to.
+    public let signer: AccountSigner
+
+    public var address: Address { signer.address }
 
     /// - Throws: `.secretOutOfRange` unless 1 ≤ `secret` < n.
     public init(_ secret: Hash32) throws(KeyError) {
         guard let point = Secp256k1.publicKey(of: secret.bytes) else { throw .secretOutOfRange }
         self.secret = secret
-        self.address = Address(lastBytesOf: keccak256(Secp256k1.serialize(point)))
+        signer = AccountSigner(point: Secp256k1.serialize(point))
     }
 
     /// Signs a 32-byte digest as it is. Deterministic (RFC 6979), always with low s (EIP-2).

@@ -33,6 +33,13 @@ enum Secp256k1 {
         serialize(point, byteCount: 33, form: SECP256K1_EC_COMPRESSED)
     }
 
+    /// x‖y of a compressed point; nil where the curve has no such point.
+    static func decompress(_ compressed: Bytes) -> Bytes? {
+        var point = secp256k1_pubkey()
+        return unsafe secp256k1_ec_pubkey_parse(context, &point, compressed, compressed.count) == 1
+            ? serialize(point) : nil
+    }
+
     private static func serialize(_ point: secp256k1_pubkey, byteCount: Int, form: Int32) -> Bytes {
         unsafe Bytes(unsafeUninitializedCapacity: byteCount) { buffer, count in
             count = byteCount

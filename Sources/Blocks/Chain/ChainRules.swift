@@ -36,6 +36,7 @@ public struct RewardSplit: Hashable, Sendable {
 /// | 6 | the council votes on the chain's parameters too (`hasParameterVotes`), on chains that were made so. |
 /// | 7 | members have stakes, and who contributes is paid (`economy`), on chains that were made so. |
 /// | 8 | other chains can stand below it (`canHaveChildren`), or it below another (`parent`), on chains that were made so. |
+/// | 9 | Klaytn's transactions, account keys and precompiled contracts (`hasKlaytnTransactions`), on chains that were made so. |
 public struct ChainRules: Hashable, Sendable {
     /// At most `Transaction.chainIDMax`.
     public var chainID: UInt64
@@ -76,6 +77,8 @@ public struct ChainRules: Hashable, Sendable {
     public var canHaveChildren: Bool
     /// The chain that this one stands below; nil for most.
     public var parent: ParentTerms?
+    /// Whether Klaytn's types of transactions count beside Ethereum's, and accounts can change their keys.
+    public var hasKlaytnTransactions: Bool
 
     /// Ethereum's limit.
     public static let codeBytesUsual = 24_576
@@ -102,7 +105,8 @@ public struct ChainRules: Hashable, Sendable {
         codeBytesMax: Int = Self.codeBytesUsual,
         economy: EconomyRules? = nil,
         canHaveChildren: Bool = false,
-        parent: ParentTerms? = nil
+        parent: ParentTerms? = nil,
+        hasKlaytnTransactions: Bool = false
     ) {
         self.chainID = chainID
         self.transactionGasMax = transactionGasMax
@@ -124,6 +128,7 @@ public struct ChainRules: Hashable, Sendable {
         self.economy = economy
         self.canHaveChildren = canHaveChildren
         self.parent = parent
+        self.hasKlaytnTransactions = hasKlaytnTransactions
     }
 
     /// keccak(rlp(rules)): the genesis block carries it, so that chains with other rules have another genesis.
@@ -133,6 +138,7 @@ public struct ChainRules: Hashable, Sendable {
     ///
     /// The lowest that has all the rules in use, so that a chain keeps its hash when versions are added.
     public var version: UInt64 {
+        if hasKlaytnTransactions { return 9 }
         if hasNeighbours { return 8 }
         if economy != nil { return 7 }
         if hasParameterVotes { return 6 }
@@ -144,7 +150,7 @@ public struct ChainRules: Hashable, Sendable {
     public var hasNeighbours: Bool { canHaveChildren || parent != nil }
 
     /// Those that this program knows.
-    public static let versions: ClosedRange<UInt64> = 2...8
+    public static let versions: ClosedRange<UInt64> = 2...9
 
     /// The rules once `version` is taken up, on a chain whose genesis has this base fee.
     public func taking(up version: UInt64, baseFeeAtGenesis: UInt256) -> ChainRules {
@@ -186,6 +192,7 @@ extension ChainRules: RLPEncodable {
             } else if let economy {
                 list.append(economy)
             }
+            if version >= 9 { list.append(hasKlaytnTransactions) }
         }
     }
 }

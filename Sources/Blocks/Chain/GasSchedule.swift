@@ -23,6 +23,14 @@ public enum GasSchedule {
     public static let authorizationRefund: Gas = 12_500
     /// Each blob (EIP-4844), in blob gas.
     public static let blob: Gas = 1 << 17
+
+    // Klaytn's types (klaytn.md).
+    public static let feePayer: Gas = 10_000
+    public static let sharedFee: Gas = 15_000
+    /// Each public key of an account update.
+    public static let installedKey: Gas = 20_000
+    /// Each signature of sender or fee payer but the first.
+    public static let furtherSignature: Gas = 15_000
 }
 
 extension Transaction.Content {
@@ -53,8 +61,8 @@ extension Transaction.Content {
 
 extension Transaction {
     /// What the transaction costs before its first opcode. It counts the data anew at each call.
-    public var intrinsicGas: Gas { content.intrinsicGas }
+    public var intrinsicGas: Gas { content.intrinsicGas + (klaytn?.fields.furtherGas ?? 0) }
 
     /// The least that the transaction is charged, by its data alone (EIP-7623). The gas limit must cover it too.
-    public var floorGas: Gas { content.floorGas }
+    public var floorGas: Gas { content.floorGas + (klaytn?.fields.furtherFloorGas ?? 0) }
 }

@@ -147,11 +147,14 @@ public struct Genesis: Sendable {
 
     /// Accounts that follow from the rules, whatever a description says of them.
     public static func accounts(impliedBy rules: ChainRules, _ council: Council) -> [GenesisAccount] {
-        (rules.hasCouncilVotes ? [CouncilSlots.account(of: council, keepsHistory: rules.economy != nil)] : [])
+        let natives: [(isThere: Bool, address: Address)] = [
+            (rules.canHaveChildren, SystemAddress.chainRegistry), (rules.hasNeighbours, SystemAddress.mailbox),
+            (rules.hasKlaytnTransactions, SystemAddress.accountKeys),
+        ]
+        return (rules.hasCouncilVotes ? [CouncilSlots.account(of: council, keepsHistory: rules.economy != nil)] : [])
             + (rules.isForDevelopment ? Operators.accounts : [])
             + (rules.economy.map { StakingSlots.accounts(of: council, under: $0) } ?? [])
-            + (rules.canHaveChildren ? [.native(SystemAddress.chainRegistry)] : [])
-            + (rules.hasNeighbours ? [.native(SystemAddress.mailbox)] : [])
+            + natives.filter(\.isThere).map { GenesisAccount.native($0.address) }
     }
 
     private static func check(_ rules: ChainRules, gasLimit: Gas) throws(GenesisError) {

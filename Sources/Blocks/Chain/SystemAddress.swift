@@ -41,6 +41,15 @@ public enum SystemAddress {
     /// Carries calls and value to the chains above and below this one, and from them; native.
     public static let mailbox = native(7)
 
+    /// Keeps the keys of accounts that have changed theirs, on chains with Klaytn's transactions; native.
+    public static let accountKeys = native(8)
+
+    /// Klaytn's precompiled contracts, on the same chains.
+    public static let vmLog = low(0x3fd), feePayer = low(0x3fe), validateSender = low(0x3ff)
+
+    /// What Klaytn keeps for precompiled contracts, Ethereum's among them.
+    public static let precompiles: ClosedRange<Address> = low(1)...validateSender
+
     /// The native contracts of every chain, in ascending order of address.
     public static let natives = [rewards]
 
@@ -48,7 +57,7 @@ public enum SystemAddress {
     /// solc refuse to call where that is so. It is never run; the opcode INVALID would halt it.
     public static let nativeCode: Bytes = [0xfe]
 
-    private static func native(_ position: UInt8) -> Address {
-        Address(word0: 0, word1: 0, word2: 0x0400 + UInt32(position))
-    }
+    private static func native(_ position: UInt8) -> Address { low(0x0400 + UInt32(position)) }
+
+    private static func low(_ number: UInt32) -> Address { Address(word0: 0, word1: 0, word2: number) }
 }

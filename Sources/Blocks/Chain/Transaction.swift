@@ -1,16 +1,19 @@
 public import Crypto
 public import Primitives
 
-/// A signed transaction of one of Ethereum's five kinds. Immutable, so its hash is computed once.
+/// A signed transaction of one of Ethereum's five kinds, or of Klaytn's types. Immutable, so its hash is computed once.
 ///
 /// The bytes it came in are not kept: the decoder takes canonical input only, so encoding gives them back.
 /// Whether it may run is asked of `check(under:)` and, where the state matters, of validation.
 public struct Transaction: Sendable {
-    /// What was signed.
+    /// What was signed; of a transaction of Klaytn, what Ethereum has words for.
     public let content: Content
+    /// The sender's; the first, where it has several.
     public let signature: AccountSignature
     /// keccak(envelope).
     public let hash: Hash32
+    /// Nil in Ethereum's kinds.
+    public let klaytn: KlaytnPart?
 
     /// The longest envelope that is decoded.
     ///
@@ -24,8 +27,8 @@ public struct Transaction: Sendable {
     /// An account's nonce stops at 2⁶⁴ − 1, so a transaction's is at most one less (EIP-2681).
     public static let nonceMax = UInt64.max - 1
 
-    /// - Precondition: A typed transaction has a chain id, none is above `chainIDMax`, and blob and set-code
-    ///   transactions have a recipient: others have no encoding.
+    /// - Precondition: The kind is Ethereum's, a typed transaction has a chain id, none is above `chainIDMax`, and blob and
+    ///   set-code transactions have a recipient: others have no encoding.
     public init(_ content: Content, signature: AccountSignature) {
         let kind = content.kind
         precondition(kind == .legacy || content.chainID != nil, "a typed transaction has a chain id")
@@ -53,10 +56,11 @@ public struct Transaction: Sendable {
     }
 
     /// For the decoder, which has the envelope at hand. `content` is normalized, and `hash` that of its envelope.
-    init(decoded content: Content, signature: AccountSignature, hash: Hash32) {
+    init(decoded content: Content, signature: AccountSignature, hash: Hash32, klaytn: KlaytnPart? = nil) {
         self.content = content
         self.signature = signature
         self.hash = hash
+        self.klaytn = klaytn
     }
 
     /// Signs `content` with the key of the account that sends it. The preconditions of `init` hold.
@@ -93,12 +97,16 @@ public struct Transaction: Sendable {
     }
 
     /// The hash that the sender signed.
-    public var signingHash: Hash32 { content.signingHash }
+    public var signingHash: Hash32 { klaytn?.fields.signingHash ?? content.signingHash }
 
-    /// The account that signed: the sender.
+    /// The account that signed: the sender. A transaction of Klaytn names it, and the state tells whether its keys have signed.
     ///
-    /// - Throws: `.signatureOutOfRange`, `.highS` (EIP-2) or `.unrecoverable`.
+    /// - Throws: `.signatureOutOfRange`, `.highS` (EIP-2), `.unrecoverable` or `.badSignature`.
     public func recoverSender() throws(TransactionError) -> Address {
+        if let klaytn {
+            _ = try klaytn.signers()
+            return klaytn.fields.from
+        }
         guard !signature.r.isZero, !signature.s.isZero, signature.r < Transaction.curveOrder,
             signature.s < Transaction.curveOrder
         else { throw .signatureOutOfRange }
@@ -113,7 +121,7 @@ public struct Transaction: Sendable {
     /// address zero is written with one more bit, since nothing at all is what other chains have in place of a signature.
     public var claimedSender: Address? {
         let address = Address(lastBytesOf: signature.r.hash)
-        guard signature.s.isZero, !signature.yParity, !signature.r.isZero else { return nil }
+        guard signature.s.isZero, !signature.yParity, !signature.r.isZero, klaytn == nil else { return nil }
         return signature.r == Self.claim(of: address) ? address : nil
     }
 

@@ -2,25 +2,6 @@ import Crypto
 public import Primitives
 
 extension Transaction {
-    /// The first byte of the envelope (EIP-2718); a legacy transaction has none.
-    public enum Kind: UInt8, CaseIterable, Hashable, Sendable {
-        case legacy = 0
-        /// EIP-2930
-        case accessList = 1
-        /// EIP-1559
-        case dynamicFee = 2
-        /// EIP-4844, without its sidecar
-        case blob = 3
-        /// EIP-7702
-        case setCode = 4
-
-        /// Whether the kind has one gas price in place of a fee cap and a tip.
-        public var hasGasPrice: Bool { self == .legacy || self == .accessList }
-
-        /// Whether the kind may have no recipient.
-        public var mayCreate: Bool { self != .blob && self != .setCode }
-    }
-
     /// What a transaction says, before it is signed.
     public struct Content: Hashable, Sendable {
         public var kind: Kind
@@ -113,6 +94,7 @@ extension Transaction.Content {
     }
 
     private func startEnvelope() -> RLPEncoder {
+        precondition(!kind.isKlaytn, "Klaytn's types are encoded by KlaytnTransaction")
         var encoder = RLPEncoder(capacity: 160 + data.count)
         // A type stands before the list as it is; as an integer below 0x80 it is its own encoding.
         if kind != .legacy { encoder.append(UInt64(kind.rawValue)) }

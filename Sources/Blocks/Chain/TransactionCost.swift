@@ -1,8 +1,8 @@
 public import Primitives
 
 extension Transaction {
-    /// What the sender must own for the transaction to run: all gas and blob gas at the highest price, and the value.
-    /// Nil if that does not fit 256 bits, which no balance reaches.
+    /// What the sender must own for the transaction to run: all gas and blob gas at the highest price, and the value,
+    /// less `feePayerCostMax`. Nil if that does not fit 256 bits, which no balance reaches.
     public var costMax: UInt256? {
         let gas = maxFeePerGas.multipliedReportingOverflow(by: UInt256(gasLimit))
         var cost = gas.partialValue.addingReportingOverflow(value)
@@ -13,6 +13,13 @@ extension Transaction {
             cost = cost.partialValue.addingReportingOverflow(blobs.partialValue)
             guard !blobs.overflow, !cost.overflow else { return nil }
         }
-        return cost.partialValue
+        return klaytn == nil ? cost.partialValue : cost.partialValue - feePayerCostMax
+    }
+
+    /// What another account than the sender must own for it, in peb: its share of all gas.
+    public var feePayerCostMax: UInt256 {
+        guard let klaytn, klaytn.fields.feePayer != klaytn.fields.from else { return 0 }
+        let gas = maxFeePerGas.multipliedReportingOverflow(by: UInt256(gasLimit))
+        return klaytn.fields.feePayerShare(of: gas.overflow ? .max : gas.partialValue)
     }
 }

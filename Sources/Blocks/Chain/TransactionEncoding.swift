@@ -4,7 +4,7 @@ public import Primitives
 extension Transaction {
     /// The bytes that are hashed and sent (EIP-2718).
     public var envelope: Bytes {
-        content.envelope(signature: signature)
+        klaytn?.envelope ?? content.envelope(signature: signature)
     }
 
     /// Decodes a whole envelope. Canonical input only, and nothing behind it.
@@ -17,6 +17,8 @@ extension Transaction {
         }
         if first >= 0xc0 {
             try self.init(legacy: envelope)
+        } else if KlaytnType(rawValue: first) != nil {
+            try self.init(klaytn: envelope)
         } else {
             guard first != 0, let kind = Kind(rawValue: first) else { throw .unknownKind(first) }
             try self.init(kind, typed: envelope)

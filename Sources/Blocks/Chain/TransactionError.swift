@@ -14,11 +14,17 @@ public enum TransactionError: Error, Equatable, Sendable {
     case invalidParity(UInt64)
     case chainIDTooLarge(UInt64)
     case missingRecipient(Transaction.Kind)
+    case unsigned(TransactionParty)
+    case tooManySignatures(Int)
+    /// Klaytn's types have no signatures from before EIP-155.
+    case chainlessV(UInt64)
 
     // The signature.
     case signatureOutOfRange
     case highS
     case unrecoverable
+    /// Any of these three in a transaction of Klaytn.
+    case badSignature(of: TransactionParty, index: Int)
 
     // The rules.
     case kindNotAllowed(Transaction.Kind)
@@ -35,6 +41,8 @@ public enum TransactionError: Error, Equatable, Sendable {
     case blobVersion(Hash32)
     case blobFeeCap(baseFee: UInt256, feeCap: UInt256)
     case noAuthorizations
+    case field(KlaytnType.Field, expected: String, found: String)
+    case accountKey(KlaytnKeyError)
 }
 
 extension TransactionError: CustomStringConvertible {
@@ -49,9 +57,15 @@ extension TransactionError: CustomStringConvertible {
         case .invalidParity(let parity): "the signature's parity is \(parity), not 0 or 1"
         case .chainIDTooLarge(let chainID): "chain id \(chainID) is above \(Transaction.chainIDMax) (EIP-2294)"
         case .missingRecipient(let kind): "a \(kind) transaction must have a recipient"
+        case .unsigned(let party): "invalid \(party.rawValue): it has not signed"
+        case .tooManySignatures(let count): "\(count) signatures of one account; the limit is \(KlaytnKey.keysMax)"
+        case .chainlessV(let v): "V is \(v), not 35 + 2 × chain id + parity (EIP-155)"
         case .signatureOutOfRange: "r and s of the signature must be from 1 to the order of the curve"
         case .highS: "s of the signature is in the upper half (EIP-2)"
         case .unrecoverable: "no account has made this signature"
+        case .badSignature(let party, let index):
+            "invalid \(party.rawValue): no key has made its signature \(index), or s is in the upper half (EIP-2)"
+        case .kindNotAllowed(.klaytn(let type)): "\(type) takes a chain that was made with Klaytn's transactions"
         case .kindNotAllowed(let kind): "\(kind) transactions are not accepted on this chain"
         case .wrongChain(let expected, let found): "signed for chain \(found), this is chain \(expected)"
         case .gasLimitTooHigh(let limit, let found): "gas limit \(found) is above \(limit) (EIP-7825)"
@@ -68,6 +82,9 @@ extension TransactionError: CustomStringConvertible {
         case .blobFeeCap(let baseFee, let feeCap):
             "max fee per blob gas \(feeCap) is below the block's base fee \(baseFee)"
         case .noAuthorizations: "a set-code transaction without authorizations"
+        case .field(let field, let expected, let found):
+            "invalid \(field.rawValue): expected \(expected), found \(found)"
+        case .accountKey(let error): "invalid account key: \(error)"
         }
     }
 }

@@ -141,7 +141,7 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
         }
         return BlockEffects(
             gasUsed: gasUsed, blobGasUsed: blobGasUsed, receipts: receipts, senders: senders,
-            changes: journal.changes(), accessList: accessList)
+            changes: journal.changes(), accessList: accessList, remarks: journal.remarks)
     }
 
     /// Notes in the access list what was done since the last note.
@@ -175,6 +175,7 @@ public struct BlockEffects: Sendable {
     public let senders: [Address]
     public let changes: StateChanges
     public let accessList: BlockAccessList
+    public let remarks: [ContractRemark]
 }
 
 extension Gas {

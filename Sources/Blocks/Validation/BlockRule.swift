@@ -14,8 +14,15 @@ public enum BlockRule: String, CaseIterable, Hashable, Sendable {
     case transactionSignature, chainID, transactionKind, transactionGasLimit, intrinsicGas, feeCap
     /// Initcode longer than EIP-3860 allows; blobs that EIP-4844 does not; no authorization where EIP-7702 wants one.
     case initCode, blobs, authorizations
+    /// A field that a type of Klaytn does not allow; a key that the account cannot be given, which may depend on the state.
+    case transactionField, accountKey
     // The body, against the state.
     case nonce, balance, blockGas, senderNotEOA
+    /// Other keys have signed than the account has.
+    case senderKey, feePayerKey
+    case feePayerBalance
+    /// A transfer of Klaytn to code, or an execution of none.
+    case recipient
     // What the header says came of it.
     case stateRoot, receiptsRoot, logsBloom, accessListRoot
     /// All accounts together have more or less than was made and not burnt.

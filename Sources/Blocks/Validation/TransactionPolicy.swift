@@ -15,6 +15,8 @@ public struct TransactionPolicy: Hashable, Sendable {
     /// Where fees are divided at the end of the block instead of being burnt and given to the proposer at once; nil
     /// elsewhere.
     public var economy: EconomyRules?
+    /// Whether Klaytn's types count, and with them the keys of accounts.
+    public var takesKlaytn: Bool = false
 
     public init(gasMax: Gas?, blobsMax: Int, takesClaims: Bool = false, economy: EconomyRules? = nil) {
         self.gasMax = gasMax
@@ -27,6 +29,7 @@ public struct TransactionPolicy: Hashable, Sendable {
     public init(_ rules: ChainRules) {
         self.init(
             gasMax: rules.transactionGasMax, blobsMax: 0, takesClaims: rules.isForDevelopment, economy: rules.economy)
+        takesKlaytn = rules.hasKlaytnTransactions
         if rules.parent != nil { envelopeBytesMax = Self.shownBytesMax }
     }
 

@@ -66,7 +66,7 @@ public struct TransactionRules: Sendable {
             try check(transaction)
             if policy.takesClaims, let claimed = transaction.claimedSender { return claimed }
             // EIP-2: s in the lower half, so that nobody but the sender can give the transaction another hash.
-            guard let known else { return try transaction.recoverSender() }
+            guard let known, transaction.klaytn == nil else { return try transaction.recoverSender() }
             guard transaction.signature.isLowS else { throw .highS }
             return known
         } catch {
@@ -85,6 +85,7 @@ public struct TransactionRules: Sendable {
         if let chainID = transaction.chainID, chainID != block.chainID {
             throw .wrongChain(expected: block.chainID, found: chainID)
         }
+        try transaction.klaytn?.fields.checkFields()
         try checkGas(of: transaction)
         try checkFees(of: transaction)
         // EIP-2681
@@ -107,6 +108,7 @@ public struct TransactionRules: Sendable {
         case .blob: policy.blobsMax > 0
         // EIP-7702
         case .setCode: block.fork >= .prague
+        case .klaytn: policy.takesKlaytn
         }
     }
 
@@ -168,6 +170,13 @@ extension BlockFault {
             case .blobFeeCap(let baseFee, let feeCap):
                 (.blobs, "a blob fee cap of at least \(baseFee)", "\(feeCap)")
             case .noAuthorizations: (.authorizations, "an authorization", "none")
+            case .field(let field, let expected, let found): (.transactionField, "\(field.rawValue) \(expected)", found)
+            case .accountKey(let error): (.accountKey, PartyBreach.validKey, "\(error)")
+            case .badSignature(let party, let index):
+                (
+                    .transactionSignature, "a key that has made it",
+                    "none for signature \(index) of the \(party.rawValue)"
+                )
             case .highS: (.transactionSignature, "s in the lower half", "s \(transaction.signature.s)")
             // Of the others, which are found while a transaction is decoded, a block has none.
             default:

@@ -2,61 +2,6 @@ public import Chain
 public import EVM
 public import Primitives
 
-/// Where a transaction runs: its block, and what the transactions before it have left of that.
-public struct TransactionContext: Sendable {
-    public var block: BlockEnvironment
-    public var policy: TransactionPolicy
-    public var natives: NativeContracts
-    /// Gas that the transactions before have not used.
-    public var gasLeft: Gas
-    /// Blob gas that they have not used (EIP-4844).
-    public var blobGasLeft: Gas
-    /// The transaction's position in the block, which a fault names.
-    public var index: Int
-    /// Precompiled contracts that stand elsewhere than the fork says; none in any block.
-    public var precompileMoves: PrecompileMoves
-    /// Whether transfers of value are in the effects' logs too; they are not in any block.
-    public var logsTransfers: Bool
-    /// Rules against the state that it need not keep. None in any block; but clients ask what a contract would do if it
-    /// could send.
-    ///
-    /// Without `.balance` a sender who has too little ends with nothing, while the recipient gets all. Without `.nonce`
-    /// its nonce becomes the greater of its own and the transaction's plus one.
-    public var exemptions: Set<BlockRule>
-
-    public init(
-        in block: BlockEnvironment, policy: TransactionPolicy, natives: NativeContracts = .none, gasLeft: Gas,
-        blobGasLeft: Gas = 0, index: Int = 0, precompileMoves: PrecompileMoves = .none, logsTransfers: Bool = false,
-        exemptions: Set<BlockRule> = []
-    ) {
-        self.block = block
-        self.policy = policy
-        self.natives = natives
-        self.gasLeft = gasLeft
-        self.blobGasLeft = blobGasLeft
-        self.index = index
-        self.precompileMoves = precompileMoves
-        self.logsTransfers = logsTransfers
-        self.exemptions = exemptions
-    }
-}
-
-/// What came of a transaction. What it returned is in the machine's output.
-public struct TransactionOutcome: Sendable {
-    public let status: Outcome.Status
-    /// What the sender paid for: execution less refunds, or the floor.
-    public let gasUsed: Gas
-    /// The same before anything was given back: a lower limit than this cannot do.
-    public let peakGasUsed: Gas
-    public let blobGasUsed: Gas
-    /// The contract that a successful creation made.
-    public let created: Address?
-    /// What it read and wrote, and the logs it left.
-    public let effects: TransactionEffects
-
-    public var succeeded: Bool { status == .success }
-}
-
 /// Runs a transaction that keeps the `TransactionRules`: checks it against the state, takes the gas, carries out
 /// EIP-7702's authorizations, runs the message, returns what gas is left, and pays the tip. The base fee is burned.
 ///
@@ -110,21 +55,22 @@ private struct TransactionRun {
     func apply<State: StateReader>(
         to journal: inout Journal<State>, executing execute: Execution<State>
     ) throws(ValidationFailure<State.Failure>) -> TransactionOutcome {
-        let payer: Account
-        let payerCode: Bytes
+        let account: Account
+        let code: Bytes
         do throws(State.Failure) {
-            payer = try journal.peek(sender) ?? Account()
-            payerCode = try journal.code(of: payer)
+            account = try journal.peek(sender) ?? Account()
+            code = try journal.code(of: account)
         } catch {
             throw .unreadable(error)
         }
         do throws(BlockFault) {
-            try check(payer, code: payerCode)
+            try check(account, code: code)
         } catch {
             throw .invalid(error)
         }
+        if context.policy.takesKlaytn { try checkParties(on: &journal) }
         do throws(State.Failure) {
-            return try run(payer, on: &journal, executing: execute)
+            return try run(account, on: &journal, executing: execute)
         } catch {
             throw .unreadable(error)
         }
@@ -141,7 +87,7 @@ private struct TransactionRun {
     }
 
     /// The rules of a transaction that depend on the state before it.
-    private func check(_ payer: Account, code: Bytes) throws(BlockFault) {
+    private func check(_ account: Account, code: Bytes) throws(BlockFault) {
         try demand(
             .blockGas, transaction.gasLimit <= context.gasLeft,
             expected: "at most the \(context.gasLeft) gas that the block has left",
@@ -151,11 +97,11 @@ private struct TransactionRun {
             expected: "at most the \(context.blobGasLeft) blob gas that the block has left",
             found: "\(transaction.blobGas)")
         try demand(
-            .nonce, transaction.nonce == payer.nonce, expected: "\(payer.nonce)", found: "\(transaction.nonce)")
+            .nonce, transaction.nonce == account.nonce, expected: "\(account.nonce)", found: "\(transaction.nonce)")
         let cost = transaction.costMax
         try demand(
-            .balance, cost.map { $0 <= payer.balance } ?? false,
-            expected: "a balance of at least \(cost?.inKLAY ?? "2^256 peb")", found: payer.balance.inKLAY)
+            .balance, cost.map { $0 <= account.balance } ?? false,
+            expected: "a balance of at least \(cost?.inKLAY ?? "2^256 peb")", found: account.balance.inKLAY)
         // EIP-3607, and EIP-7702's exception for an account that has lent its name to code.
         try demand(
             .senderNotEOA, code.isEmpty || isDelegation(code) || transaction.claimedSender != nil,
@@ -163,40 +109,77 @@ private struct TransactionRun {
             found: "\(code.count) bytes of code")
     }
 
+    /// The same of keys, recipient and fee payer.
+    private func checkParties<State: StateReader>(
+        on journal: inout Journal<State>
+    ) throws(ValidationFailure<State.Failure>) {
+        var broken: (rule: BlockRule, expected: String, found: String)?
+        do throws(State.Failure) {
+            broken = try journal.breach(by: transaction, from: sender)?.terms
+            if broken == nil, let payer = transaction.feePayer {
+                let (need, balance) = (transaction.feePayerCostMax, try journal.peek(payer)?.balance ?? 0)
+                if need > balance {
+                    broken = (.feePayerBalance, "a balance of at least \(need.inKLAY)", balance.inKLAY)
+                }
+            }
+        } catch {
+            throw .unreadable(error)
+        }
+        guard let (rule, expected, found) = broken, !context.exemptions.contains(rule) else { return }
+        throw .invalid(BlockFault(rule: rule, expected: expected, found: found, transactionIndex: context.index))
+    }
+
     /// Raises the nonce, and takes the gas of the whole limit and the blobs.
     private func charge<State: StateReader>(
-        _ payer: Account, on journal: inout Journal<State>
+        _ account: Account, on journal: inout Journal<State>
     ) throws(State.Failure) -> Payment {
-        var after = payer
+        var after = account
         // Equal to the account's nonce plus one, but for an exemption. Only by that can it wrap:
         // no nonce in a block is above 2^64 - 2 (EIP-2681).
-        after.nonce = payer.nonce == .max ? 0 : max(payer.nonce, transaction.nonce &+ 1)
+        after.nonce = account.nonce == .max ? 0 : max(account.nonce, transaction.nonce &+ 1)
         let cost = price.timesSaturating(transaction.gasLimit).plusSaturating(blobFee)
+        let share = transaction.feePayerCostMax
         // Each is less than what it stands beside only by an exemption.
-        let paid = min(cost, payer.balance)
-        after.balance = payer.balance - paid
+        let paid = min(cost.lessened(by: share), account.balance)
+        after.balance = account.balance - paid
         let lent = transaction.value.lessened(by: after.balance)
         after.balance = after.balance + lent
         try journal.setAccount(sender, to: after)
-        return Payment(paid: paid, lent: lent)
+        guard !share.isZero, let payer = transaction.feePayer else { return Payment(paid: paid, lent: lent) }
+        var sponsor = try journal.account(payer) ?? Account()
+        let sponsored = min(share, sponsor.balance)
+        sponsor.balance = sponsor.balance - sponsored
+        try journal.setAccount(payer, to: sponsor)
+        return Payment(paid: paid, lent: lent, sponsored: sponsored)
     }
 
-    /// What the sender has given before the message runs.
+    /// What was given before the message runs.
     private struct Payment {
+        /// By the sender.
         let paid: UInt256
         /// What was added so that the value can move although the sender does not have it.
         let lent: UInt256
+        /// By another account.
+        var sponsored: UInt256 = 0
     }
 
     private var blobFee: UInt256 {
         context.block.blobBaseFee.timesSaturating(transaction.blobGas)
     }
 
+    private static let klaytnPrecompiles: [Address] = [
+        SystemAddress.vmLog, SystemAddress.feePayer, SystemAddress.validateSender,
+    ]
+
     /// What counts as accessed before the first opcode (EIP-2929, EIP-2930, EIP-3651).
     private func warm<State: StateReader>(_ journal: inout Journal<State>) {
         journal.warm(sender)
         if context.block.fork >= .shanghai { journal.warm(context.block.beneficiary) }
         if let recipient = transaction.to { journal.warm(recipient) }
+        if context.policy.takesKlaytn, transaction.gasLimit > GasSchedule.transaction {
+            if let payer = transaction.feePayer { journal.warm(payer) }
+            for precompile in Self.klaytnPrecompiles { journal.warm(precompile) }
+        }
         for entry in transaction.accessList {
             journal.warm(entry.address)
             for key in entry.storageKeys { journal.warm(entry.address, slot: UInt256(key)) }
@@ -213,6 +196,8 @@ private struct TransactionRun {
             let account = try journal.account(authority)
             let code = try journal.code(of: account)
             guard code.isEmpty || isDelegation(code), (account?.nonce ?? 0) == authorization.nonce else { continue }
+            // A key that was replaced has no say any more.
+            if context.policy.takesKlaytn, try !journal.key(of: authority).isLegacy { continue }
             // The intrinsic gas is that of a new account.
             if account != nil { journal.addRefund(Int64(GasSchedule.authorizationRefund)) }
             var after = account ?? Account()
@@ -223,26 +208,37 @@ private struct TransactionRun {
         }
     }
 
+    private func updateKey<State: StateReader>(on journal: inout Journal<State>) throws(State.Failure) {
+        guard transaction.klaytn?.fields.type.purpose == .accountUpdate else { return }
+        let old = try journal.key(of: sender)
+        for (slot, word) in old.after(transaction).writes(for: sender, replacing: old) {
+            try journal.setStorage(SystemAddress.accountKeys, slot, to: word)
+        }
+    }
+
     // MARK: The message, and after
 
     private func run<State: StateReader>(
-        _ payer: Account, on journal: inout Journal<State>, executing execute: Execution<State>
+        _ account: Account, on journal: inout Journal<State>, executing execute: Execution<State>
     ) throws(State.Failure) -> TransactionOutcome {
-        let payment = try charge(payer, on: &journal)
+        let payment = try charge(account, on: &journal)
         warm(&journal)
         try delegate(on: &journal)
-        let environment = Environment(
+        try updateKey(on: &journal)
+        var environment = Environment(
             block: context.block, origin: sender, gasPrice: price, blobHashes: transaction.blobVersionedHashes,
             natives: context.natives, precompileMoves: context.precompileMoves,
             logsTransfers: context.logsTransfers)
+        environment.feePayer = transaction.feePayer ?? context.supposedFeePayer
         // The gas limit is below the intrinsic gas only where nobody asked for `.intrinsicGas`.
         let intrinsicGas = min(transaction.intrinsicGas(at: context.block.fork), transaction.gasLimit)
         let gas = transaction.gasLimit - intrinsicGas
         // The machine counts in 63 bits, which no code can use up: only a halt leaves nothing of them, and takes all.
         let spare = gas - min(gas, Gas(Int64.max))
-        let message = CallMessage(
+        var message = CallMessage(
             caller: sender, target: transaction.to.map { .call($0) } ?? .create(nonce: transaction.nonce),
             value: transaction.value, input: transaction.data, gas: gas - spare)
+        message.runsCode = transaction.klaytn?.fields.type.runsCode ?? true
         let outcome = try execute(&journal, message, environment)
         let gasLeft = outcome.gasLeft == 0 ? 0 : outcome.gasLeft + spare
         let gasUsed = gasUsed(gasLeft: gasLeft, refund: journal.refund)
@@ -271,7 +267,14 @@ private struct TransactionRun {
             try journal.setAccount(sender, to: account)
         }
         let owed = price.timesSaturating(gasUsed).plusSaturating(blobFee)
-        try journal.credit(sender, payment.paid.lessened(by: owed))
+        var rest = (payment.paid + payment.sponsored).lessened(by: owed)
+        if !payment.sponsored.isZero, let fields = transaction.klaytn?.fields, let payer = fields.feePayer {
+            // Divided once more, as Kaia does it: what each has paid in the end can be a peb off its share.
+            let back = fields.feePayerShare(of: rest)
+            try journal.credit(payer, back)
+            rest = rest - back
+        }
+        try journal.credit(sender, rest)
         if let economy = context.policy.economy {
             try journal.credit(SystemAddress.rewards, owed)
             guard succeeded, let recipient = transaction.to else { return }
@@ -287,7 +290,7 @@ private struct TransactionRun {
 private let delegationMark: Bytes = [0xef, 0x01, 0x00]
 
 /// Whether `code` only names the code to run in its place (EIP-7702).
-private func isDelegation(_ code: Bytes) -> Bool {
+public func isDelegation(_ code: Bytes) -> Bool {
     code.count == delegationMark.count + 20 && code.starts(with: delegationMark)
 }
 

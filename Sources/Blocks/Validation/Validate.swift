@@ -156,6 +156,7 @@ public struct BlockOutcome: Sendable {
     public let accessList: BlockAccessList
     public let accountTrie: TrieUpdate
     public let storageTries: [StorageTrieUpdate]
+    public let remarks: [ContractRemark]
 
     public var stateRoot: Hash32 { accountTrie.root }
 
@@ -165,6 +166,7 @@ public struct BlockOutcome: Sendable {
         senders = effects.senders
         changes = effects.changes
         accessList = effects.accessList
+        remarks = effects.remarks
         accountTrie = settlement.accountTrie
         storageTries = settlement.storageTries
     }

@@ -22,6 +22,8 @@ public struct ValidatedBlock: Sendable {
     /// The sender of each transaction.
     public var senders: [Address] { outcome.senders }
     public var changes: StateChanges { outcome.changes }
+    /// What its contracts have told the node's operator.
+    public var remarks: [ContractRemark] { outcome.remarks }
     /// What each transaction read and wrote; its root is in the block's extension.
     public var accessList: BlockAccessList { outcome.accessList }
     /// The account trie's new root, and its changed nodes.

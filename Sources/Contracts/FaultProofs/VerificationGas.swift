@@ -22,8 +22,9 @@ extension FaultProof {
             let seals = evidence.first.certificate.seals.count + evidence.second.certificate.seals.count
             gas += Gas(seals + evidence.votes.count) * WorkPrice.signature
         case .transaction(let evidence):
-            gas += evidence.accusation.gas + WorkPrice.sender
-            if evidence.execution != nil, let transaction = try? evidence.transaction() {
+            let transaction = try? evidence.transaction()
+            gas += evidence.accusation.gas + Gas(transaction?.signatureCount ?? 1) * WorkPrice.sender
+            if evidence.execution != nil, let transaction {
                 gas = gas.addingSaturating(transaction.gasLimit)
             }
         case .execution(let evidence):

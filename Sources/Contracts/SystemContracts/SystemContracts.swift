@@ -39,6 +39,10 @@ public enum SystemContracts {
         if rules.isForDevelopment {
             natives = natives.with(DeployedContract(Development()), at: SystemAddress.development)
         }
+        if rules.hasKlaytnTransactions {
+            natives = natives.with(DeployedContract(AccountKeys()), at: SystemAddress.accountKeys)
+            for precompile in KlaytnPrecompile.allCases { natives = natives.with(precompile, at: precompile.address) }
+        }
         return natives
     }
 

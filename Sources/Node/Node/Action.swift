@@ -1,5 +1,6 @@
 public import Chain
 public import Consensus
+public import EVM
 public import FaultProofs
 public import Primitives
 public import Ranger
@@ -79,6 +80,7 @@ public struct ProofRequest: Sendable {
 /// What goes to the log, as data: the host chooses words and level.
 public enum Note: Sendable, Hashable {
     case sealed(height: Height, round: UInt64, block: Hash32, transactions: Int)
+    case contractSaid(ContractRemark, height: Height)
     case roundChanged(height: Height, round: UInt64, why: String)
     case proposalRefused(height: Height, round: UInt64, proposer: Address, why: String)
     case conflict(Conflict)

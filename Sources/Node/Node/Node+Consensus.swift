@@ -205,8 +205,8 @@ extension Node {
             .sealed(
                 height: tail.height, round: certificate.round, block: tail.hash,
                 transactions: validated.block.transactions.count))
-        announce(pool.update(accounts: validated.changes.accounts.map { ($0.address, $0.after) }))
-        remember(changes: validated.changes)
+        for remark in validated.remarks { note(.contractSaid(remark, height: tail.height)) }
+        settlePool(after: validated.changes)
         sync.headMoved(to: tail.height)
         send(.sealed(certificate), to: table.numbers)
         tellFinds()

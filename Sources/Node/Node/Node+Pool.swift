@@ -53,7 +53,7 @@ extension Node {
         _ ready: inout [PooledTransaction]
     ) -> Result<Hash32, PoolRefusal> {
         do {
-            ready += try pool.add(current(entry), in: conditions)
+            ready += try pool.add(lateChanges.current(entry), in: conditions)
         } catch {
             return .failure(error)
         }
@@ -63,25 +63,11 @@ extension Node {
         return .success(entry.sent.transaction.hash)
     }
 
-    /// `entry` with its account as the latest blocks left it.
-    private func current(_ entry: OfferedTransaction) -> OfferedTransaction {
-        for changes in changedAccounts.reversed() {
-            guard let account = changes[entry.sent.sender] else { continue }
-            // Code that has come since only names other code: no contract is made where somebody has a key.
-            let isSameCode = account?.codeHash == entry.account?.codeHash
-            var current = entry
-            current.account = account
-            current.isFromContract = entry.isFromContract && isSameCode
-            return current
-        }
-        return entry
-    }
-
-    mutating func remember(changes: StateChanges) {
-        var accounts: [Address: Account?] = [:]
-        for change in changes.accounts { accounts[change.address] = .some(change.after) }
-        changedAccounts.append(accounts)
-        if changedAccounts.count > Self.changedBlocksMax { changedAccounts.removeFirst() }
+    /// Brings the pool up to a new block.
+    mutating func settlePool(after changes: StateChanges) {
+        let keys = changes.storage.filter { $0.address == SystemAddress.accountKeys }
+        announce(pool.update(accounts: changes.accounts.map { ($0.address, $0.after) }, keys: keys))
+        lateChanges.add(changes.accounts, keys: keys)
     }
 
     // MARK: Telling others

@@ -77,9 +77,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     /// What this node has found and not told yet; no more than the desk takes.
     var finds: [Find] = []
 
-    /// The accounts that the latest blocks changed, newest last: a look-up that was under way may be older.
-    var changedAccounts: [[Address: Account?]] = []
-    static var changedBlocksMax: Int { 8 }
+    var lateChanges = LateChanges()
     /// When clients' transactions are told again, and when queued ones are looked through.
     var reminderDue = Self.reminderPeriod
     var expiryDue = Self.expiryPeriod
@@ -203,10 +201,13 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         out.append(.cancelTimer(.blockDue))
     }
 
+    /// What the pool has recovered of the signatures in a block.
     func senders(of block: Block) -> [Hash32: Address] {
         var known: [Hash32: Address] = [:]
         for transaction in block.transactions {
-            if let sender = pool.sender(of: transaction.hash) { known[transaction.hash] = sender }
+            guard let pooled = pool.transaction(transaction.hash) else { continue }
+            known[transaction.hash] = pooled.sender
+            transaction.adoptSigners(of: pooled.transaction)
         }
         return known
     }

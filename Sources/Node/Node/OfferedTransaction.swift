@@ -1,6 +1,7 @@
 public import Chain
 public import EVM
 public import Primitives
+import Validation
 
 /// A transaction that is offered to the pool, with what is known of its sender at the head.
 public struct OfferedTransaction: Sendable, Hashable {
@@ -10,7 +11,11 @@ public struct OfferedTransaction: Sendable, Hashable {
     /// Whether the sender's code is more than the name of other code: then it may send nothing (EIP-3607, EIP-7702).
     public var isFromContract: Bool
     /// Who signed its authorizations (EIP-7702), as far as they recover.
-    public let authorities: [Address]
+    public var authorities: [Address]
+    /// The sender's.
+    var key: StoredKey = .legacy
+    /// Fee payer and recipient of a transaction of Klaytn, unless they are its sender.
+    var others: [Address: PartyState] = [:]
 
     public init(
         _ sent: SentTransaction, account: Account?, isFromContract: Bool = false, authorities: [Address] = []
@@ -19,6 +24,18 @@ public struct OfferedTransaction: Sendable, Hashable {
         self.account = account
         self.isFromContract = isFromContract
         self.authorities = authorities
+    }
+
+    /// Looks up what the pool has to know beside the sender's account on a chain with Klaytn's transactions.
+    public mutating func readParties<Failure: Error>(
+        account: (Address) throws(Failure) -> Account?, storage: (Address, UInt256) throws(Failure) -> UInt256
+    ) throws(Failure) {
+        key = try StoredKey(of: sent.sender) { (slot) throws(Failure) in try storage(SystemAddress.accountKeys, slot) }
+        for other in sent.otherParties {
+            let key = try StoredKey(of: other) { (slot) throws(Failure) in try storage(SystemAddress.accountKeys, slot)
+            }
+            others[other] = PartyState(try account(other), key: key)
+        }
     }
 
     /// Whether the sender has lent its name to other code (EIP-7702): others can spend what it has.

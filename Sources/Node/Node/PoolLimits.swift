@@ -7,6 +7,8 @@ public struct PoolLimits: Sendable, Hashable {
     public var slotBytes = 4 << 10
     /// Transactions of one sender that wait.
     public var perSenderMax = 1_024
+    /// Account updates among them: the key for each later one follows from all of these.
+    public var updatesPerSenderMax: Int = 64
     /// Transactions of all senders that wait behind a gap of nonces.
     public var queuedMax = 16_384
     /// How long one of these waits.

@@ -1,5 +1,6 @@
 public import Chain
 public import Primitives
+public import Validation
 
 /// Why the pool does not take a transaction; the texts are geth's, since libraries match on them.
 public enum PoolRefusal: Error, Sendable, Equatable, CustomStringConvertible {
@@ -30,6 +31,10 @@ public enum PoolRefusal: Error, Sendable, Equatable, CustomStringConvertible {
     case delegatedOutOfOrder
     /// It carries the authorization of an account with transactions of its own (EIP-7702).
     case authorityReserved(Address)
+    case breach(PartyBreach)
+    /// As `overdraft`; `waiting` is all that the fee payer has promised, and what its own transactions cost.
+    case feePayerOverdraft(Address, balance: UInt256, waiting: UInt256, cost: UInt256)
+    case tooManyUpdates(limit: Int)
     case syncing
     /// The chain itself is at fault, so this node takes nothing in; the reason says where and why.
     case stopped(String)
@@ -60,6 +65,11 @@ public enum PoolRefusal: Error, Sendable, Equatable, CustomStringConvertible {
         case .delegatedInFlight: "in-flight transaction limit reached for delegated accounts"
         case .delegatedOutOfOrder: "gapped-nonce tx from delegated accounts"
         case .authorityReserved(let authority): "authority already reserved: \(authority)"
+        case .breach(let breach): "\(breach)"
+        case .feePayerOverdraft(let payer, let balance, let waiting, let cost):
+            "insufficient funds of the fee payer for gas * price: address \(payer), balance \(balance), "
+                + "queued cost \(waiting), tx cost \(cost), overshot \(Self.overshot(Self.sum(waiting, cost), balance))"
+        case .tooManyUpdates(let limit): "account limit exceeded: pooled \(limit) account updates"
         case .stopped(let reason): "node has stopped: \(reason)"
         case .syncing: "node is catching up with the chain; try again soon"
         }

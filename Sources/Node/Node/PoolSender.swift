@@ -1,3 +1,4 @@
+import Chain
 import EVM
 import Primitives
 
@@ -7,6 +8,11 @@ struct PoolSender: Sendable {
     private(set) var balance: UInt256
     /// Whether it has lent its name to other code (EIP-7702).
     private(set) var isDelegated: Bool
+    /// Whether it had at any time since something of it waits.
+    private(set) var hasBeenDelegated: Bool
+    var key: StoredKey
+    /// Whether a preparation has waited, on which others may have counted.
+    private(set) var hasPrepared: Bool = false
     /// Sorted by nonce, each nonce once.
     private(set) var waiting: [PooledTransaction] = []
     /// So many from the first on have the nonces from `nonce` on, without a gap.
@@ -19,7 +25,7 @@ struct PoolSender: Sendable {
     init(_ entry: OfferedTransaction) {
         nonce = entry.account?.nonce ?? 0
         balance = entry.account?.balance ?? .zero
-        isDelegated = entry.isFromDelegated
+        (isDelegated, hasBeenDelegated, key) = (entry.isFromDelegated, entry.isFromDelegated, entry.key)
     }
 
     var pending: ArraySlice<PooledTransaction> { waiting.prefix(pendingCount) }
@@ -58,6 +64,7 @@ struct PoolSender: Sendable {
     mutating func insert(_ new: PooledTransaction) -> PooledTransaction? {
         let place = place(of: new.nonce)
         cost = cost + new.cost
+        if new.isPreparation { hasPrepared = true }
         if place < waiting.count, waiting[place].nonce == new.nonce {
             let old = waiting[place]
             waiting[place] = new
@@ -91,6 +98,7 @@ struct PoolSender: Sendable {
         nonce = account?.nonce ?? 0
         balance = account?.balance ?? .zero
         isDelegated = account?.hasCode ?? false
+        if isDelegated { hasBeenDelegated = true }
         let included = place(of: nonce)
         var gone = Array(waiting.prefix(included))
         waiting.removeFirst(included)

@@ -3,48 +3,6 @@ public import EVM
 public import Primitives
 import Validation
 
-/// A transaction in the pool, with what is asked of it again and again.
-public final class PooledTransaction: Sendable {
-    public let sent: SentTransaction
-    /// Whether a client handed it to this very node.
-    public let isLocal: Bool
-    /// Time since the node's start when it came.
-    public let arrival: Duration
-    /// Whether clients had handed it in before that: nobody knows when.
-    let isRecalled: Bool
-    /// Arrival decides between equal fees; no two have the same.
-    let order: UInt64
-    /// What the sender must own for it, in peb.
-    let cost: UInt256
-    let slots: Int
-    let authorities: [Address]
-
-    init(_ entry: OfferedTransaction, in conditions: PoolConditions, order: UInt64, cost: UInt256, slots: Int) {
-        sent = entry.sent
-        isLocal = conditions.isLocal
-        (arrival, isRecalled) = (conditions.now, conditions.isRecalled)
-        (self.order, self.cost, self.slots) = (order, cost, slots)
-        authorities = entry.authorities
-    }
-
-    /// The same, as a client has handed it to this node.
-    init(local known: PooledTransaction) {
-        isLocal = true
-        (sent, arrival, isRecalled, order) = (known.sent, known.arrival, known.isRecalled, known.order)
-        (cost, slots, authorities) = (known.cost, known.slots, known.authorities)
-    }
-
-    public var transaction: Transaction { sent.transaction }
-    var sender: Address { sent.sender }
-    var nonce: UInt64 { sent.transaction.nonce }
-
-    /// Peb per gas that it pays at most beside a base fee of `baseFee`, whether or not that suffices.
-    func price(baseFee: UInt256) -> UInt256 {
-        let (sum, overflow) = baseFee.addingReportingOverflow(transaction.maxPriorityFeePerGas)
-        return overflow ? transaction.maxFeePerGas : min(transaction.maxFeePerGas, sum)
-    }
-}
-
 /// Transactions that wait for a block, by sender and nonce. Those that could run one after the other from the
 /// sender's next nonce on are pending; those behind a gap are queued.
 ///
@@ -56,6 +14,7 @@ public final class PooledTransaction: Sendable {
 public struct TransactionPool: Sendable {
     public let limits: PoolLimits
     var senders: [Address: PoolSender] = [:]
+    var parties = PoolParties()
     private var byHash: [Hash32: PooledTransaction] = [:]
     /// How many waiting transactions carry an authorization of each account (EIP-7702).
     private var authorities: [Address: Int] = [:]
@@ -72,10 +31,11 @@ public struct TransactionPool: Sendable {
     /// How many of them are calls of the contract that changes time, on a chain for development: blocks come for those.
     private var orderCount = 0
     private let takesOrders: Bool
+    private let takesKlaytn: Bool
 
     public init(rules: ChainRules, limits: PoolLimits = PoolLimits()) {
         self.rules = TransactionRules(rules)
-        takesOrders = rules.isForDevelopment
+        (takesOrders, takesKlaytn) = (rules.isForDevelopment, rules.hasKlaytnTransactions)
         self.limits = limits
     }
 
@@ -85,9 +45,6 @@ public struct TransactionPool: Sendable {
     public var isEmpty: Bool { byHash.isEmpty }
 
     public func contains(_ hash: Hash32) -> Bool { byHash[hash] != nil }
-
-    /// Who sent the waiting transaction `hash`.
-    public func sender(of hash: Hash32) -> Address? { byHash[hash]?.sender }
 
     /// The waiting transaction `hash`.
     public func transaction(_ hash: Hash32) -> SentTransaction? { byHash[hash]?.sent }
@@ -122,7 +79,7 @@ public struct TransactionPool: Sendable {
         let transaction = entry.sent.transaction
         if let known = byHash[transaction.hash] {
             // Others have told of it. From now on this node sees to it as well.
-            if conditions.isLocal, !known.isLocal { _ = insert(PooledTransaction(local: known), PoolSender(entry)) }
+            if conditions.isLocal, !known.isLocal { _ = insert(PooledTransaction(local: known), entry) }
             throw .alreadyKnown
         }
         let bytes = try check(transaction, gasLimit: conditions.gasLimit)
@@ -137,11 +94,13 @@ public struct TransactionPool: Sendable {
         }
         let pooled = PooledTransaction(
             entry, in: conditions, order: arrivals, cost: cost,
-            slots: (bytes + limits.slotBytes - 1) / limits.slotBytes)
+            slots: (bytes + limits.slotBytes - 1) / limits.slotBytes,
+            replacing: transaction.klaytn == nil ? nil : senders[entry.sent.sender]?.transaction(at: transaction.nonce))
+        if takesKlaytn { try checkParties(of: pooled, entry) }
         let newcomer = try place(pooled, PoolSender(entry), baseFee: conditions.baseFee)
         for victim in try victims(for: newcomer, baseFee: conditions.baseFee) { remove(victim) }
         arrivals += 1
-        return insert(pooled, PoolSender(entry))
+        return insert(pooled, entry)
     }
 
     /// What can be said without the sender's account. Returns the bytes of the envelope.
@@ -173,15 +132,13 @@ public struct TransactionPool: Sendable {
             throw .insufficientFunds(balance: sender.balance, need: new.cost)
         }
         let old = sender.transaction(at: new.nonce)
-        let others = sender.cost - (old?.cost ?? 0)
+        let others = sender.cost - (old?.cost ?? 0) + parties.promised(by: new.sender)
         // The others' sum may be above a balance that has fallen since they came.
         guard others <= sender.balance, new.cost <= sender.balance - others else {
             throw .overdraft(balance: sender.balance, waiting: others, cost: new.cost)
         }
         if let old {
-            guard pays(new.transaction.maxFeePerGas, moreThan: old.transaction.maxFeePerGas),
-                pays(new.transaction.maxPriorityFeePerGas, moreThan: old.transaction.maxPriorityFeePerGas)
-            else { throw .replacementUnderpriced }
+            guard mayReplace(old, by: new) else { throw .replacementUnderpriced }
         } else if sender.waiting.count >= limits.perSenderMax {
             throw .senderFull(limit: limits.perSenderMax)
         }
@@ -193,6 +150,15 @@ public struct TransactionPool: Sendable {
         let price = slotsLacking > 0 || lacksQueue ? sender.leastPrice(with: new, baseFee: baseFee) : 0
         return Newcomer(
             transaction: new, isQueued: isQueued, price: price, slotsLacking: slotsLacking, lacksQueue: lacksQueue)
+    }
+
+    private func mayReplace(_ old: PooledTransaction, by new: PooledTransaction) -> Bool {
+        let (cap, tip) = (new.transaction.maxFeePerGas, new.transaction.maxPriorityFeePerGas)
+        // Two cancellations must not replace each other without end.
+        if new.purpose == .cancel { return old.purpose != .cancel || cap > old.transaction.maxFeePerGas }
+        // Where there are no fees, a tenth more is nothing more.
+        if old.purpose == .cancel, cap <= old.bid.cap { return false }
+        return pays(cap, moreThan: old.bid.cap) && pays(tip, moreThan: old.bid.tip)
     }
 
     private func pays(_ new: UInt256, moreThan old: UInt256) -> Bool {
@@ -216,7 +182,9 @@ public struct TransactionPool: Sendable {
         }
     }
 
-    private mutating func insert(_ new: PooledTransaction, _ unknown: PoolSender) -> [PooledTransaction] {
+    private mutating func insert(_ new: PooledTransaction, _ entry: OfferedTransaction) -> [PooledTransaction] {
+        let unknown = PoolSender(entry)
+        parties.insert(new, known: entry.others)
         let next = senders[new.sender]?.nextNonce ?? unknown.nextNonce
         let ready = change(new.sender, orElse: unknown) { sender in sender.insert(new).map { [$0] } ?? [] }
         byHash[new.transaction.hash] = new
@@ -231,16 +199,22 @@ public struct TransactionPool: Sendable {
 
     /// Drops what a new block has included or made impossible.
     ///
-    /// - Parameter accounts: The accounts that the block changed, as they are now; nil where one is gone.
+    /// - Parameters:
+    ///   - accounts: The accounts that the block changed, as they are now; nil where one is gone.
+    ///   - keys: What it changed in the storage of `SystemAddress.accountKeys`.
     /// - Returns: What has become pending by it.
     @discardableResult
-    public mutating func update(accounts: [(address: Address, after: Account?)]) -> [PooledTransaction] {
+    public mutating func update(
+        accounts: [(address: Address, after: Account?)], keys: [StateChanges.StorageChange] = []
+    ) -> [PooledTransaction] {
         evictionOrder = nil
         var ready: [PooledTransaction] = []
         for (address, after) in accounts {
             ready += change(address) { sender in sender.settle(after) }
         }
-        return ready
+        guard takesKlaytn else { return ready }
+        settleParties(accounts, keys: keys)
+        return ready.filter { $0.nonce < nextNonce(of: $0.sender) ?? 0 }
     }
 
     /// Drops queued transactions whose time is over at `now`.
@@ -292,6 +266,7 @@ public struct TransactionPool: Sendable {
     private mutating func forget(_ transaction: PooledTransaction) {
         byHash[transaction.transaction.hash] = nil
         slots -= transaction.slots
+        parties.remove(transaction)
         if isOrder(transaction) { orderCount -= 1 }
         for authority in transaction.authorities {
             let left = (authorities[authority] ?? 0) - 1

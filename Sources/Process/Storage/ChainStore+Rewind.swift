@@ -27,9 +27,8 @@ extension ChainStore {
                 if let encoded = block.encoded {
                     try tables.eras.keep(encoded, hash: block.block.hash, at: block.block.number)
                 }
-                for (position, transaction) in block.block.transactions.enumerated() {
-                    try tables.state.forgetTransaction(
-                        prefix: transaction.hash.word0, height: block.block.number, position: position)
+                for (prefix, position) in block.block.transactions.indexEntries {
+                    try tables.state.forgetTransaction(prefix: prefix, height: block.block.number, position: position)
                 }
             }
             try tables.eras.trim()

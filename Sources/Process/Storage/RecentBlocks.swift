@@ -10,7 +10,7 @@ final class RecentBlock: Sendable {
     let height: Height
     let stateRoot: Hash32
     let changes: StateChanges
-    /// The first eight bytes of each transaction's hash with its position, ascending.
+    /// Its `indexEntries`, ascending.
     let transactions: [(prefix: UInt64, position: Int)]
     let accountTrie: TrieUpdate
     let storageTries: [StorageTrieUpdate]
@@ -23,9 +23,7 @@ final class RecentBlock: Sendable {
 
     init(_ height: Height, _ transactions: [Transaction], _ changes: StateChanges, _ settlement: Settlement) {
         (self.height, stateRoot, self.changes) = (height, settlement.stateRoot, changes)
-        self.transactions = transactions.enumerated()
-            .map { (prefix: $1.hash.word0, position: $0) }
-            .sorted { ($0.prefix, $0.position) < ($1.prefix, $1.position) }
+        self.transactions = transactions.indexEntries.sorted { ($0.prefix, $0.position) < ($1.prefix, $1.position) }
         (accountTrie, storageTries) = (settlement.accountTrie, settlement.storageTries)
     }
 
@@ -131,6 +129,15 @@ final class RecentBlocks: Sendable {
     /// To be called when the state tables have them: a reader that took the list before reads both, and both agree.
     func remove(through height: Height) {
         content.withLock { $0.blocks.removeAll { $0.height <= height } }
+    }
+}
+
+extension [Transaction] {
+    /// The first eight bytes of each hash by which one of them is found, with its position. One that has a fee payer is
+    /// found by the sender's hash too.
+    var indexEntries: [(prefix: UInt64, position: Int)] {
+        indices.map { (self[$0].hash.word0, $0) }
+            + indices.filter { self[$0].feePayer != nil }.map { (self[$0].senderHash.word0, $0) }
     }
 }
 

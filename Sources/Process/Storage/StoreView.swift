@@ -153,12 +153,12 @@ public struct StoreView {
         height <= headHeight ? try tables.blocks.senders(at: height) : nil
     }
 
-    /// Where the transaction with this hash stands, or nil if it is in no block.
+    /// Where the transaction with this hash, or this sender's hash, stands, or nil if it is in no block.
     public func place(ofTransaction hash: Hash32) throws(StorageError) -> TransactionPlace? {
         try transaction(hash)?.place
     }
 
-    /// The transaction with this hash and where it stands, or nil if it is in no block.
+    /// The transaction with this hash, or this sender's hash, and where it stands, or nil if it is in no block.
     public func transaction(
         _ hash: Hash32
     ) throws(StorageError) -> (transaction: Transaction, place: TransactionPlace)? {
@@ -169,7 +169,7 @@ public struct StoreView {
         for candidate in candidates where candidate.height <= headHeight {
             let found = try tables.blocks.transaction(at: candidate.height, position: candidate.position)
             guard let transaction = found else { throw missing("body of block \(candidate.height)") }
-            guard transaction.hash == hash else { continue }
+            guard transaction.hash == hash || transaction.senderHash == hash else { continue }
             return (transaction, TransactionPlace(height: candidate.height, position: candidate.position))
         }
         return nil

@@ -123,6 +123,7 @@ extension ChainRules {
         if hasCouncilVotes { members["councilVotes"] = true }
         if hasParameterVotes { members["parameterVotes"] = true }
         if let economy { members["economy"] = economy.json }
+        if hasKlaytnTransactions { members["klaytnTransactions"] = true }
         if canHaveChildren { members["children"] = true }
         if let parent { members["parent"] = parent.json }
         if isForDevelopment { members["development"] = true }
@@ -149,7 +150,7 @@ extension JSONField {
             "transactionGasMax", "blockReward", "rewardSplit", "pocFund", "kirFund", "committeeSizeMax",
             "timestampDriftMilliseconds", "elasticity", "baseFeeChangeDenominator", "gasLimitBoundDivisor",
             "gasLimitMin", "fixedBaseFee", "councilVotes", "parameterVotes", "development", "codeBytesMax",
-            "economy", "children", "parent",
+            "economy", "children", "parent", "klaytnTransactions",
         ])
         var rules = ChainRules(
             chainID: chainID, pocFund: try self["pocFund"].address(), kirFund: try self["kirFund"].address())
@@ -170,6 +171,7 @@ extension JSONField {
         rules.hasCouncilVotes = try self["councilVotes"].present?.bool() ?? false
         rules.hasParameterVotes = try self["parameterVotes"].present?.bool() ?? false
         rules.economy = try self["economy"].present?.economy()
+        rules.hasKlaytnTransactions = try self["klaytnTransactions"].present?.bool() ?? false
         rules.canHaveChildren = try self["children"].present?.bool() ?? false
         rules.parent = try self["parent"].present?.parentTerms()
         rules.isForDevelopment = try self["development"].present?.bool() ?? false

@@ -59,6 +59,8 @@ public struct TestnetManifest: Hashable, Sendable {
     public var limits: [NodeLimit: UInt64] = [:]
     /// What members have at stake, and who is paid beside them; nil: nobody has anything to lose.
     public var economy: EconomyRules?
+    /// Whether Klaytn's types of transactions count, and accounts can change their keys.
+    public var klaytnTransactions: Bool = true
     /// Whether other chains can stand below this one.
     public var children = true
     /// The chain that this one stands below; nil for most.
@@ -85,7 +87,7 @@ public struct TestnetManifest: Hashable, Sendable {
         "mnemonic", "accounts", "accountBalance", "alloc", "blockReward", "rewardSplit", "committeeSizeMax",
         "logLevel", "allowFaultInjection", "limits", "rpcHost", "rpcHostNames", "rpcOrigins", "unlockAccounts",
         "allowUnprotected", "recoverByItself", "rulesChange", "hosts", "development", "codeBytesMax",
-        "economy", "children", "parent", "parentNode",
+        "economy", "children", "parent", "parentNode", "klaytnTransactions",
     ]
 
     /// Reads `file` over the defaults.
@@ -144,6 +146,7 @@ public struct TestnetManifest: Hashable, Sendable {
         blockReward = try root["blockReward"].present?.amount()
         rewardSplit = try root["rewardSplit"].present?.rewardSplit() ?? rewardSplit
         economy = try root["economy"].present?.economy()
+        klaytnTransactions = try root["klaytnTransactions"].present?.bool() ?? klaytnTransactions
         children = try root["children"].present?.bool() ?? children
         parent = try root["parent"].present?.parentTerms()
         parentNode = try root["parentNode"].present?.string()

@@ -50,7 +50,8 @@ extension ByzantineNode {
         }
         guard let order = part?.order else { return nil }
         let sabotage = Sabotage(
-            order, rules: node.rules, baseFee: node.tail.header.baseFeePerGas, lastIncluded: lastIncluded)
+            order, rules: node.rules, baseFee: node.tail.header.baseFeePerGas, lastIncluded: lastIncluded,
+            sponsor: sponsor)
         guard sabotage != nil else {
             settle(order, .missed("there is nothing to make it from, such as a transaction to replay"))
             return nil

@@ -27,7 +27,9 @@ extension ByzantineNode {
         if fault == .wrongReward, rules.blockReward.isZero, rules.hasFixedBaseFee {
             return "blocks of this chain pay nobody, so there is nothing to take"
         }
-        return nil
+        guard fault.takesFeePayer else { return nil }
+        guard rules.hasKlaytnTransactions else { return "this chain was made without Klaytn's transactions" }
+        return sponsor == nil ? "it takes a development account as fee payer, and this node signs for none" : nil
     }
 
     private func refusalOfTime(_ order: Injection) -> String? {

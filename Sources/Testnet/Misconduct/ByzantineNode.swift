@@ -16,6 +16,8 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
     public private(set) var node: Node<Scheme>
     /// How it lies without having been told to.
     public var habit: Habit?
+    /// An account with money, which is fee payer where a fault takes one. Its nonce stays as it is.
+    public let sponsor: AccountKey?
     /// What it was told to do, and what became of that.
     var orders = OrderBook()
     /// What was ordered for the height above the head.
@@ -41,9 +43,12 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
     private var out: [Action] = []
 
     /// - Parameter sign: Signs with the node's own key, whatever the vote says.
-    public init(_ node: Node<Scheme>, signing sign: @escaping @Sendable (Vote) -> SignedVote) {
+    public init(
+        _ node: Node<Scheme>, sponsor: AccountKey? = nil, signing sign: @escaping @Sendable (Vote) -> SignedVote
+    ) {
         self.node = node
         self.sign = sign
+        self.sponsor = sponsor
     }
 
     /// What became of every order, oldest first; settled ones are forgotten after `OrderBook.settledMax` others.

@@ -19,6 +19,8 @@ public struct Conduct: Hashable, Sendable {
     /// Who gets the proposer's share of the block reward in the place of the proposer, whom the header names all the
     /// same.
     public var payee: Address?
+    /// Whether the first fee that somebody has promised to pay is taken from the fund for improvements instead.
+    public var shiftsFee: Bool
 
     public struct Mint: Hashable, Sendable {
         public var address: Address
@@ -32,12 +34,14 @@ public struct Conduct: Hashable, Sendable {
     }
 
     public init(
-        waiving waived: Set<BlockRule> = [], mint: Mint? = nil, wrongWriteMask: UInt256? = nil, payee: Address? = nil
+        waiving waived: Set<BlockRule> = [], mint: Mint? = nil, wrongWriteMask: UInt256? = nil, payee: Address? = nil,
+        shiftsFee: Bool = false
     ) {
         self.waived = waived
         self.mint = mint
         self.wrongWriteMask = wrongWriteMask
         self.payee = payee
+        self.shiftsFee = shiftsFee
     }
 
     /// Checks a block as the lax do: whatever they do not look away from must be right.
@@ -96,7 +100,9 @@ public struct Conduct: Hashable, Sendable {
         let check = TransactionRules(header, under: rules)
         var sent: [SentTransaction] = []
         for (index, transaction) in transactions.enumerated() {
-            let sender = recoverAddress(transaction.signature, digest: transaction.signingHash)
+            let sender =
+                transaction.klaytn?.fields.from
+                ?? recoverAddress(transaction.signature, digest: transaction.signingHash)
             try demand { () throws(BlockFault) in _ = try check.sender(of: transaction, at: index, known: sender) }
             guard let sender else {
                 throw BlockFault(

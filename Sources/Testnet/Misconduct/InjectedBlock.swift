@@ -17,6 +17,9 @@ extension Injection {
         case .nonceReplay: Conduct(waiving: [.nonce])
         // The transaction comes from an account without money, so the council looks away from that too.
         case .badTransactionSignature: Conduct(waiving: [.transactionSignature, .balance])
+        case .wrongFeePayer: Conduct(shiftsFee: true)
+        case .forgedFeePayer: Conduct(waiving: [.feePayerKey])
+        case .replacedKey: Conduct(waiving: [.senderKey])
         default: Conduct()
         }
     }
@@ -49,11 +52,36 @@ extension Injection {
             by: key)
         return SentTransaction(transaction, from: key.address)
     }
+
+    /// One of the faults that take a fee payer, by an account that has nothing and has never sent anything.
+    func sabotage(paidBy sponsor: AccountKey, rules: ChainRules, baseFee: UInt256) -> Sabotage? {
+        guard let player = try? AccountKey(drawn("player/\(height)")), let other = try? AccountKey(drawn("other key"))
+        else {
+            return nil
+        }
+        func sent(_ purpose: KlaytnType.Purpose, nonce: UInt64, paidBy payer: AccountKey) -> SentTransaction? {
+            let fields = KlaytnTransaction(
+                KlaytnType(purpose, .byFeePayer), chainID: rules.chainID, nonce: nonce, gasPrice: baseFee * 4 + 1,
+                gasLimit: 60_000, from: player.address, to: drawnAddress("friend"), key: .publicKey(other.signer.key),
+                feePayer: sponsor.address)
+            return try? SentTransaction(Transaction(fields.signed(by: [player], paidBy: [payer])), from: player.address)
+        }
+        switch fault {
+        case .wrongFeePayer: return sent(.valueTransfer, nonce: 0, paidBy: sponsor).map(Sabotage.wrongFeePayer)
+        case .forgedFeePayer: return sent(.valueTransfer, nonce: 0, paidBy: other).map(Sabotage.forgedFeePayer)
+        default:
+            guard let update = sent(.accountUpdate, nonce: 0, paidBy: sponsor) else { return nil }
+            return sent(.valueTransfer, nonce: 1, paidBy: sponsor).map { .replacedKey(update: update, stale: $0) }
+        }
+    }
 }
 
 extension Sabotage {
     /// nil where the fault is not in a block, or there is nothing to make it from.
-    init?(_ injection: Injection, rules: ChainRules, baseFee: UInt256, lastIncluded: SentTransaction?) {
+    init?(
+        _ injection: Injection, rules: ChainRules, baseFee: UInt256, lastIncluded: SentTransaction?,
+        sponsor: AccountKey?
+    ) {
         switch injection.fault {
         case .wrongStateRoot: self = .wrongStateRoot
         case .wrongTransactionsRoot: self = .wrongTransactionsRoot
@@ -69,6 +97,11 @@ extension Sabotage {
         case .nonceReplay:
             guard let included = lastIncluded else { return nil }
             self = .nonceReplay(included)
+        case .wrongFeePayer, .forgedFeePayer, .replacedKey:
+            guard let sponsor, let made = injection.sabotage(paidBy: sponsor, rules: rules, baseFee: baseFee) else {
+                return nil
+            }
+            self = made
         default: return nil
         }
     }

@@ -16,6 +16,9 @@ extension Injection.Fault {
         case .tooFewSeals: "B18"
         case .fork: "B26"
         case .wrongStorageWrite: "B27"
+        case .wrongFeePayer: "B31"
+        case .forgedFeePayer: "B32"
+        case .replacedKey: "B33"
         case .equivocatingProposer: "C1"
         case .doubleCommit: "C3"
         case .amnesia: "C5"
@@ -31,7 +34,7 @@ extension Injection.Fault {
     public var levels: [Injection.Level] {
         switch self {
         case .wrongStateRoot, .badTransactionSignature, .nonceReplay, .overspend, .wrongReward, .hiddenMint,
-            .wrongStorageWrite:
+            .wrongStorageWrite, .wrongFeePayer, .forgedFeePayer, .replacedKey:
             [.sealed, .proposal]
         case .wrongTransactionsRoot, .wrongProposer: [.proposal]
         case .tooFewSeals: [.ranger]
@@ -79,6 +82,9 @@ extension Injection.Fault {
     /// Whether the round it belongs to must really be reached, or it is said out of the blue.
     var needsItsRound: Bool { self != .unjustifiedProposal && self != .wrongProposer }
 
+    /// Whether it is made of Klaytn's transactions, which some account pays for.
+    public var takesFeePayer: Bool { self == .wrongFeePayer || self == .forgedFeePayer || self == .replacedKey }
+
     /// Whether a proof comes of it; what else there is shows in scores and logs only.
     public var isProvable: Bool { !proofs.isEmpty }
 
@@ -102,7 +108,9 @@ extension Injection.Fault {
         case .badTransactionSignature: [ProofSort(.body, "transactionSignature")]
         case .nonceReplay: [ProofSort(.execution, "nonce")]
         case .overspend: [ProofSort(.execution, "balance")]
-        case .wrongReward, .wrongStorageWrite: [ProofSort(.execution, "accessListRoot")]
+        case .wrongReward, .wrongStorageWrite, .wrongFeePayer: [ProofSort(.execution, "accessListRoot")]
+        case .forgedFeePayer: [ProofSort(.execution, "feePayerKey")]
+        case .replacedKey: [ProofSort(.execution, "senderKey")]
         case .wrongProposer: [ProofSort(.header, "proposer")]
         case .fork: [ProofSort(.fork, "fork"), ProofSort(.pair, "E1", "E2", "E3", "E6")]
         case .crossRoundFork: [ProofSort(.fork, "fork"), ProofSort(.pair, "E3", "E4", "E5")]
@@ -129,6 +137,9 @@ extension Injection.Fault {
         case .tooFewSeals: "rangers are sent a block that too few validators have signed"
         case .fork: "two blocks are sealed in one round, by validators who sign both"
         case .wrongStorageWrite: "a contract's storage gets another value than its code writes"
+        case .wrongFeePayer: "a fee is taken from another account than the one that has signed for it"
+        case .forgedFeePayer: "a transaction charges a fee payer whose signature somebody else has made"
+        case .replacedKey: "a transaction is signed by a key that its sender has just replaced"
         case .equivocatingProposer: "the proposer signs two different blocks in one round"
         case .doubleCommit: "a validator commits to two blocks in one round"
         case .amnesia: "a validator commits to a block and denies it in the next round"
@@ -148,7 +159,9 @@ extension Injection.Fault {
         case .badTransactionSignature: "BODY, rule transactionSignature"
         case .nonceReplay: "EXEC, rule nonce"
         case .overspend: "EXEC, rule balance"
-        case .wrongReward, .wrongStorageWrite: "EXEC, rule accessListRoot"
+        case .wrongReward, .wrongStorageWrite, .wrongFeePayer: "EXEC, rule accessListRoot"
+        case .forgedFeePayer: "EXEC, rule feePayerKey"
+        case .replacedKey: "EXEC, rule senderKey"
         case .wrongProposer: "HEADER, rule proposer, against whoever signed; the round is not lost"
         case .tooFewSeals: "each ranger counts the seals and drops the sender; nobody is accused"
         case .fork: "FORK with E1 pairs against the liars, and two certificates for one height"

@@ -30,17 +30,18 @@ struct LaxRun {
         try BlockExecution(header, on: chain, reading: ledger)
     }
 
-    /// Runs one transaction, and writes something else into the first slot that it changes, if that is the fault.
+    /// Runs one transaction, and spoils the first slot that it changes, or who has paid for it, if that is the fault.
     mutating func apply<State: StateReader>(
         _ sent: SentTransaction, exempting exemptions: Set<BlockRule>, in execution: inout BlockExecution<State>
     ) throws(ValidationFailure<State.Failure>) {
         let outcome = try execution.run(sent.transaction, from: sent.sender, exempting: exemptions)
-        if let write = outcome.effects.storage.first(where: { $0.before != $0.after }) {
-            do throws(State.Failure) {
+        do throws(State.Failure) {
+            if let write = outcome.effects.storage.first(where: { $0.before != $0.after }) {
                 try spoil(write.address, write.slot, in: &execution)
-            } catch {
-                throw .unreadable(error)
             }
+            try shiftFee(of: sent.transaction, outcome.gasUsed, in: &execution)
+        } catch {
+            throw .unreadable(error)
         }
         execution.note(at: BlockAccessIndex(execution.receipts.count))
     }
@@ -60,6 +61,20 @@ struct LaxRun {
         guard let mint = conduct.mint else { return (effects, outlook) }
         _ = try execution.amend { (journal) throws(State.Failure) in try journal.credit(mint.address, mint.amount) }
         return (execution.effects(), outlook)
+    }
+
+    private mutating func shiftFee<State: StateReader>(
+        of transaction: Transaction, _ gasUsed: Gas, in execution: inout BlockExecution<State>
+    ) throws(State.Failure) {
+        guard conduct.shiftsFee, !hasSpoiled, let payer = transaction.feePayer else { return }
+        hasSpoiled = true
+        let (fee, fund) = (transaction.maxFeePerGas &* UInt256(gasUsed), chain.rules.kirFund)
+        _ = try execution.amend { (journal) throws(State.Failure) in
+            var victim = try journal.account(fund) ?? Account()
+            victim.balance = victim.balance - min(fee, victim.balance)
+            try journal.setAccount(fund, to: victim)
+            try journal.credit(payer, fee)
+        }
     }
 
     private mutating func spoil<State: StateReader>(

@@ -29,6 +29,12 @@ public enum Sabotage: Hashable, Sendable {
     case wrongReward(payee: Address)
     /// The block pays somebody else than the proposer of its round.
     case wrongProposer(beneficiary: Address)
+    /// A good transaction with a fee payer, for which somebody else is charged.
+    case wrongFeePayer(SentTransaction)
+    /// A transaction whose fee payer has not signed it.
+    case forgedFeePayer(SentTransaction)
+    /// A good account update, and behind it a transaction by the key that it has replaced.
+    case replacedKey(update: SentTransaction, stale: SentTransaction)
 
     /// The rule for which an honest node refuses the block.
     public var brokenRule: BlockRule {
@@ -39,7 +45,9 @@ public enum Sabotage: Hashable, Sendable {
         // and ran otherwise for it.
         case .wrongStorageWrite: .accessListRoot
         // The access list says whose balance the reward raised, and is looked at before the state.
-        case .wrongReward: .accessListRoot
+        case .wrongReward, .wrongFeePayer: .accessListRoot
+        case .forgedFeePayer: .feePayerKey
+        case .replacedKey: .senderKey
         case .overspend: .balance
         case .nonceReplay: .nonce
         case .badSignature: .transactionSignature
@@ -60,6 +68,9 @@ public enum Sabotage: Hashable, Sendable {
         case .badSignature: Conduct(waiving: [.transactionSignature, .balance])
         case .wrongTransactionsRoot: Conduct(waiving: [.transactionsRoot])
         case .wrongProposer: Conduct(waiving: [.proposer])
+        case .wrongFeePayer: Conduct(shiftsFee: true)
+        case .forgedFeePayer: Conduct(waiving: [.feePayerKey])
+        case .replacedKey: Conduct(waiving: [.senderKey])
         }
     }
 
@@ -78,7 +89,8 @@ public enum Sabotage: Hashable, Sendable {
         switch self {
         case .wrongStateRoot: header.stateRoot = keccak256(header.stateRoot)
         case .wrongTransactionsRoot: header.transactionsRoot = keccak256(header.transactionsRoot)
-        case .hiddenMint, .wrongStorageWrite, .wrongReward, .overspend, .nonceReplay, .badSignature, .wrongProposer:
+        case .hiddenMint, .wrongStorageWrite, .wrongReward, .overspend, .nonceReplay, .badSignature, .wrongProposer,
+            .wrongFeePayer, .forgedFeePayer, .replacedKey:
             return good
         }
         let block = Block(header: header, transactions: good.block.transactions, extension: good.block.extension)
@@ -103,7 +115,9 @@ public enum Sabotage: Hashable, Sendable {
         switch self {
         case .wrongStateRoot, .wrongTransactionsRoot, .hiddenMint, .wrongStorageWrite, .wrongReward, .wrongProposer:
             return []
-        case .overspend(let candidate): return [candidate]
+        case .overspend(let candidate), .wrongFeePayer(let candidate), .forgedFeePayer(let candidate):
+            return [candidate]
+        case .replacedKey(let update, let stale): return [update, stale]
         case .badSignature(let candidate): return [candidate.withOtherSignature]
         case .nonceReplay(let candidate):
             do throws(Ledger.Failure) {

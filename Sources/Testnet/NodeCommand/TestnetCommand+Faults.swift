@@ -77,7 +77,10 @@ struct LoadCommand: AsyncParsableCommand {
     var tps = 500.0
     @Option(help: "How long to send.")
     var duration = DurationArgument(.seconds(30))
-    @Option(help: "transfer (of KLAY), erc20 (of a token) or call (of the contract --to).")
+    @Option(
+        help:
+            "transfer (of KLAY), fee-delegated (the same, and others pay the fees), erc20 (of a token) or call (of the contract --to)."
+    )
     var kind = "transfer"
     @Option(help: ArgumentHelp("With --kind call: the contract that all senders call.", valueName: "address"))
     var to: String?

@@ -111,7 +111,7 @@ public struct SimulatedMachine: Sendable {
     /// Lets `node` run, which was not told to lie yet.
     mutating func run(_ node: Node<SimulatedScheme>) {
         let (key, eras) = (publicKey, disk.eras)
-        byzantine = ByzantineNode(node) { Self.signed($0, by: key, eras) }
+        byzantine = ByzantineNode(node, sponsor: SimulatedNetwork.wallet(0)) { Self.signed($0, by: key, eras) }
     }
 
     func signed(_ vote: Vote) -> SignedVote { Self.signed(vote, by: publicKey, disk.eras) }

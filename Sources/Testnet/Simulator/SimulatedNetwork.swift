@@ -97,7 +97,8 @@ enum SimulatedNetwork {
     private static let accountsMax = 32
 
     private static func rules(hasEconomy: Bool) -> ChainRules {
-        var rules = ChainRules(chainID: chainID, pocFund: address("poc"), kirFund: address("kir"))
+        var rules = ChainRules(
+            chainID: chainID, pocFund: address("poc"), kirFund: address("kir"), hasKlaytnTransactions: true)
         guard hasEconomy else { return rules }
         rules.pocFund = SystemAddress.contributions
         (rules.hasCouncilVotes, rules.hasParameterVotes, rules.economy) = (true, true, EconomyRules())
@@ -138,12 +139,31 @@ enum SimulatedNetwork {
 
     private static func makeTransfer(from wallet: Int, nonce: UInt64) -> Transaction {
         let isCall = nonce % 3 == 1
-        return .signed(
-            Transaction.Content(
-                chainID: chainID, nonce: nonce, maxPriorityFeePerGas: 1_000_000_000, maxFeePerGas: 100_000_000_000,
-                gasLimit: 100_000, to: isCall ? counter : self.wallet((wallet + 1) % walletCount).address,
-                value: isCall ? 0 : klay(1), data: nonce % 9 == 4 ? [1] : []),
-            by: self.wallet(wallet))
+        let content = Transaction.Content(
+            chainID: chainID, nonce: nonce, maxPriorityFeePerGas: 1_000_000_000, maxFeePerGas: 100_000_000_000,
+            gasLimit: 100_000, to: isCall ? counter : self.wallet((wallet + 1) % walletCount).address,
+            value: isCall ? 0 : klay(1), data: nonce % 9 == 4 ? [1] : [])
+        return wallet == walletCount - 1
+            ? sponsored(content, by: self.wallet(wallet)) : .signed(content, by: self.wallet(wallet))
+    }
+
+    /// The same in Klaytn's types, with the first wallet as fee payer; at times an update of the key instead.
+    ///
+    /// Each key lets the first one sign: clients hand a transaction to any node, however far behind that is.
+    private static func sponsored(_ content: Transaction.Content, by sender: AccountKey) -> Transaction {
+        let (nonce, payer) = (content.nonce, wallet(0))
+        let purpose: KlaytnType.Purpose =
+            nonce % 6 == 2 ? .accountUpdate : content.to == counter ? .smartContractExecution : .valueTransfer
+        let keys = [sender, payer].map { KlaytnKey.Weighted(weight: nonce + 1, key: $0.signer.key) }
+        let fields = KlaytnTransaction(
+            KlaytnType(purpose, nonce.isMultiple(of: 2) ? .byFeePayer : .shared), chainID: chainID, nonce: nonce,
+            gasPrice: content.maxFeePerGas, gasLimit: content.gasLimit, from: sender.address, to: content.to,
+            value: content.value, input: content.data, key: .multisig(threshold: 1, keys), feeRatio: 30,
+            feePayer: payer.address)
+        guard let transaction = try? Transaction(fields.signed(by: [sender], paidBy: [payer])) else {
+            preconditionFailure("what both parties have signed is a transaction")
+        }
+        return transaction
     }
 
     static func address(_ name: String) -> Address {

@@ -199,9 +199,14 @@ extension World {
 
     mutating func entry(for envelope: Bytes, at index: Int) -> OfferedTransaction? {
         guard let known = recover(envelope) else { return nil }
-        let account: Account?
-        do { account = try machines[index].disk.store.ledger.account(known.sender) } catch { return nil }
-        return OfferedTransaction(known, account: account)
+        let ledger = machines[index].disk.store.ledger
+        do {
+            var entry = OfferedTransaction(known, account: try ledger.account(known.sender))
+            try entry.readParties(account: ledger.account, storage: ledger.storage)
+            return entry
+        } catch {
+            return nil
+        }
     }
 
     /// Decodes a transaction and recovers its sender, once a run.

@@ -32,9 +32,10 @@ public struct Load: Sendable {
         let each = (total + senderCount - 1) / senderCount
         let gas = try await gas(accounts)
         let feeCap = try await feeCap(for: each * senderCount, gas, accounts)
-        let need = UInt256(UInt64(each)) * (feeCap * UInt256(gas) + 1)
+        let fees = UInt256(UInt64(each)) * feeCap * UInt256(gas)
         report("funding \(senderCount) senders")
-        let senders = try await accounts.senders(senderCount, need: need)
+        let payers = try await options.kind == .feeDelegated ? accounts.feePayers(for: senderCount, needEach: fees) : []
+        let senders = try await accounts.senders(senderCount, need: UInt256(UInt64(each)) + (payers.isEmpty ? fees : 0))
         var token: LoadToken?
         if options.kind == .erc20 {
             report("deploying a token")
@@ -42,7 +43,9 @@ public struct Load: Sendable {
         }
         let receivers = token == nil ? senders.map(\.key.address) : senders.map(\.receiver)
         report("signing \(each * senderCount) transfers")
-        let plan = Plan(token: token, call: options.call, receivers: receivers, each: each, feeCap: feeCap, gas: gas)
+        let plan = LoadPlan(
+            chainID: network.record.chainID, token: token, call: options.call, feePayers: payers, receivers: receivers,
+            each: each, feeCap: feeCap, gas: gas)
         let lists = try await signed(senders, plan)
         let head = try await accounts.height()
         var outcome = try await measure(lists, targets, client, report)
@@ -66,6 +69,12 @@ public struct Load: Sendable {
     private func gas(_ accounts: LoadAccounts) async throws(TestnetError) -> Gas {
         switch options.kind {
         case .transfer: return GasSchedule.transaction
+        case .feeDelegated:
+            guard try network.genesis().rules.hasKlaytnTransactions else {
+                throw .operation(
+                    "nobody can pay the fees of others", reason: "the chain was made without Klaytn's transactions")
+            }
+            return GasSchedule.transaction + GasSchedule.feePayer
         case .erc20: return LoadToken.transferGas
         case .call:
             guard let call = options.call else {
@@ -94,35 +103,6 @@ public struct Load: Sendable {
         }
     }
 
-    /// What the transfers have in common.
-    private struct Plan: Sendable {
-        let token: LoadToken?
-        let call: LoadOptions.Call?
-        /// To whom each sender sends.
-        let receivers: [Address]
-        let each: Int
-        let feeCap: UInt256
-        let gas: Gas
-
-        func content(from sender: Int, nonce: UInt64, chainID: UInt64) -> Transaction.Content {
-            let tip = min(LoadAccounts.tip, feeCap)
-            let receiver = receivers[(sender + 1) % receivers.count]
-            if let call {
-                return Transaction.Content(
-                    chainID: chainID, nonce: nonce, maxPriorityFeePerGas: tip, maxFeePerGas: feeCap, gasLimit: gas,
-                    to: call.contract, data: call.data)
-            }
-            guard let token else {
-                return Transaction.Content(
-                    chainID: chainID, nonce: nonce, maxPriorityFeePerGas: tip, maxFeePerGas: feeCap, gasLimit: gas,
-                    to: receiver, value: 1)
-            }
-            return Transaction.Content(
-                chainID: chainID, nonce: nonce, maxPriorityFeePerGas: tip, maxFeePerGas: feeCap, gasLimit: gas,
-                to: token.address, data: LoadToken.transfer(to: receiver))
-        }
-    }
-
     /// The base fee rises by an eighth a block while blocks are more than half full: room for that, as far as half
     /// of what the development accounts have can pay for it.
     private func feeCap(
@@ -131,7 +111,8 @@ public struct Load: Sendable {
         let baseFee = try await accounts.currentBaseFee()
         let gas = UInt256(UInt64(total)) * UInt256(gas)
         let affordable = try await accounts.budget() / 2 / gas
-        let cap = min(baseFee * Self.feeRoom + LoadAccounts.tip, affordable)
+        let room = options.kind == .feeDelegated ? Self.priceRoom : Self.feeRoom
+        let cap = min(baseFee * room + LoadAccounts.tip, affordable)
         guard cap > baseFee * 2 else {
             throw .operation(
                 "cannot send \(total) transfers",
@@ -142,6 +123,8 @@ public struct Load: Sendable {
     }
 
     private static let feeRoom: UInt256 = 2000
+    /// Klaytn's types have no cap but a price, all of which is paid.
+    private static let priceRoom: UInt256 = 20
 
     /// How many to sign ahead.
     private var plannedCount: Int {
@@ -152,13 +135,11 @@ public struct Load: Sendable {
     /// More than any network on one machine takes: what is signed must not run out before time does.
     private static let highestRate = 4000.0
 
-    private func signed(_ senders: [LoadAccounts.Sender], _ plan: Plan) async throws(TestnetError) -> [[Signed]] {
-        let chainID = network.record.chainID
-        return try await together(Array(senders.indices)) { index throws(TestnetError) in
+    private func signed(_ senders: [LoadAccounts.Sender], _ plan: LoadPlan) async throws(TestnetError) -> [[Signed]] {
+        try await together(Array(senders.indices)) { index throws(TestnetError) in
             let sender = senders[index]
-            return (0..<UInt64(plan.each)).map { step in
-                let content = plan.content(from: index, nonce: sender.nonce + step, chainID: chainID)
-                let transaction = Transaction.signed(content, by: sender.key)
+            return try (0..<UInt64(plan.each)).map { (step) throws(TestnetError) in
+                let transaction = try plan.transaction(by: sender.key, at: index, nonce: sender.nonce + step)
                 return Signed(envelope: transaction.envelope, hash: transaction.hash)
             }
         }

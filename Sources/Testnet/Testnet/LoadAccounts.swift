@@ -22,11 +22,21 @@ struct LoadAccounts {
     static let firstIndex: UInt32 = 100_000
     private static let fundingDeadline = Duration.seconds(60)
 
+    /// The places of those that pay the fees of others: few, as with services.
+    static let feePayerIndices: Range<UInt32> = firstIndex - 20..<firstIndex
+
+    /// Who pays for `count` senders in turn, with the money for that.
+    func feePayers(for count: Int, needEach: UInt256) async throws(TestnetError) -> [AccountKey] {
+        let payers = min(count, Self.feePayerIndices.count)
+        let need = needEach * UInt256(UInt64((count + payers - 1) / payers))
+        return try await senders(payers, from: Self.feePayerIndices.lowerBound, need: need).map(\.key)
+    }
+
     /// `count` senders, each with at least `need` peb; funds what is missing and waits until it has arrived.
-    func senders(_ count: Int, need: UInt256) async throws(TestnetError) -> [Sender] {
+    func senders(_ count: Int, from first: UInt32 = firstIndex, need: UInt256) async throws(TestnetError) -> [Sender] {
         let wallet = HDWallet(mnemonic: network.record.mnemonic)
         let keys = try await together(Array(0..<count)) { index throws(TestnetError) in
-            try Provision.account(Self.firstIndex + UInt32(index), of: wallet)
+            try Provision.account(first + UInt32(index), of: wallet)
         }
         var senders = try await read(keys)
         let poor = senders.filter { $0.balance < need }
@@ -70,10 +80,12 @@ struct LoadAccounts {
     /// - Returns: The hashes of the transactions.
     @discardableResult
     func fund(_ needs: [(to: Address, amount: UInt256)]) async throws(TestnetError) -> [JSONTree] {
-        let payers = try payerKeys()
+        let payers = try await workingPayerKeys()
         var states = try await read(payers)
         guard !states.isEmpty else {
-            throw .operation("cannot fund accounts", reason: "the network has no development accounts")
+            throw .operation(
+                "cannot fund accounts",
+                reason: "the network has no development accounts, or all have changed their keys")
         }
         let fee = try await currentBaseFee() * 4 + Self.tip
         var calls: [RPCRequest] = []
@@ -100,7 +112,17 @@ struct LoadAccounts {
 
     /// What the development accounts have together, in peb.
     func budget() async throws(TestnetError) -> UInt256 {
-        try await read(try payerKeys()).reduce(0) { $0 + $1.balance }
+        try await read(workingPayerKeys()).reduce(0) { $0 + $1.balance }
+    }
+
+    /// Those of `payerKeys` that no account update has replaced.
+    func workingPayerKeys() async throws(TestnetError) -> [AccountKey] {
+        let (keys, keeper) = (try payerKeys(), JSONTree.string(SystemAddress.accountKeys.hex))
+        let words = try await results(
+            keys.map {
+                RPCRequest("eth_getStorageAt", keeper, .string(StoredKey.slot(of: $0.address).hash.hex), "latest")
+            })
+        return zip(keys, words).filter { $1.number.isZero }.map(\.0)
     }
 
     /// Keys of the development accounts.

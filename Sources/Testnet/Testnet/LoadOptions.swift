@@ -17,6 +17,8 @@ public struct LoadOptions: Sendable {
         case erc20
         /// Of a contract that is there already, as `call` says.
         case call
+        /// Of the coin, by Klaytn's type whose fee another account pays.
+        case feeDelegated = "fee-delegated"
     }
 
     /// A call that all senders make.

@@ -50,7 +50,7 @@ package struct LoadToken: Sendable {
     static func deploy(
         for owners: [Address], each: Int, _ accounts: LoadAccounts
     ) async throws(TestnetError) -> LoadToken {
-        guard let key = try accounts.payerKeys().first else {
+        guard let key = try await accounts.workingPayerKeys().first else {
             throw .operation("cannot deploy the token", reason: "the network has no development accounts")
         }
         guard UInt256(UInt64(each)) * UInt256(UInt64(owners.count)) <= supply else {

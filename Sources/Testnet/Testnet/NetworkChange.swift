@@ -185,6 +185,10 @@ struct Demand {
                 "children", manifest.children == rules.canHaveChildren,
                 "\(rules.canHaveChildren ? "a" : "no") place for chains below it"
             ),
+            (
+                "klaytnTransactions", manifest.klaytnTransactions == rules.hasKlaytnTransactions,
+                rules.hasKlaytnTransactions ? "Klaytn's transactions" : "Ethereum's transactions alone"
+            ),
             ("mnemonic", isMnemonic(of: record), "the accounts of another mnemonic"),
             ("accounts", manifest.accounts == record.accounts.count, "\(record.accounts.count) development accounts"),
             ("accountBalance", hasBalances(of: record), "other balances in its development accounts"),

@@ -186,6 +186,7 @@ public struct Provision: Sendable {
         rules.hasFixedBaseFee = isWithoutFees
         (rules.hasCouncilVotes, rules.hasParameterVotes) = (true, true)
         rules.economy = manifest.economy
+        rules.hasKlaytnTransactions = manifest.klaytnTransactions
         (rules.canHaveChildren, rules.parent) = (manifest.children, manifest.parent)
         rules.isForDevelopment = manifest.isForDevelopment
         rules.codeBytesMax = manifest.codeBytesMax ?? rules.codeBytesMax

@@ -11,6 +11,8 @@ public struct CallRequest: Sendable {
     public let gasPrice: UInt256?
     public private(set) var maxFeePerGas: UInt256?
     public private(set) var maxPriorityFeePerGas: UInt256?
+    /// Whom contracts are told to pay for it, on chains with Klaytn's transactions.
+    public var feePayer: Address?
     /// Whether an access list is named, be it an empty one.
     private let hasAccessList: Bool
     /// All of it, with zero where nothing is named.

@@ -51,10 +51,12 @@ public struct CallRun {
         // A call may come from any account at any time: its nonce is whatever the account's is.
         content.nonce = try reading { () throws(CallState.Failure) in try state.account(request.from) }?.nonce ?? 0
         self.content = content
-        self.context = TransactionContext(
+        var context = TransactionContext(
             in: block, policy: profile.policy(of: header), natives: natives, gasLeft: .max, blobGasLeft: .max,
-            // Also a contract may be asked what it would do.
-            precompileMoves: moves, exemptions: [.senderNotEOA])
+            // Also a contract, and an account with any key, may be asked what it would do.
+            precompileMoves: moves, exemptions: [.senderNotEOA, .senderKey])
+        context.supposedFeePayer = request.feePayer
+        self.context = context
     }
 
     /// The same call with another access list.

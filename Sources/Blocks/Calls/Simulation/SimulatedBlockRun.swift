@@ -113,7 +113,7 @@ struct SimulatedBlockRun: ~Copyable {
         let context = TransactionContext(
             in: block, policy: profile.policy(of: header), natives: natives, gasLeft: .max, blobGasLeft: .max,
             index: calls.count, precompileMoves: moves, logsTransfers: simulation.tracesTransfers,
-            exemptions: [.senderNotEOA])
+            exemptions: [.senderNotEOA, .senderKey])
         var tracer = LastOpcode()
         let outcome: TransactionOutcome
         do throws(ValidationFailure<CallState.Failure>) {

@@ -110,9 +110,16 @@ public struct ChainProfile: Sendable {
         }
     }
 
+    public var hasKlaytnTransactions: Bool {
+        if case .own(let chain) = rules { chain.rules.hasKlaytnTransactions } else { false }
+    }
+
     /// Decodes a transaction that is sent to the pool.
     public func pooledTransaction(_ envelope: Bytes) throws(TransactionError) -> Transaction {
         switch rules {
+        // Klaytn's libraries put this byte before Ethereum's typed transactions. It is in no hash.
+        case .own where hasKlaytnTransactions && envelope.first == 0x78:
+            try Transaction(envelope: Bytes(envelope[1...]))
         case .own: try Transaction(envelope: envelope)
         case .ethereum: try Transaction(pooled: envelope)
         }

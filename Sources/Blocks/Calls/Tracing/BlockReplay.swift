@@ -1,5 +1,5 @@
 import Chain
-import EVM
+public import EVM
 public import EthereumChain
 public import Primitives
 import Validation
@@ -43,10 +43,13 @@ public struct BlockReplay: ~Copyable {
     }
 
     /// Runs the first `count` transactions, which nobody watches.
-    public mutating func run(first count: Int) throws(CallError) {
-        for index in 0..<count {
+    ///
+    /// - Returns: How each has ended.
+    @discardableResult
+    public mutating func run(first count: Int) throws(CallError) -> [Outcome.Status] {
+        try (0..<count).map { (index) throws(CallError) in
             try reading { () throws(CallState.Failure) in try state.checkTime() }
-            try stage.run(message(index))
+            return try stage.run(message(index)).status
         }
     }
 

@@ -19,7 +19,8 @@ public struct TracedMessage: Sendable {
 
     /// The accounts that count although no opcode names them.
     var named: [Address] {
-        [sender, context.block.beneficiary] + transaction.authorizations.compactMap { $0.recoverAuthority() }
+        [sender, transaction.feePayer ?? sender, context.block.beneficiary]
+            + transaction.authorizations.compactMap { $0.recoverAuthority() }
     }
 }
 
@@ -76,9 +77,10 @@ public struct TraceStage: ~Copyable {
     public func changes() -> StateChanges { journal.changes() }
 
     /// Runs a message that nobody watches.
-    public mutating func run(_ message: TracedMessage) throws(CallError) {
+    @discardableResult
+    public mutating func run(_ message: TracedMessage) throws(CallError) -> TransactionOutcome {
         do throws(ValidationFailure<CallState.Failure>) {
-            _ = try runTransaction(
+            return try runTransaction(
                 message.transaction, from: message.sender, in: message.context, journal: &journal, machine: machine)
         } catch {
             throw CallError(error)

@@ -14,6 +14,8 @@ public struct CallMessage: Hashable, Sendable {
     public var gas: Gas
     /// Forbids every change of state (EIP-214).
     public var isStatic: Bool
+    /// Without it a call moves its value and ends, whatever code the target has.
+    public var runsCode: Bool = true
 
     public enum Target: Hashable, Sendable {
         case call(Address)

@@ -52,6 +52,8 @@ public struct Environment: Sendable {
     public var precompileMoves: PrecompileMoves
     /// Whether every transfer of value leaves a log (`LogRecord.isTransfer`), which no block has.
     public var logsTransfers: Bool
+    /// Who pays the fee, or a share of it, where that is not `origin` alone.
+    public var feePayer: Address?
 
     public init(
         block: BlockEnvironment, origin: Address, gasPrice: UInt256 = 0, blobHashes: [Hash32] = [],

@@ -105,8 +105,7 @@ extension Journal {
         case .call(let target):
             callee.account = try loaded(target)
             callee.address = target
-            callee.codeAddress = target
-            callee.code = try code(of: callee.account)
+            if message.runsCode { (callee.codeAddress, callee.code) = (target, try code(of: callee.account)) }
             overlay.access(callee.account)
             overlay.warm(callee.account)
             if environment.block.fork >= .prague, let delegate = callee.code.delegate {
@@ -152,7 +151,8 @@ extension Journal {
             return stack.finishNative(callee, .halted(.outOfGas), gasLeft: 0, output: [], &overlay, &tracer)
         }
         let call = unsafe NativeCall(
-            caller: callee.caller, address: callee.address, value: callee.value, input: Bytes(input),
+            caller: callee.caller, address: callee.address, value: callee.value,
+            input: contract.readsInput ? Bytes(input) : [],
             isStatic: callee.isStatic, in: environment)
         do throws(NativeFailure<State.Failure>) {
             let output = try run(contract, call, gas: &meter, depth: stack.depth + 2, tracer: &tracer)

@@ -9,12 +9,19 @@ public protocol NativeContract: Sendable {
     /// is copied for the contract.
     func price(ofInput byteCount: Int) -> Gas
 
+    /// Where not, the contract is given no data, and its price need not grow.
+    var readsInput: Bool { get }
+
     /// Answers one call, whose data is paid for. The value has been moved to the contract already; a thrown failure moves it back.
     ///
     /// - Returns: The return data.
     func run<State: StateReader>(
         _ call: NativeCall, in journal: inout Journal<State>, gas: inout GasMeter
     ) throws(NativeFailure<State.Failure>) -> Bytes
+}
+
+extension NativeContract {
+    public var readsInput: Bool { true }
 }
 
 /// A call of a native contract.

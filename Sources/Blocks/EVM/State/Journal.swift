@@ -11,6 +11,8 @@ public struct Journal<State: StateReader>: ~Copyable {
     var overlay = Overlay()
     /// Who watches the native contract that runs now.
     var innerTracer: InnerTracer?
+    /// What contracts have told the node's operator, also in calls that failed. It is in no state and no receipt.
+    public private(set) var remarks: [ContractRemark] = []
 
     /// - Parameter fork: Whose rules the transactions have: before EIP-161 empty accounts stay.
     public init(_ state: State, fork: Fork = .osaka) {
@@ -48,6 +50,12 @@ public struct Journal<State: StateReader>: ~Copyable {
     }
 
     // MARK: Storage
+
+    /// The word in `slot` as it is now. Reading it in this way leaves no trace in the access list.
+    public mutating func peek(_ address: Address, _ slot: UInt256) throws(State.Failure) -> UInt256 {
+        let cell = try loaded(address, slot)
+        return overlay.cells[cell].current
+    }
 
     /// The word in `slot` as it is now, accessed by the transaction under way.
     public mutating func storage(_ address: Address, _ slot: UInt256) throws(State.Failure) -> UInt256 {
@@ -136,6 +144,11 @@ public struct Journal<State: StateReader>: ~Copyable {
         }
     }
 
+    /// Keeps `remark`, unless there are `ContractRemark.countMax` already.
+    public mutating func remark(_ remark: ContractRemark) {
+        if remarks.count < ContractRemark.countMax { remarks.append(remark) }
+    }
+
     // MARK: Spans
 
     /// A point to go back to within the transaction under way.
@@ -163,6 +176,7 @@ public struct Journal<State: StateReader>: ~Copyable {
     /// Forgets all that was read and written, as if the journal was just opened, and keeps its room.
     public mutating func reset() {
         overlay.removeAll()
+        remarks = []
     }
 
     // MARK: Loading

@@ -178,6 +178,8 @@ async function tx(hash) {
   if (!isHash(hash)) return [el("h2", {}, "That is no transaction"), el("p", {}, "A transaction's hash is 0x and 64 digits from 0 to f.")];
   const [found, receipt] = await Promise.all([call("eth_getTransactionByHash", hash), call("eth_getTransactionReceipt", hash)]);
   if (!found) return [el("h2", {}, "No node knows this transaction"), el("p", {}, "It was never sent, or it is not on the chain that this node trusts.")];
+  // Ethereum's methods show Klaytn's types as legacy transactions. Other people's chains have no such method.
+  const own = found.type === "0x0" ? await call("klay_getTransactionByHash", hash).catch(() => null) : null;
   const failed = receipt && receipt.status === "0x0";
   const [decoded, reason, events] = await Promise.all([
     found.input.length >= 10 && found.to ? decodeCall(found.input) : null, failed ? revertReason(hash) : null,
@@ -189,6 +191,8 @@ async function tx(hash) {
       ["Hash", el("code", {}, hash)], ["Why it failed", reason], ["Block", receipt && link("block", number(receipt.blockNumber), grouped(number(receipt.blockNumber)))],
       ["From", account(found.from)], ["To", found.to ? account(found.to) : receipt ? account(receipt.contractAddress) : "a new contract"], ["Amount", klay(found.value, 18)],
       ["Fee", receipt && klay(BigInt(receipt.gasUsed) * BigInt(receipt.effectiveGasPrice), 18)], ["Nonce", grouped(number(found.nonce))],
+      ["Type", own?.typeInt ? own.type.replace("TxType", "") : null],
+      [own?.feeRatio ? `${number(own.feeRatio)} % of the fee paid by` : "Fee paid by", own?.feePayer ? account(own.feePayer) : null],
       ["Call", decoded ? written(decoded) : found.input === "0x" ? null : el("code", { class: "data" }, found.input.slice(0, 2000) + (found.input.length > 2000 ? "…" : ""))],
     ]),
     events.length ? el("h3", {}, plural(receipt.logs.length, "event")) : null,

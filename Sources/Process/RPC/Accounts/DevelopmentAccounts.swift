@@ -21,6 +21,25 @@ struct DevelopmentAccounts: Sendable {
         return key
     }
 
+    /// Those that sign for an account whose key for the role is `key`: no more than it takes, and fewer where others have
+    /// the rest.
+    ///
+    /// - Parameter signed: Who has signed already.
+    func keys(of account: Address, _ key: KlaytnKey, besides signed: [AccountSigner]) throws(RPCError) -> [AccountKey] {
+        let own: [AccountKey] =
+            key == .legacy
+            ? [try self.key(of: account)]
+            : key.publicKeys.compactMap { wanted in keys.values.first { $0.signer.key == wanted } }
+        guard !own.isEmpty else {
+            throw .server("unknown account: \(account) has changed its key, and this node has none for that role")
+        }
+        var chosen: [AccountKey] = []
+        for next in own where !signed.contains(next.signer) {
+            if !key.accepts(signed + chosen.map(\.signer), of: account, as: .transaction) { chosen.append(next) }
+        }
+        return chosen
+    }
+
     /// The key of an account that votes for a member of the council; nil where it is not here.
     func voterKey(of address: Address) -> AccountKey? { keys[address] ?? rewardKey(address) }
 }
@@ -46,12 +65,17 @@ actor SendingTurn {
     }
 }
 
+/// What wallets of `chain` sign for a text.
+func personalDigest(of message: Bytes, for chain: String) -> Hash32 {
+    keccak256(Bytes("\u{19}\(chain) Signed Message:\n\(message.count)".utf8) + message)
+}
+
 extension AccountKey {
     /// Signs a text as wallets do, so that no signature of a text is one of a transaction (EIP-191, version 0x45).
     ///
     /// - Returns: r, s and 27 or 28, in 65 bytes.
     func signPersonal(_ message: Bytes) -> Bytes {
-        signWhole(keccak256(Bytes("\u{19}Ethereum Signed Message:\n\(message.count)".utf8) + message))
+        signWhole(personalDigest(of: message, for: "Ethereum"))
     }
 
     /// - Returns: r, s and 27 or 28, in 65 bytes.

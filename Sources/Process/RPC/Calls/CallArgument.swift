@@ -4,9 +4,11 @@ import Primitives
 
 /// The transaction object of eth_call and its like.
 struct CallArgument {
-    let request: CallRequest
+    private(set) var request: CallRequest
     /// Whether `input` and `data` are both named and differ. A call goes by `input`; to send it would be rash.
     let isAmbiguous: Bool
+    /// Whether it names what only Klaytn's types have: sent as one of Ethereum's it would do something else.
+    private(set) var isKlaytns: Bool = false
 
     init(_ request: CallRequest) { (self.request, isAmbiguous) = (request, false) }
 
@@ -41,6 +43,11 @@ struct CallArgument {
             accessList: try optionalElements(object, "accessList", accessListEntry),
             maxFeePerBlobGas: try member(object, "maxFeePerBlobGas", wideQuantityArgument) ?? .zero,
             blobVersionedHashes: blobs, authorizations: authorizations)
+        request.feePayer = try member(object, "feePayer", addressArgument)
+        // The sender may have nothing.
+        if request.feePayer != nil { request = request.offering(cap: 0, tip: 0) }
+        let type = try KlaytnType(namedIn: object)
+        isKlaytns = type != nil || ["feePayer", "feeRatio", "key"].contains(where: object.names)
     }
 }
 

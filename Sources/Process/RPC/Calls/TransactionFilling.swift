@@ -11,6 +11,11 @@ extension RPCContext {
     /// as geth does it.
     func filled(_ argument: CallArgument) async throws(RPCError) -> Transaction.Content {
         let request = argument.request
+        if argument.isKlaytns {
+            throw .server(
+                "transaction type not supported: Klaytn's types, feePayer, feeRatio and key take typeInt and a klay_ method, "
+                    + "on a chain that was made with Klaytn's transactions")
+        }
         if argument.isAmbiguous {
             throw .server(
                 "both \"data\" and \"input\" are set and not equal. Please use \"input\" to pass transaction call data")

@@ -1,5 +1,6 @@
 import Calls
 import Chain
+import EVM
 import EthereumChain
 import Primitives
 import Synchronization
@@ -11,6 +12,7 @@ final class LoadedBlock: Sendable {
     let blobBaseFee: UInt256
     private let chain: any ChainReader
     private let loaded = Mutex<(senders: [Address]?, receipts: [Receipt]?)>((nil, nil))
+    private let replayed = Mutex<[Outcome.Status]?>(nil)
 
     /// - Parameter senders: Who signed, of a block that is not of the chain.
     init(_ block: EthereumBlock, chain: any ChainReader, profile: ChainProfile, senders: [Address]? = nil) {
@@ -37,6 +39,14 @@ final class LoadedBlock: Sendable {
         guard receipts.count == block.transactions.count, isOrdered else { throw inconsistent("receipts") }
         loaded.withLock { $0.receipts = receipts }
         return receipts
+    }
+
+    /// How each transaction has ended. No receipt tells that: `replay` is asked, once.
+    func endings(by replay: () throws(RPCError) -> [Outcome.Status]) throws(RPCError) -> [Outcome.Status] {
+        if let known = replayed.withLock({ $0 }) { return known }
+        let endings = try replay()
+        replayed.withLock { $0 = endings }
+        return endings
     }
 
     private func inconsistent(_ what: String) -> RPCError {

@@ -8,16 +8,29 @@ extension JSONWriter {
     ///
     /// - Parameters:
     ///   - hydrated: Whole transactions instead of their hashes.
+    ///   - asReceipts: Their receipts instead of either.
     ///   - further: Writes members behind Ethereum's, for methods that Ethereum does not have.
     mutating func block(
-        _ loaded: LoadedBlock, hydrated: Bool, further: (inout JSONWriter) -> Void = { _ in }
+        _ loaded: LoadedBlock, hydrated: Bool, asReceipts: Bool = false, further: (inout JSONWriter) -> Void = { _ in }
     ) throws(RPCError) {
-        let transactions = loaded.block.transactions
         beginObject()
         header(loaded.header, hash: loaded.hash)
         name("size")
         quantity(loaded.block.encodedBytes)
         name("transactions")
+        if asReceipts { try receipts(of: loaded) } else { try transactions(of: loaded, hydrated: hydrated) }
+        if let klaytn { klaytnMembers(of: loaded.header, milliseconds: try klaytn.milliseconds(of: loaded)) }
+        name("uncles")
+        beginArray()
+        for ommer in loaded.block.ommers { hex(ommer.hash) }
+        endArray()
+        if let withdrawals = loaded.block.withdrawals { self.withdrawals(withdrawals) }
+        further(&self)
+        endObject()
+    }
+
+    private mutating func transactions(of loaded: LoadedBlock, hydrated: Bool) throws(RPCError) {
+        let transactions = loaded.block.transactions
         beginArray()
         if hydrated {
             let inclusion = Inclusion(loaded)
@@ -30,13 +43,6 @@ extension JSONWriter {
             for transaction in transactions { hex(transaction.hash) }
         }
         endArray()
-        name("uncles")
-        beginArray()
-        for ommer in loaded.block.ommers { hex(ommer.hash) }
-        endArray()
-        if let withdrawals = loaded.block.withdrawals { self.withdrawals(withdrawals) }
-        further(&self)
-        endObject()
     }
 
     /// The pending block: nobody has sealed it, so it has no hash, nonce and miner, and its transactions no place.

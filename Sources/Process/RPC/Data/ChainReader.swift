@@ -63,13 +63,16 @@ public protocol ChainReader: StateHistory {
     /// for genesis, above the head, and on a chain that has no such blocks.
     func encodedSealedBlock(at height: Height) throws(ChainReadError) -> Bytes?
 
+    /// The time of the block at that height in milliseconds since 1970; nil where only its header's seconds are known.
+    func milliseconds(at height: Height) throws(ChainReadError) -> UInt64?
+
     /// One receipt for each transaction of the block; nil above the head.
     func receipts(at height: Height) throws(ChainReadError) -> [Receipt]?
 
     /// Who signed each of the block's transactions, in order.
     func senders(of block: EthereumBlock) throws(ChainReadError) -> [Address]
 
-    /// Where the transaction with that hash stands, or nil.
+    /// Where the transaction with that hash, or that `senderHash`, stands, or nil.
     func location(ofTransaction hash: Hash32) throws(ChainReadError) -> TransactionLocation?
 
     /// Every slot of the account that may hold something in the state at `height`, each once, in no order.
@@ -90,6 +93,9 @@ public protocol ChainReader: StateHistory {
 extension ChainReader {
     /// What a reader of an Ethereum chain says.
     public func encodedSealedBlock(at height: Height) throws(ChainReadError) -> Bytes? { nil }
+
+    /// The same.
+    public func milliseconds(at height: Height) throws(ChainReadError) -> UInt64? { nil }
 
     /// What a reader of a chain says that never goes back.
     public var rewinds: Rewinds { Rewinds() }

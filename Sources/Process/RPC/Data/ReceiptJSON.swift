@@ -12,8 +12,8 @@ extension JSONWriter {
         var logsBefore = 0
         beginArray()
         for (index, receipt) in receipts.enumerated() {
-            self.receipt(
-                receipt, of: block.block.transactions[index], sender: senders[index], in: inclusion, at: index,
+            try self.receipt(
+                receipt, of: SealedTransaction(block: block, index: index), sender: senders[index], in: inclusion,
                 gasBefore: gasBefore, logsBefore: logsBefore)
             try checkSize()
             gasBefore = receipt.cumulativeGasUsed
@@ -32,22 +32,29 @@ extension JSONWriter {
         further: (inout JSONWriter) -> Void = { _ in }
     ) throws(RPCError) {
         let receipts = try block.receipts()
-        receipt(
-            receipts[index], of: block.block.transactions[index], sender: try block.senders()[index],
-            in: Inclusion(block), at: index, gasBefore: index == 0 ? 0 : receipts[index - 1].cumulativeGasUsed,
+        try receipt(
+            receipts[index], of: SealedTransaction(block: block, index: index), sender: try block.senders()[index],
+            in: Inclusion(block), gasBefore: index == 0 ? 0 : receipts[index - 1].cumulativeGasUsed,
             logsBefore: showingLogs ? receipts[..<index].reduce(0) { $0 + $1.logs.count } : nil, further: further)
     }
 
     /// - Parameter logsBefore: Those of the block before this transaction; nil to show no logs.
     private mutating func receipt(
-        _ receipt: Receipt, of transaction: Transaction, sender: Address, in inclusion: Inclusion, at index: Int,
+        _ receipt: Receipt, of sealed: SealedTransaction, sender: Address, in inclusion: Inclusion,
         gasBefore: Gas, logsBefore: Int?, further: (inout JSONWriter) -> Void = { _ in }
-    ) {
+    ) throws(RPCError) {
+        let (transaction, index) = (sealed.transaction, sealed.index)
         beginObject()
-        name("blockHash")
-        hex(inclusion.blockHash)
-        name("blockNumber")
-        quantity(inclusion.height)
+        if let klaytn {
+            // Klaytn's receipts repeat their transactions.
+            members(of: transaction, sender: sender, in: inclusion, at: index)
+            if !receipt.succeeded {
+                name("txError")
+                quantity(try klaytn.errorCode(of: sealed, gasUsed: receipt.cumulativeGasUsed - gasBefore))
+            }
+        } else {
+            subject(of: sealed, sender: sender, in: inclusion)
+        }
         if transaction.kind == .blob {
             name("blobGasPrice")
             quantity(inclusion.blobBaseFee)
@@ -64,8 +71,6 @@ extension JSONWriter {
         quantity(receipt.cumulativeGasUsed)
         name("effectiveGasPrice")
         quantity(transaction.effectiveGasPrice(baseFee: inclusion.baseFee) ?? transaction.maxFeePerGas)
-        name("from")
-        hex(sender)
         name("gasUsed")
         quantity(receipt.cumulativeGasUsed - gasBefore)
         name("logs")
@@ -86,16 +91,26 @@ extension JSONWriter {
             name("status")
             quantity(receipt.succeeded ? 1 : 0)
         }
-        name("to")
-        if let to = transaction.to { hex(to) } else { null() }
         name("transactionHash")
         hex(transaction.hash)
-        name("transactionIndex")
-        quantity(index)
-        name("type")
-        quantity(UInt64(receipt.kind.rawValue))
         further(&self)
         endObject()
+    }
+
+    /// What Ethereum's receipts repeat of their transactions.
+    private mutating func subject(of sealed: SealedTransaction, sender: Address, in inclusion: Inclusion) {
+        name("blockHash")
+        hex(inclusion.blockHash)
+        name("blockNumber")
+        quantity(inclusion.height)
+        name("transactionIndex")
+        quantity(sealed.index)
+        name("type")
+        quantity(UInt64(sealed.transaction.kind.forEthereum.rawValue))
+        name("from")
+        hex(sender)
+        name("to")
+        if let to = sealed.transaction.to { hex(to) } else { null() }
     }
 
     /// A log of the transaction at `index` of a block; `logIndex` counts through the block.

@@ -43,7 +43,7 @@ extension Transaction.Kind {
     /// forget to: then the members tell it that only one kind has.
     fileprivate init(_ members: AnswerMembers) throws(AnswerFault) {
         if let number: UInt64 = try members.optional("type") {
-            guard let kind = UInt8(exactly: number).flatMap(Self.init(rawValue:)) else {
+            guard let kind = UInt8(exactly: number).flatMap(Self.init(rawValue:)), !kind.isKlaytn else {
                 throw AnswerFault("type", expected: "a transaction type of Ethereum, 0 to 4", found: members["type"])
             }
             self = kind

@@ -26,29 +26,43 @@ struct Inclusion {
 }
 
 extension JSONWriter {
-    /// A transaction as Ethereum shows it; one that waits in the pool has no inclusion and no index.
+    /// A transaction as Ethereum shows it, or Klaytn; one that waits in the pool has no inclusion and no index.
+    ///
+    /// - Parameter dataBytesMax: What lies behind so many bytes of its data is left out.
     mutating func transaction(
-        _ transaction: Transaction, sender: Address, in inclusion: Inclusion?, at index: Int?
+        _ transaction: Transaction, sender: Address, in inclusion: Inclusion?, at index: Int?, dataBytesMax: Int = .max
     ) {
-        self.transaction(
-            transaction.content, hash: transaction.hash, transaction.signature, sender: sender, in: inclusion,
-            at: index)
+        beginObject()
+        members(of: transaction, sender: sender, in: inclusion, at: index, dataBytesMax: dataBytesMax)
+        endObject()
     }
 
     /// One that nobody signed: v, r and s are zero.
     mutating func transaction(
         _ transaction: UnsignedTransaction, sender: Address, in inclusion: Inclusion, at index: Int
     ) {
-        self.transaction(
-            transaction.content, hash: transaction.hash, nil, sender: sender, in: inclusion, at: index)
+        beginObject()
+        place(of: transaction.content, sender: sender, in: inclusion, at: index)
+        members(of: transaction.content, hash: transaction.hash, nil)
+        endObject()
     }
 
-    /// - Parameter signature: Nil where nobody signed.
-    mutating func transaction(
-        _ content: Transaction.Content, hash: Hash32, _ signature: AccountSignature?, sender: Address,
-        in inclusion: Inclusion?, at index: Int?
+    mutating func members(
+        of transaction: Transaction, sender: Address, in inclusion: Inclusion?, at index: Int?, dataBytesMax: Int = .max
     ) {
-        beginObject()
+        place(of: transaction.content, sender: sender, in: inclusion, at: index)
+        if klaytn != nil, let fields = transaction.klaytn?.fields { return members(of: fields) }
+        var content = transaction.content
+        content.kind = content.kind.forEthereum
+        if content.data.count > dataBytesMax { content.data = Bytes(content.data.prefix(dataBytesMax)) }
+        members(of: content, hash: transaction.hash, transaction.signature)
+        if klaytn != nil { klaytnMembers(ofEthereum: transaction) }
+    }
+
+    /// What a transaction does not say by itself.
+    private mutating func place(
+        of content: Transaction.Content, sender: Address, in inclusion: Inclusion?, at index: Int?
+    ) {
         name("blockHash")
         if let inclusion { hex(inclusion.blockHash) } else { null() }
         name("blockNumber")
@@ -63,8 +77,6 @@ extension JSONWriter {
             name("gasPrice")
             quantity(inclusion.map { content.gasPrice(baseFee: $0.baseFee) } ?? content.maxFeePerGas)
         }
-        members(of: content, hash: hash, signature)
-        endObject()
     }
 
     /// What a transaction says by itself.
@@ -158,13 +170,7 @@ extension JSONWriter {
     private mutating func signature(_ signature: AccountSignature?, of content: Transaction.Content) {
         let parity: UInt64 = signature?.yParity == true ? 1 : 0
         name("v")
-        if signature == nil || content.kind != .legacy {
-            quantity(parity)
-        } else if let chainID = content.chainID {
-            quantity(35 + 2 * chainID + parity)
-        } else {
-            quantity(27 + parity)
-        }
+        quantity(signature.map(content.v) ?? 0)
         name("r")
         quantity(signature?.r ?? 0)
         name("s")
@@ -177,6 +183,11 @@ extension JSONWriter {
 }
 
 extension Transaction.Content {
+    /// The `v` of its signature: the parity, in a legacy transaction together with the chain.
+    func v(of signature: AccountSignature) -> UInt64 {
+        (signature.yParity ? 1 : 0) + (kind == .legacy ? chainID.map { 35 + 2 * $0 } ?? 27 : 0)
+    }
+
     /// What one gas costs the sender in a block with this base fee: its cap where that is below.
     fileprivate func gasPrice(baseFee: UInt256) -> UInt256 {
         guard maxFeePerGas >= baseFee else { return maxFeePerGas }

@@ -76,6 +76,9 @@ struct Parameter: Sendable {
         case looseBlock = "number, in hex or not, tag, block hash, or EIP-1898 object"
         case flag = "true or false"
         case call = "transaction object"
+        case klaytnTransaction =
+            "transaction object with typeInt and the fields of that type, or what its sender has signed in hex"
+        case accountKey = "object: keyType, key"
         case logFilter = "filter object: fromBlock and toBlock or blockHash, address, topics"
         case count = "whole number, in hex or not"
         case milliseconds = "number of milliseconds above zero"

@@ -17,6 +17,8 @@ public struct JSONWriter: ~Copyable {
     private var place: LargeAnswers.Place?
     /// How to ask for less, for whoever asked for more than even that.
     private var advice = ""
+    /// Set while a method of Klaytn answers: blocks, transactions and receipts have its members then.
+    var klaytn: KlaytnDialect?
 
     public init(limit: Int = .max) {
         self.limit = limit

@@ -48,7 +48,7 @@ extension RPCContext {
             try chain.slots(of: range.address, at: parent, countMax: limits.storageRangeSlotsMax)
         }
         var replay = try replay(block)
-        try tracing { () throws(CallError) in try replay.run(first: index) }
+        try tracing { () throws(CallError) in _ = try replay.run(first: index) }
         let slots = Set(stored + replay.slotsWritten(of: range.address))
             .map { (hash: keccak256($0.hash), slot: $0) }
             .filter { $0.hash >= range.start }.sorted { $0.hash < $1.hash }

@@ -41,29 +41,13 @@ func ethAccountMethods(_ context: RPCContext) -> [RPCMethod] {
             "eth_signTransaction", "Signs a transaction with a development account and does not send it.",
             [.required("transaction", .call)], result: "signed transaction",
             .asking { arguments, writer throws(RPCError) in
-                let argument = try arguments.read(0, CallArgument.init)
-                let request = argument.request
-                let key = try context.accounts.key(of: request.from)
-                // Whoever keeps a signed transaction should have decided all that it says.
-                if request.gas == nil { throw .server("gas not specified") }
-                if request.gasPrice == nil, request.maxFeePerGas == nil || request.maxPriorityFeePerGas == nil {
-                    throw .server("missing gasPrice or maxFeePerGas/maxPriorityFeePerGas")
-                }
-                if request.nonce == nil { throw .server("nonce not specified") }
-                let transaction = try await context.signed(context.filled(argument), by: .key(key))
-                writer.beginObject()
-                writer.name("raw")
-                writer.hex(transaction.envelope)
-                writer.name("tx")
-                writer.transaction(transaction, sender: key.address, in: nil, at: nil)
-                writer.endObject()
+                try await context.signTransaction(arguments, &writer)
             }),
         RPCMethod(
             "eth_sendTransaction", "Fills in what is left open, signs with a development account, and sends.",
             [.required("transaction", .call)], result: "transaction hash",
             .asking { arguments, writer throws(RPCError) in
-                let argument = try arguments.read(0, CallArgument.init)
-                writer.hex(try await context.send(argument, by: context.signer(for: argument.request.from)))
+                writer.hex(try await context.sendTransaction(arguments))
             }),
     ]
 }
@@ -95,16 +79,41 @@ extension RPCContext {
         return .key(try accounts.key(of: address))
     }
 
-    /// Signs a filled transaction, if the chain has room for one like it.
-    fileprivate func signed(_ content: Transaction.Content, by signer: Signer) throws(RPCError) -> Transaction {
-        let transaction = signer.transaction(content)
+    /// Signs the transaction of argument 0, and answers its bytes and its members.
+    func signTransaction(_ arguments: Arguments, _ writer: inout JSONWriter) async throws(RPCError) {
+        let argument = try arguments.read(0, CallArgument.init)
+        let request = argument.request
+        let key = try accounts.key(of: request.from)
+        // Whoever keeps a signed transaction should have decided all that it says.
+        if request.gas == nil { throw .server("gas not specified") }
+        if request.gasPrice == nil, request.maxFeePerGas == nil || request.maxPriorityFeePerGas == nil {
+            throw .server("missing gasPrice or maxFeePerGas/maxPriorityFeePerGas")
+        }
+        if request.nonce == nil { throw .server("nonce not specified") }
+        let transaction = Transaction.signed(try await filled(argument), by: key)
+        try check(transaction)
+        writer.beginObject()
+        writer.name("raw")
+        writer.hex(transaction.envelope)
+        writer.name("tx")
+        writer.transaction(transaction, sender: key.address, in: nil, at: nil)
+        writer.endObject()
+    }
+
+    /// Fills in, signs and sends the transaction of argument 0.
+    func sendTransaction(_ arguments: Arguments) async throws(RPCError) -> Hash32 {
+        let argument = try arguments.read(0, CallArgument.init)
+        return try await send(argument, by: signer(for: argument.request.from))
+    }
+
+    /// Throws unless the chain has room for a transaction like this.
+    private func check(_ transaction: Transaction) throws(RPCError) {
         let header = try head().header
         do {
             try profile.check(transaction, after: header)
         } catch {
             throw .server(error.gethMessage)
         }
-        return transaction
     }
 
     /// Fills in the rest, signs it with `key` and sends it.
@@ -113,11 +122,19 @@ extension RPCContext {
     }
 
     fileprivate func send(_ argument: CallArgument, by signer: Signer) async throws(RPCError) -> Hash32 {
+        try await sendInTurn { () throws(RPCError) in
+            SentTransaction(signer.transaction(try await filled(argument)), from: signer.address)
+        }
+    }
+
+    /// Sends what `make` fills in and signs while nobody else does.
+    func sendInTurn(_ make: () async throws(RPCError) -> SentTransaction) async throws(RPCError) -> Hash32 {
         await accounts.turn.take()
         let outcome: Result<Hash32, RPCError>
         do throws(RPCError) {
-            let transaction = try await signed(filled(argument), by: signer)
-            let fates = await node.submit([SentTransaction(transaction, from: signer.address)])
+            let sent = try await make()
+            try check(sent.transaction)
+            let fates = await node.submit([sent])
             guard let fate = fates.first else { throw .internalError("the node is shutting down") }
             outcome = fate.mapError { RPCError(code: $0.code, message: $0.message) }
         } catch {

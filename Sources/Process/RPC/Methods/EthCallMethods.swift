@@ -4,15 +4,18 @@ import EVM
 import Primitives
 import Validation
 
+/// Of eth_call and its like.
+let callParameters: [Parameter] = [
+    .required("transaction", .call), .optional("block", .blockOrHash),
+    .optional("stateOverrides", .stateOverrides), .optional("blockOverrides", .blockOverrides),
+]
+
 /// eth_call, eth_estimateGas and eth_createAccessList: what a transaction would do in a block, without sending it.
 func ethCallMethods(_ context: RPCContext) -> [RPCMethod] {
-    let parameters: [Parameter] = [
-        .required("transaction", .call), .optional("block", .blockOrHash),
-        .optional("stateOverrides", .stateOverrides), .optional("blockOverrides", .blockOverrides),
-    ]
-    return [
+    [
         RPCMethod(
-            "eth_call", "Runs a transaction on the state of a block without sending it.", parameters, result: "bytes",
+            "eth_call", "Runs a transaction on the state of a block without sending it.", callParameters,
+            result: "bytes",
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(arguments.blockOrHash(1))
                 let run = try context.run(arguments)
@@ -21,14 +24,15 @@ func ethCallMethods(_ context: RPCContext) -> [RPCMethod] {
                     try answering(context.limits, "") { () throws(CallError) in try run.answer(gas: gas) })
             }),
         RPCMethod(
-            "eth_estimateGas", "The least gas limit with which a transaction succeeds.", parameters, result: "quantity",
+            "eth_estimateGas", "The least gas limit with which a transaction succeeds.", callParameters,
+            result: "quantity",
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(arguments.blockOrHash(1))
                 writer.quantity(try context.estimate(context.run(arguments)))
             }),
         RPCMethod(
             "eth_createAccessList", "The access list that makes a transaction cheapest to foresee (EIP-2930).",
-            Array(parameters.prefix(3)), result: "object: accessList, gasUsed, error if it fails",
+            Array(callParameters.prefix(3)), result: "object: accessList, gasUsed, error if it fails",
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(arguments.blockOrHash(1))
                 let run = try context.run(arguments)
@@ -62,7 +66,11 @@ extension CallRun {
 extension RPCContext {
     /// The call of argument 0 on the state of argument 1, with what arguments 2 and 3 suppose.
     fileprivate func run(_ arguments: Arguments) throws(RPCError) -> CallRun {
-        let call = try arguments.read(0, CallRequest.init)
+        try run(arguments.read(0, CallRequest.init), arguments)
+    }
+
+    /// The same with another call.
+    func run(_ call: CallRequest, _ arguments: Arguments) throws(RPCError) -> CallRun {
         let height = try stateHeight(arguments.blockOrHash(1))
         let overrides = try arguments.readOptional(2, StateOverrides.init) ?? .none
         let block = try (arguments.readOptional(3, BlockOverrides.init) ?? .none).checkedForCall()

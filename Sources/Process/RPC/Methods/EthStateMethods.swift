@@ -82,7 +82,7 @@ extension RPCContext {
         try reading { () throws(ChainReadError) in try chain.account(address, at: height) }
     }
 
-    fileprivate func code(of account: Account?) throws(RPCError) -> Bytes {
+    func code(of account: Account?) throws(RPCError) -> Bytes {
         guard let account, account.codeHash != Account.emptyCodeHash else { return [] }
         return try reading { () throws(ChainReadError) in try chain.code(account.codeHash) }
     }

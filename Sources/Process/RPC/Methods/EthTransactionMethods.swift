@@ -54,17 +54,16 @@ func ethTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
 struct SealedTransaction {
     let block: LoadedBlock
     let index: Int
+
+    var transaction: Transaction { block.block.transactions[index] }
 }
 
 extension JSONWriter {
     /// - Parameter dataBytesMax: What lies behind so many bytes of its data is left out.
     mutating func sealedTransaction(_ found: SealedTransaction, dataBytesMax: Int = .max) throws(RPCError) {
-        let transaction = found.block.block.transactions[found.index]
-        var content = transaction.content
-        if content.data.count > dataBytesMax { content.data = Bytes(content.data.prefix(dataBytesMax)) }
-        self.transaction(
-            content, hash: transaction.hash, transaction.signature, sender: try found.block.senders()[found.index],
-            in: Inclusion(found.block), at: found.index)
+        transaction(
+            found.transaction, sender: try found.block.senders()[found.index], in: Inclusion(found.block),
+            at: found.index, dataBytesMax: dataBytesMax)
     }
 
     fileprivate mutating func transaction(at index: UInt64, of block: LoadedBlock?) throws(RPCError) {
@@ -82,13 +81,15 @@ private enum KnownTransaction {
 private let submissionChunk = 32
 
 extension RPCContext {
-    func sealed(_ hash: Hash32) throws(RPCError) -> SealedTransaction? {
+    /// - Parameter name: Which of its hashes it is asked for by.
+    func sealed(_ hash: Hash32, as name: (Transaction) -> Hash32 = \.hash) throws(RPCError) -> SealedTransaction? {
         let location = try reading { () throws(ChainReadError) in try chain.location(ofTransaction: hash) }
         guard let location, visible(location.height) != nil, let block = try blocks.block(at: location.height)
         else { return nil }
         guard block.block.transactions.indices.contains(location.index) else {
             throw .internalError("transaction \(hash) is not where the index says")
         }
+        guard name(block.block.transactions[location.index]) == hash else { return nil }
         return SealedTransaction(block: block, index: location.index)
     }
 
@@ -122,7 +123,7 @@ extension RPCContext {
     func envelope(of hash: Hash32) async throws(RPCError) -> Bytes? {
         switch try await known(hash) {
         case nil: nil
-        case .sealed(let found): found.block.block.transactions[found.index].envelope
+        case .sealed(let found): found.transaction.envelope
         case .waiting(let sent): sent.transaction.envelope
         }
     }

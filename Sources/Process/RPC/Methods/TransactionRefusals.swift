@@ -4,6 +4,7 @@ extension TransactionError {
     /// The refusal in geth's words, which libraries look for.
     var gethMessage: String {
         switch self {
+        case .kindNotAllowed(.klaytn): "transaction type not supported: \(self)"
         case .unknownKind, .blobSidecar, .kindNotAllowed: "transaction type not supported"
         case .signatureOutOfRange, .highS, .unrecoverable, .invalidV, .invalidParity:
             "invalid sender: invalid transaction v, r, s values"
@@ -29,7 +30,9 @@ extension TransactionError {
         case .tooLarge(let limit, let found): "oversized data: transaction size \(found), limit \(limit)"
         case .empty: "typed transaction too short"
         case .encoding(let error): "rlp: \(error)"
-        case .chainIDTooLarge, .missingRecipient, .blobVersion: "\(self)"
+        case .chainIDTooLarge, .missingRecipient, .blobVersion, .unsigned, .tooManySignatures, .chainlessV,
+            .badSignature, .field, .accountKey:
+            "\(self)"
         }
     }
 }

@@ -105,7 +105,8 @@ private struct Given {
         _ name: String, _ details: JSONObject
     ) throws(ArgumentError) -> TraceOptions.Watcher? {
         switch name {
-        case "callTracer":
+        // The second is Klaytn's name.
+        case "callTracer", "fastCallTracer":
             .calls(
                 CallTracer.Options(logs: try flag(details, "withLog"), onlyOutermost: try flag(details, "onlyTopCall")))
         case "flatCallTracer":

@@ -60,11 +60,12 @@ actor Host {
     var isSaidToSync = false
 
     init(
-        loop: any EventLoop, node: Node<P256>, key: NodeKey, ledger: LedgerWorker, votes: VoteLogWorker?,
+        loop: any EventLoop, node: Node<P256>, key: NodeKey, sponsor: AccountKey?, ledger: LedgerWorker,
+        votes: VoteLogWorker?,
         journal: JournalWorker?, crew: Crew, patience: DiskPatiences, board: Board, log: Logger
     ) {
         self.loop = loop
-        byzantine = ByzantineNode(node) { key.signed($0, on: board.chain) }
+        byzantine = ByzantineNode(node, sponsor: sponsor) { key.signed($0, on: board.chain) }
         self.key = key
         self.ledger = ledger
         self.votes = votes
@@ -132,7 +133,7 @@ actor Host {
     /// Forgets every order to misbehave, and what has come of those before.
     func forgetMisconduct() {
         let (key, board) = (key, board)
-        byzantine = ByzantineNode(node) { key.signed($0, on: board.chain) }
+        byzantine = ByzantineNode(node, sponsor: byzantine.sponsor) { key.signed($0, on: board.chain) }
     }
 
     nonisolated var publicKey: NodePublicKey { key.publicKey }

@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import EVM
 import Logging
 import Node
 import Primitives
@@ -11,6 +12,11 @@ extension Logger {
         switch note {
         case .sealed(let height, let round, let block, let transactions):
             info("sealed \(height) \(block.short) round \(round), \(transactions) transactions")
+        case .contractSaid(let remark, let height):
+            // Quoted, so that it is one line, and nothing that a terminal obeys.
+            info(
+                "vmLog of \(remark.contract) in block \(height): \(String(decoding: remark.text, as: UTF8.self).debugDescription)"
+            )
         case .roundChanged(let height, let round, let why):
             notice("round \(round) of height \(height) failed: \(why)")
         case .proposalRefused(let height, let round, let proposer, let why):

@@ -108,7 +108,8 @@ struct RunningNode {
         }
         let crew = Crew(reader: readers)
         let host = Host(
-            loop: hostLoop, node: node, key: key, ledger: ledger, votes: votes,
+            loop: hostLoop, node: node, key: key, sponsor: settings.developmentAccounts?.sponsor, ledger: ledger,
+            votes: votes,
             journal: journal(of: disk, on: group.next(), log), crew: crew, patience: disk.patience, board: board,
             log: log)
 
@@ -279,6 +280,9 @@ extension DevelopmentWallet {
             return keys
         }
     }
+
+    /// Pays where a fault on purpose takes a fee payer: the last one, whose key people are least likely to change.
+    fileprivate var sponsor: AccountKey? { try? HDWallet(mnemonic: mnemonic).account(UInt32(accounts - 1)) }
 
     /// The key of an account that some member is paid to; nil where the mnemonic does not have it.
     fileprivate func rewardKey(of address: Address) -> AccountKey? {

@@ -5,6 +5,7 @@ import Primitives
 import RPC
 import Storage
 import Synchronization
+import Validation
 
 /// A few read-only connections to the chain's file, for threads that must not wait for each other.
 final class StoreReaderPool: Sendable {
@@ -63,16 +64,22 @@ final class StoreReaderPool: Sendable {
     }
 
     func entry(for sent: SentTransaction) -> OfferedTransaction? {
-        let found = readOrReport { (view) throws(StorageError) in
+        let found = readOrReport { [rules] (view) throws(StorageError) in
             let account = try view.account(sent.sender, at: view.stateHeight)
-            return (account: account, code: try view.code(account?.codeHash ?? Account.emptyCodeHash))
-        }
-        return found.map { account, code in
-            OfferedTransaction(
+            let code = try view.code(account?.codeHash ?? Account.emptyCodeHash)
+            var entry = OfferedTransaction(
                 sent, account: account,
-                isFromContract: !code.isEmpty && !Self.isDelegation(code) && sent.transaction.claimedSender == nil,
-                authorities: Self.authorities(of: sent.transaction, paidBy: account))
+                isFromContract: !code.isEmpty && !isDelegation(code) && sent.transaction.claimedSender == nil)
+            guard rules?.hasKlaytnTransactions == true else { return entry }
+            try entry.readParties(
+                account: { (address) throws(StorageError) in try view.account(address, at: view.stateHeight) },
+                storage: { (address, slot) throws(StorageError) in try view.storage(address, slot, at: view.stateHeight)
+                })
+            return entry
         }
+        guard var entry = found else { return nil }
+        entry.authorities = Self.authorities(of: sent.transaction, paidBy: entry.account)
+        return entry
     }
 
     private func readOrReport<Answer: Sendable>(
@@ -94,10 +101,5 @@ final class StoreReaderPool: Sendable {
             transaction.authorizations.count <= PoolLimits().authorizationsMax
         else { return [] }
         return transaction.authorizations.compactMap { $0.recoverAuthority() }
-    }
-
-    /// Whether `code` only names the code to run in its place (EIP-7702): 0xef0100 and an address.
-    private static func isDelegation(_ code: Bytes) -> Bool {
-        code.count == 23 && code.starts(with: [0xef, 0x01, 0x00])
     }
 }

@@ -30,6 +30,10 @@ struct StoredChain: FiledChain {
         try read { (view) throws(StorageError) in try view.extension(at: height)?.amendments ?? Amendments() }
     }
 
+    func milliseconds(at height: Height) throws(ChainReadError) -> UInt64? {
+        try read { (view) throws(StorageError) in try view.extension(at: height)?.timestampMilliseconds }
+    }
+
     func certificate(at height: Height) throws(ChainReadError) -> CommitCertificate? {
         try read { (view) throws(StorageError) in try view.certificate(at: height) }
     }

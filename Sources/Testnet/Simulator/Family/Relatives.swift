@@ -47,7 +47,9 @@ extension SimulatedScenario {
             return scenario
         }
         // Nobody below is paid for blocks, so no reward can be wrong.
-        let faults = Injection.Fault.allCases.filter { $0.levels.contains(.sealed) && $0 != .wrongReward }
+        let faults = Injection.Fault.allCases.filter {
+            $0.levels.contains(.sealed) && $0 != .wrongReward && !$0.takesFeePayer
+        }
         scenario.injections = [
             Injection(
                 fault: generator.oneOf(faults), level: .sealed, height: generator.pick(3...20), seed: generator.next())

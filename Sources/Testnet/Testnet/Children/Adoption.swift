@@ -42,7 +42,8 @@ extension LocalNetwork {
         let isNew = try await !isKnown(to: parent)
         if isNew { try await register(with: parent, by: first.address) }
         try await equipRelay(for: parent, by: first.address)
-        let poor = try await parent.silent(among: keys.map(\.address), to: record.chainID)
+        let working = try await LoadAccounts(network: self, client: parent.client).workingPayerKeys()
+        let poor = try await parent.silent(among: working.map(\.address), to: record.chainID)
         let funded = try await together(keys.filter { poor.contains($0.address) }) { key throws(TestnetError) in
             let own = try await ChainEnd(address, key: key)
             let part = try await own.balance(of: key.address) / 10

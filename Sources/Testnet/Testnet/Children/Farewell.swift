@@ -51,7 +51,7 @@ struct Farewell {
         // Who makes blocks has tips.
         let others =
             (0..<UInt32(network.record.nodes.count)).map { Provision.rewardAccountsFrom + $0 }
-            + (0..<Self.loadAccountsMax).map { LoadAccounts.firstIndex + $0 }
+            + Array(LoadAccounts.feePayerIndices.lowerBound..<LoadAccounts.firstIndex + Self.loadAccountsMax)
         let found = try await together(others) { index throws(TestnetError) in
             try Provision.account(index, of: wallet)
         }

@@ -32,7 +32,7 @@ struct LabTraffic: Sendable {
         let client = network.client(first)
         defer { client.close() }
         let accounts = LoadAccounts(network: network, client: client)
-        let keys = Array(try accounts.payerKeys().dropFirst().prefix(Self.senders))
+        let keys = Array(try await accounts.workingPayerKeys().dropFirst().prefix(Self.senders))
         let fee = try await accounts.currentBaseFee() * 4 + LoadAccounts.tip
         var token: LoadToken?
         if kind == .token {

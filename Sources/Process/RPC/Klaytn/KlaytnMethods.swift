@@ -1,3 +1,4 @@
+import Calls
 import Chain
 import EVM
 import Primitives
@@ -12,6 +13,10 @@ func klaytnMethods(_ context: RPCContext, besides table: [RPCMethod]) -> [RPCMet
         rows += councilMethods(context, of: family) + klaytnBlockMethods(context, of: family)
         rows += klaytnRewardMethods(context, of: family)
         rows += klaytnAccountMethods(context, of: family) + ethSubscriptionMethods(context, of: family)
+        if context.profile.hasKlaytnTransactions {
+            rows += klaytnSendingMethods(context, of: family) + klaytnTransactionMethods(context, of: family)
+            rows += klaytnKeyMethods(context, of: family)
+        }
         let own = Set(rows.map(\.name))
         rows += table.filter { $0.name.hasPrefix("eth_") }
             .map { $0.alias(family + $0.name.dropFirst("eth".count)) }
@@ -21,7 +26,9 @@ func klaytnMethods(_ context: RPCContext, besides table: [RPCMethod]) -> [RPCMet
                 table.first { $0.name == original }?.alias("\(family)_\(name)")
             }
     }
-    return rows
+    guard context.profile.hasKlaytnTransactions else { return rows }
+    let dialect = KlaytnDialect(context)
+    return rows.map { $0.speaking(dialect) }
 }
 
 extension RPCMethod {

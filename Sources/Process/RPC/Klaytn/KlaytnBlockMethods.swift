@@ -3,6 +3,9 @@ import Chain
 import EthereumChain
 import Primitives
 
+/// Blocks of one question with their consensus information; Kaia gives 51.
+private let rangeMax: Height = 64
+
 /// What Klaytn tells of blocks beside Ethereum: who sealed them, and who was paid.
 func klaytnBlockMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
     [
@@ -21,6 +24,24 @@ func klaytnBlockMethods(_ context: RPCContext, of family: String) -> [RPCMethod]
             .asking { arguments, writer throws(RPCError) in
                 let block = try context.block(.hash(arguments.hash(0)))
                 try await context.consensusInfo(of: block, &writer)
+            }),
+        RPCMethod(
+            "\(family)_getBlockWithConsensusInfoByNumberRange",
+            "The same for at most \(rangeMax) blocks, by their numbers.",
+            [.required("first", .block), .required("last", .block)], result: "object",
+            .asking { arguments, writer throws(RPCError) in
+                let (first, last) = (
+                    try context.stateHeight(arguments.block(0)), try context.stateHeight(arguments.block(1))
+                )
+                guard first <= last, last - first < rangeMax else {
+                    throw .invalidParameters("expected 1 to \(rangeMax) blocks, found \(first) to \(last)")
+                }
+                writer.beginObject()
+                for height in first...last {
+                    writer.name(text: UInt256(height).quantity)
+                    try await context.consensusInfo(of: context.block(.height(height)), &writer)
+                }
+                writer.endObject()
             }),
         RPCMethod(
             "\(family)_getHeaderByNumber", "The header of the block at that height.", [.required("block", .block)],
@@ -45,7 +66,8 @@ extension RPCContext {
         let height = block.header.number
         let found = try reading { () throws(ChainReadError) in try chain.certificate(at: height) }
         let committee = height == 0 ? nil : await node.sealers(at: height)?.committee
-        try writer.block(block, hydrated: true) { writer in
+        writer.mayGrow(largeAnswers, "ask for the block and its receipts apart")
+        try writer.block(block, hydrated: true, asReceipts: profile.hasKlaytnTransactions) { writer in
             writer.name("round")
             if let found { writer.number(Int(clamping: found.round)) } else { writer.null() }
             writer.name("sigHash")

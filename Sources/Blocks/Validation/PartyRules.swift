@@ -1,0 +1,135 @@
+public import Chain
+public import Crypto
+public import EVM
+public import Primitives
+
+/// What the state says of an account that a transaction names, on a chain with Klaytn's transactions.
+public struct PartyState: Hashable, Sendable {
+    /// Nil where there is none.
+    public var account: Account?
+    public var key: StoredKey
+
+    public init(_ account: Account? = nil, key: StoredKey = .legacy) { (self.account, self.key) = (account, key) }
+
+    /// In peb.
+    public var balance: UInt256 { account?.balance ?? 0 }
+}
+
+/// Why those that a transaction names do not allow it. The texts are Kaia's where libraries look for them.
+public enum PartyBreach: Error, Hashable, Sendable, CustomStringConvertible {
+    /// A transaction of Ethereum from an account that has changed its key.
+    case keyIsNotLegacy(Address)
+    /// With the account's key for that role, and who has signed instead.
+    case wrongSigners(TransactionParty, Address, KlaytnKey, [AccountSigner])
+    case recipientHasCode(Address)
+    case recipientHasNoCode(Address)
+    case senderHasCode(Address)
+    case update(KlaytnKeyError)
+
+    static let validKey = "a key that the account can be given"
+
+    public var description: String {
+        switch self {
+        case .keyIsNotLegacy(let sender):
+            "a legacy transaction must be with a legacy account key: \(sender) has changed its key, and sends Klaytn's types only"
+        case .wrongSigners(let party, _, _, _):
+            "invalid \(party.rawValue): expected \(terms.expected), found \(terms.found)"
+        case .recipientHasCode(let to): "recipient must be an EOA without code: \(to) takes a smart contract execution"
+        case .recipientHasNoCode(let to): "not a program account: \(to) has no code, and takes a value transfer"
+        case .senderHasCode(let sender): "sender must be an EOA without code: \(sender) cannot change its key"
+        case .update(let error): TransactionError.accountKey(error).description
+        }
+    }
+
+    /// As a block breaks it.
+    var terms: (rule: BlockRule, expected: String, found: String) {
+        switch self {
+        case .keyIsNotLegacy(let sender):
+            (.senderKey, "a signature by the key that \(sender) has now", "one by the key that it had at first")
+        case .wrongSigners(let party, let account, let key, let signers):
+            (
+                party == .sender ? .senderKey : .feePayerKey, key.demand(of: account),
+                "\(signers.count == 1 ? "one" : "\(signers.count)") by "
+                    + signers.map(\.address.hex).joined(separator: ", ")
+            )
+        case .recipientHasCode(let to): (.recipient, "a recipient without code", "code at \(to)")
+        case .recipientHasNoCode(let to): (.recipient, "a recipient with code", "none at \(to)")
+        case .senderHasCode(let sender): (.accountKey, "an update of an account without code", "code at \(sender)")
+        case .update(let error): (.accountKey, Self.validKey, "\(error)")
+        }
+    }
+}
+
+extension KlaytnKey {
+    /// What it takes to speak for an account that has this key in a role.
+    fileprivate func demand(of account: Address) -> String {
+        switch self {
+        case .legacy: "one signature by \(account)"
+        case .publicKey(let key): "one signature by \(key.compressed.hex), the key of \(account) for this role"
+        case .multisig(let threshold, let keys):
+            "signatures of weight \(threshold) by the \(keys.count) keys of \(account) for this role, and no others"
+        case .fail, .unchanged, .roles: "no signature, since \(account) has a fail key for this role"
+        }
+    }
+}
+
+/// What Klaytn's rules ask of a state: blocks answer from theirs, the pool from what it keeps of the head.
+public protocol PartyReader: ~Copyable {
+    associatedtype Failure: Error
+
+    mutating func key(of account: Address) throws(Failure) -> StoredKey
+    mutating func hasCode(_ account: Address) throws(Failure) -> Bool
+}
+
+extension PartyReader where Self: ~Copyable {
+    /// The first of the rules about keys and recipients that a transaction breaks; nil where none. Nothing is read behind
+    /// it, so its proof holds no more of the state than it must.
+    public mutating func breach(by transaction: Transaction, from sender: Address) throws(Failure) -> PartyBreach? {
+        let stored = try key(of: sender)
+        guard let klaytn = transaction.klaytn else {
+            return stored.isLegacy || transaction.claimedSender != nil ? nil : .keyIsNotLegacy(sender)
+        }
+        // Signatures that give no key were refused without any state. Here they are nobody's.
+        let (fields, signers, own) = (klaytn.fields, try? klaytn.signers(), stored.key)
+        guard let signers, own.accepts(signers.sender, of: sender, as: fields.senderRole) else {
+            return .wrongSigners(.sender, sender, own[fields.senderRole], signers?.sender ?? [])
+        }
+        if let payer = fields.feePayer {
+            let key = try key(of: payer).key
+            guard key.accepts(signers.feePayer, of: payer, as: .feePayer) else {
+                return .wrongSigners(.feePayer, payer, key[.feePayer], signers.feePayer)
+            }
+        }
+        let recipient = fields.to ?? sender
+        switch fields.type.purpose {
+        case .valueTransfer, .valueTransferMemo: return try hasCode(recipient) ? .recipientHasCode(recipient) : nil
+        case .smartContractExecution: return try hasCode(recipient) ? nil : .recipientHasNoCode(recipient)
+        case .accountUpdate:
+            guard try !hasCode(sender) else { return .senderHasCode(sender) }
+            do throws(KlaytnKeyError) { _ = try own.updated(to: fields.key) } catch { return .update(error) }
+            return nil
+        case .smartContractDeploy, .cancel, .chainDataAnchoring: return nil
+        }
+    }
+}
+
+/// Neither question enters the block's access list: a transfer lists no more than it does on any other chain.
+extension Journal: PartyReader {
+    public mutating func key(of account: Address) throws(State.Failure) -> StoredKey {
+        try StoredKey(of: account) { (slot) throws(State.Failure) in try peek(SystemAddress.accountKeys, slot) }
+    }
+
+    public mutating func hasCode(_ account: Address) throws(State.Failure) -> Bool {
+        try peek(account)?.hasCode == true
+    }
+}
+
+extension StoredKey {
+    /// What it is after a transaction of its account: the same, unless that is an update which it allows.
+    public func after(_ transaction: Transaction) -> StoredKey {
+        guard let fields = transaction.klaytn?.fields, fields.type.purpose == .accountUpdate,
+            let new = try? key.updated(to: fields.key)
+        else { return self }
+        return StoredKey(new)
+    }
+}

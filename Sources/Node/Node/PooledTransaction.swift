@@ -1,0 +1,65 @@
+public import Chain
+import Primitives
+
+/// A transaction in the pool, with what is asked of it again and again.
+public final class PooledTransaction: Sendable {
+    public let sent: SentTransaction
+    /// Whether a client handed it to this very node.
+    public let isLocal: Bool
+    /// Time since the node's start when it came.
+    public let arrival: Duration
+    /// Whether clients had handed it in before that: nobody knows when.
+    let isRecalled: Bool
+    /// Arrival decides between equal fees; no two have the same.
+    let order: UInt64
+    /// What the sender must own for it, in peb.
+    let cost: UInt256
+    let slots: Int
+    let authorities: [Address]
+    /// The contract that it creates.
+    let created: Address?
+    /// Peb per gas that a replacement has to outbid. A cancellation keeps those of what it has replaced, which could
+    /// otherwise come back from any peer.
+    let bid: (cap: UInt256, tip: UInt256)
+
+    init(
+        _ entry: OfferedTransaction, in conditions: PoolConditions, order: UInt64, cost: UInt256, slots: Int,
+        replacing old: PooledTransaction?
+    ) {
+        sent = entry.sent
+        isLocal = conditions.isLocal
+        (arrival, isRecalled) = (conditions.now, conditions.isRecalled)
+        (self.order, self.cost, self.slots) = (order, cost, slots)
+        authorities = entry.authorities
+        let transaction = sent.transaction
+        created = transaction.isCreation ? createAddress(sender: sent.sender, nonce: transaction.nonce) : nil
+        bid = (
+            max(transaction.maxFeePerGas, old?.bid.cap ?? 0), max(transaction.maxPriorityFeePerGas, old?.bid.tip ?? 0)
+        )
+    }
+
+    /// The same, as a client has handed it to this node.
+    init(local known: PooledTransaction) {
+        isLocal = true
+        (sent, arrival, isRecalled, order) = (known.sent, known.arrival, known.isRecalled, known.order)
+        (cost, slots, authorities) = (known.cost, known.slots, known.authorities)
+        (created, bid) = (known.created, known.bid)
+    }
+
+    public var transaction: Transaction { sent.transaction }
+    var sender: Address { sent.sender }
+    var nonce: UInt64 { sent.transaction.nonce }
+    var purpose: KlaytnType.Purpose? { sent.transaction.klaytn?.fields.type.purpose }
+
+    /// Whether later ones of its sender may be valid by it alone: by the key that it installs, or the code.
+    var isPreparation: Bool { created != nil || purpose == .accountUpdate }
+
+    /// What `payer` has promised for it, in peb.
+    func promise(of payer: Address) -> UInt256 { transaction.feePayer == payer ? transaction.feePayerCostMax : 0 }
+
+    /// Peb per gas that it pays at most beside a base fee of `baseFee`, whether or not that suffices.
+    func price(baseFee: UInt256) -> UInt256 {
+        let (sum, overflow) = baseFee.addingReportingOverflow(transaction.maxPriorityFeePerGas)
+        return overflow ? transaction.maxFeePerGas : min(transaction.maxFeePerGas, sum)
+    }
+}
