@@ -79,9 +79,9 @@ import Testing
     ]
 
     /// Klaytn's legacy transaction is Ethereum's. The examples of its own types wait until the chain takes them.
-    @Test func `Klaytn's legacy transaction is read, its own types are refused by name`() throws {
+    @Test func `Klaytn's legacy transaction is read as Ethereum's, its own types by their names`() throws {
         let examples = try Fixtures.object("klaytn/tx_types.json.gz")
-        var refused: [String] = []
+        var own: [String] = []
         for group in examples.keys.sorted() {
             let types = try examples.object(group)
             for name in types.keys.sorted() {
@@ -94,11 +94,11 @@ import Testing
                     #expect(transaction.chainID == 1)
                     #expect(try transaction.recoverSender() == (try example.address("From:")))
                 } else {
-                    refused.append(name)
-                    #expect(throws: TransactionError.self, "\(name)") { try Transaction(envelope: envelope) }
+                    own.append(name)
+                    #expect(try Transaction(envelope: envelope).klaytn?.fields.type.description == name)
                 }
             }
         }
-        #expect(refused == BasicVectorTests.klaytnTypes)
+        #expect(own == BasicVectorTests.klaytnTypes)
     }
 }

@@ -19,6 +19,13 @@ struct `The examples of Klaytn's documentation` {
         try Transaction(envelope: Bytes(hex: #require(values["TxHashRLP"])))
     }
 
+    /// One example names only the public key, whose secret the others have.
+    private func feePayerKey(of values: [String: String]) throws -> AccountKey {
+        let alike = try examples().filter { $0.values["FeePayerPublicKey.X"] == values["FeePayerPublicKey.X"] }
+        let secrets = alike.compactMap { $0.values["FeePayerPrivateKey"] }
+        return try AccountKey(Hash32(hex: #require(secrets.first)))
+    }
+
     @Test
     func `are read, hashed, signed and written byte for byte`() throws {
         for (name, values) in try examples() {
@@ -35,7 +42,7 @@ struct `The examples of Klaytn's documentation` {
             }
             var fields = part.fields
             (fields.signatures, fields.feePayerSignatures) = ([], [])
-            let payers = try values["FeePayerPrivateKey"].map { [try AccountKey(Hash32(hex: $0))] } ?? []
+            let payers = fields.type.hasFeePayer ? [try feePayerKey(of: values)] : []
             let again = fields.signed(by: [key], paidBy: payers)
             #expect(fields.type.description == name)
             #expect(fields.signedBytes(naming: nil).hex == values["SigRLP"], "\(name)")
