@@ -27,8 +27,11 @@ extension World {
     mutating func transfer() {
         let index = Int(generator.pick(0...UInt64(scenario.council + scenario.rangers - 1)))
         let wallet = Int(generator.pick(0...UInt64(SimulatedNetwork.walletCount - 1)))
-        guard machines[index].node != nil else { return }
-        let transaction = SimulatedNetwork.transfer(from: wallet, nonce: nonces[wallet])
+        guard let rules = machines[index].node?.rules else { return }
+        var transaction = SimulatedNetwork.transfer(from: wallet, nonce: nonces[wallet])
+        if rules.hasKlaytnTransactions, wallet == SimulatedNetwork.walletCount - 1 {
+            transaction = SimulatedNetwork.sponsored(transaction.content, by: SimulatedNetwork.wallet(wallet))
+        }
         let envelope = transaction.envelope
         if recovered[envelope] == nil, scenario.frames == .values {
             recovered[envelope] = SentTransaction(transaction, from: SimulatedNetwork.wallet(wallet).address)

@@ -77,6 +77,15 @@ enum SimulatedNetwork {
         return keptOrigins.indices.contains(count - 1) ? keptOrigins[count - 1] : Origin(council: count)
     }
 
+    /// One with the first rules of all, so that there are later ones to take up.
+    static func earliestOrigin(council count: Int) -> Origin {
+        var rules = rules(hasEconomy: false)
+        rules.hasKlaytnTransactions = false
+        return Origin(
+            genesis(
+                council: count, rules, keptWallets.map { GenesisAccount(address: $0.address, balance: klay(1_000)) }))
+    }
+
     /// The first digest of a chain that is a valid secret; in practice the first of all.
     private static func secret<Key>(_ name: String, _ make: (Hash32) throws -> Key) -> Key {
         var candidate = keccak256(Bytes(name.utf8))
@@ -143,14 +152,13 @@ enum SimulatedNetwork {
             chainID: chainID, nonce: nonce, maxPriorityFeePerGas: 1_000_000_000, maxFeePerGas: 100_000_000_000,
             gasLimit: 100_000, to: isCall ? counter : self.wallet((wallet + 1) % walletCount).address,
             value: isCall ? 0 : klay(1), data: nonce % 9 == 4 ? [1] : [])
-        return wallet == walletCount - 1
-            ? sponsored(content, by: self.wallet(wallet)) : .signed(content, by: self.wallet(wallet))
+        return .signed(content, by: self.wallet(wallet))
     }
 
     /// The same in Klaytn's types, with the first wallet as fee payer; at times an update of the key instead.
     ///
     /// Each key lets the first one sign: clients hand a transaction to any node, however far behind that is.
-    private static func sponsored(_ content: Transaction.Content, by sender: AccountKey) -> Transaction {
+    static func sponsored(_ content: Transaction.Content, by sender: AccountKey) -> Transaction {
         let (nonce, payer) = (content.nonce, wallet(0))
         let purpose: KlaytnType.Purpose =
             nonce % 6 == 2 ? .accountUpdate : content.to == counter ? .smartContractExecution : .valueTransfer

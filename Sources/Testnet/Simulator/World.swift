@@ -101,10 +101,11 @@ public struct World: Sendable {
     }
 
     public init(_ scenario: SimulatedScenario) {
-        self.init(
-            scenario,
-            on: SimulatedNetwork.origin(council: scenario.council, hasEconomy: scenario.hasEconomy)
-                .changing(scenario.handovers))
+        let origin: SimulatedNetwork.Origin =
+            scenario.rulesChange == nil
+            ? SimulatedNetwork.origin(council: scenario.council, hasEconomy: scenario.hasEconomy)
+            : SimulatedNetwork.earliestOrigin(council: scenario.council)
+        self.init(scenario, on: origin.changing(scenario.handovers))
     }
 
     init(_ scenario: SimulatedScenario, on origin: SimulatedNetwork.Origin) {
