@@ -6,14 +6,14 @@ import Testing
 
 @Suite(.timeLimit(.minutes(5))) struct FeeTests {
     @Test(arguments: [0, 21_000, 29_999_999, 30_000_000, 30_000_001, 60_000_000] as [Gas])
-    func `the price of gas is the base fee of the next block and the tip`(gasUsed: Gas) async throws {
+    func `the price of gas leaves the tip in the head and in the next block`(gasUsed: Gas) async throws {
         try await TestServer.run { world in
-            try world.chain.append([], gasUsed: gasUsed)
+            let head = try world.chain.append([], gasUsed: gasUsed)
             let tip = try UInt256(hex: #require(try await world.result("eth_maxPriorityFeePerGas").string))
             let price = try UInt256(hex: #require(try await world.result("eth_gasPrice").string))
             let history = try await world.result("eth_feeHistory", "[\"0x2\",\"latest\",[]]")
             let next = try world.chain.append([])
-            #expect(price == next.header.baseFeePerGas + tip)
+            #expect(price == max(head.header.baseFeePerGas, next.header.baseFeePerGas) + tip)
             #expect(history["baseFeePerGas"]?.array?.last == .string(next.header.baseFeePerGas.quantity))
             #expect(tip == 1_000_000_000)
         }

@@ -124,7 +124,7 @@ extension RPCContext {
         }
         if argument.open.contains("nonce") { transaction.nonce = try await nextNonce(of: transaction.from) }
         if argument.open.contains("gasPrice") {
-            transaction.gasPrice = try nextBaseFee(after: head().header) &+ tips.suggestion(self)
+            transaction.gasPrice = try gasPrice()
         }
         if argument.open.contains("gas") {
             let height = pending.chain.headHeight

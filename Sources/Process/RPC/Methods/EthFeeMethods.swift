@@ -7,12 +7,8 @@ import Primitives
 func ethFeeMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_gasPrice", "The base fee of the next block and the suggested tip.", result: "quantity",
-            .reading { _, writer throws(RPCError) in
-                let tip = try context.tips.suggestion(context)
-                let baseFee = try context.nextBaseFee(after: try context.head().header)
-                writer.quantity(baseFee &+ tip)
-            }),
+            "eth_gasPrice", "The suggested tip, and the base fee of the head or of the next block: the higher.",
+            result: "quantity", .reading { _, writer throws(RPCError) in writer.quantity(try context.gasPrice()) }),
         RPCMethod(
             "eth_maxPriorityFeePerGas", "The suggested tip.", result: "quantity",
             .reading { _, writer throws(RPCError) in try writer.quantity(context.tips.suggestion(context)) }),
@@ -38,6 +34,12 @@ func ethFeeMethods(_ context: RPCContext) -> [RPCMethod] {
 }
 
 extension RPCContext {
+    /// In peb. Clients estimate with it on the head, and then send with it into the next block: both must take it.
+    func gasPrice() throws(RPCError) -> UInt256 {
+        let header = try head().header
+        return try max(header.baseFee, nextBaseFee(after: header)) &+ tips.suggestion(self)
+    }
+
     fileprivate func feeHistory(_ arguments: Arguments, _ writer: inout JSONWriter) throws(RPCError) {
         let percentiles = try percentiles(arguments)
         let newest = try newestBlock(arguments)
