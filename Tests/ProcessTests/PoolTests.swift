@@ -67,6 +67,32 @@ extension Processes {
         }
 
         @Test
+        func `comes again after a way back, though it counts on what others sent`() async throws {
+            try await TestNetwork.run { network in
+                let node = try network.node("cn1")
+                func sealed(_ hash: JSONTree) async throws {
+                    try await until("\(hash) is in a block", within: TestNetwork.blockDeadline) {
+                        try await network.call(node, "eth_getTransactionReceipt", hash)["status"] == "0x1"
+                    }
+                }
+                let people = network.record.accounts.map { JSONTree.string($0.address.hex) }
+                let deployment = try await network.call(
+                    node, "eth_sendTransaction", ["from": people[1], "data": "0x60015ff3"])
+                try await sealed(deployment)
+                let receipt = try await network.call(node, "eth_getTransactionReceipt", deployment)
+                let contract = try #require(receipt["contractAddress"])
+                let call = try await network.call(
+                    node, "klay_sendTransaction",
+                    ["typeInt": .integer(48), "from": people[2], "to": contract, "value": "0x0", "input": "0x01"])
+                try await sealed(call)
+                let rewind = try await NodeProgram.run(
+                    "rewind", "1", "--keep-transactions", "--dir", network.folder.path)
+                #expect(rewind.succeeded, "\(rewind.testDescription)")
+                try await sealed(call)
+            }
+        }
+
+        @Test
         func `is in blocks later, though the node that took it has lost its disk and its era`() async throws {
             try await TestNetwork.run { network in
                 let (wallet, home) = (try TestAccounts(network), try network.node("cn2"))

@@ -36,8 +36,7 @@ struct RecoverCommand: AsyncParsableCommand {
             try await way.goOn(from: fault.lastGood, without: guilty, keepsTransactions: true)
         }
         say("block \(outcome.height + 1) reached every running node after \(outcome.duration.seconds(digits: 2)) s")
-        let (left, kept) = outcome.transactions
-        if left > 0 { say("\(kept) of \(left) transactions of the left blocks wait for a block, or have one again") }
+        outcome.tellOfTransactions()
         for node in guilty {
             say("to give \(node.name) its seat again: \(network.command("add council \(node.name)"))")
         }
@@ -64,5 +63,16 @@ struct RewindCommand: AsyncParsableCommand {
         say(
             "the chain goes on from block \(outcome.height): every running node is there after "
                 + "\(outcome.duration.seconds(digits: 2)) s")
+        outcome.tellOfTransactions()
+    }
+}
+
+extension WayBack.Outcome {
+    fileprivate func tellOfTransactions() {
+        let (left, kept) = transactions
+        guard left > 0 else { return }
+        say(
+            "\(kept) of \(left) transactions of the left blocks wait for a block, or have one again"
+                + (kept < left ? "; the others follow if these make them possible" : ""))
     }
 }

@@ -38,6 +38,7 @@ extension Host {
         steward?.goBack()
         // What was in blocks comes first: what waited may follow on its nonces.
         let waiting = end.transactions + node.transactionsToKeep
+        stranded = StrandedTransactions(blocksLeft: StrandedTransactions.blocksMax)
         handle(.continued(end.head, end.councils))
         guard !waiting.isEmpty else { return rewriteJournal() }
         // Until the pool has them, nothing else holds them over a crash.

@@ -58,6 +58,7 @@ actor Host {
     var drillSecret: Hash32?
     /// Whether clients were last told that this node is catching up.
     var isSaidToSync = false
+    var stranded = StrandedTransactions()
 
     init(
         loop: any EventLoop, node: Node<P256>, key: NodeKey, sponsor: AccountKey?, ledger: LedgerWorker,
@@ -250,6 +251,7 @@ actor Host {
         ledger.append(block) { failure in
             if let failure { self.post(.storageFailed(failure)) }
         }
+        if !block.block.transactions.isEmpty { recallStranded() }
         consultSteward()
     }
 
@@ -339,30 +341,6 @@ actor Host {
     func rewriteJournal() {
         guard !isStopped else { return }
         journal?.rewrite(node.pool)
-    }
-
-    /// Transactions of the journal that are looked at before others have a turn.
-    private static let recalledAtOnce = 512
-
-    /// Takes in what clients sent before this node was started again.
-    func recall(_ envelopes: [Bytes]) {
-        let era = node.eras.identity
-        crew.read { reader in
-            for start in stride(from: 0, to: envelopes.count, by: Self.recalledAtOnce) {
-                let chunk = Array(envelopes[start..<min(start + Self.recalledAtOnce, envelopes.count)])
-                let entries = chunk.map { reader.entry(for: $0) }
-                self.loop.execute { self.assumeIsolated { $0.takeBack(chunk, entries, of: era) } }
-            }
-            // Behind the last of these events: what a block has included meanwhile is let go of.
-            self.loop.execute { self.assumeIsolated { $0.rewriteJournal() } }
-        }
-    }
-
-    /// - Parameter entries: The envelopes as they stood on the chain of `era`.
-    private func takeBack(_ envelopes: [Bytes], _ entries: [OfferedTransaction?], of era: ChainIdentity) {
-        guard node.eras.identity != era else { return handle(.admitted(entries, from: .journal)) }
-        // The chain has gone back since: the senders' accounts are others now.
-        if node.eras.latest?.keepsTransactions == true { recall(envelopes) }
     }
 }
 
