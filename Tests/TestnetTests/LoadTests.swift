@@ -64,7 +64,7 @@ struct `Load` {
         let count = LoadOptions.outstandingAtRateMax
         let ledger = LoadLedger((0..<count).map { Hash32(0, 0, 0, UInt64($0)) })
         let sender = LoadSender(clients: [], envelopes: [], ledger: ledger, transfersPerSecond: rate)
-        #expect(sender.dueCount(0, .seconds(3600)) > 0)
+        #expect(sender.dueCount(0, .zero) > 0 && sender.dueCount(0, .seconds(3600)) > 0)
         ledger.sent(Array(0..<count), at: .now)
         #expect(sender.dueCount(count, .seconds(3600)) <= 0)
     }

@@ -91,8 +91,9 @@ struct LoadSender: Sendable {
         guard let transfersPerSecond else {
             return LoadOptions.outstandingMax - ledger.outstanding
         }
+        // The first is due at once: else the last would be due when the time is over.
         return min(
-            Int(elapsed.inSeconds * transfersPerSecond) - taken,
+            Int(elapsed.inSeconds * transfersPerSecond) + 1 - taken,
             LoadOptions.outstandingAtRateMax - ledger.outstanding)
     }
 
