@@ -412,9 +412,23 @@ def estimates_are_enough(chain):
     chain.ask("klay_estimateGas", call | {"typeInt": EXECUTE + DELEGATED, "input": "0x", "value": "0x0"})
 
 
-def what_cannot_be_sent_has_no_estimate(chain):
+def calls_and_traces_know_the_types(chain):
     chain.deploy_probe()
-    for draft in (chain.draft(TRANSFER, to=chain.probe), chain.draft(EXECUTE, to=chain.friend.bytes)):
+    equal("an anchor as a call", chain.ask("klay_call", request(chain.draft(ANCHOR, input=b"\xfe"), "gasPrice"), "latest"), "0x")
+    call = request(chain.draft(EXECUTE + DELEGATED, chain.friend, value=0))
+    equal("a call by somebody without KLAY", chain.ask("klay_call", call, "latest"), chain.friend.address)
+    (block,) = chain.ask("eth_simulateV1", {"blockStateCalls": [{"calls": [call | {"feePayer": chain.payer.address}]}]})
+    equal("who pays in a simulation", block["calls"][0]["returnData"], chain.payer.address)
+    update = chain.update(klaytn.FAIL)
+    chain.send(update)
+    trace = chain.ask("debug_traceTransaction", update.hash, {"tracer": "prestateTracer", "tracerConfig": {"diffMode": True}})
+    expect(trace["post"].get(f"0x{0x408:040x}", {}).get("storage"), f"the trace of an update lacks the key: {trace}")
+
+
+def what_cannot_be_sent_has_no_estimate(chain):
+    unreachable = chain.draft(UPDATE, key=klaytn.encode_key(klaytn.multisig(5, (1, chain.friend.public))))
+    chain.deploy_probe()
+    for draft in (chain.draft(TRANSFER, to=chain.probe), chain.draft(EXECUTE, to=chain.friend.bytes), unreachable):
         chain.refuse("", "klay_sendRawTransaction", shown(draft.signed(chain.id, chain.sender.key).raw))
         chain.refuse("", "klay_estimateGas", request(draft, "nonce", "gas", "gasPrice"))
 
@@ -485,7 +499,7 @@ LAWS = [
     contracts_write_to_the_log, the_node_signs_as_we_do, fields_are_those_of_the_type,
     the_node_signs_for_those_who_name_its_keys, the_node_adds_its_signature_to_ours, one_refusal_does_not_stop_the_others,
     ethereum_comes_in_an_envelope, keys_are_encoded, an_update_holds_at_once, accounts_are_described,
-    what_cannot_be_sent_has_no_estimate]
+    what_cannot_be_sent_has_no_estimate, calls_and_traces_know_the_types]
 
 
 def run(nodes, network, options):

@@ -110,10 +110,11 @@ struct SimulatedBlockRun: ~Copyable {
         // Without validation the sender's nonce counts, whatever the call names.
         var executed = content
         executed.nonce = account?.nonce ?? 0
-        let context = TransactionContext(
+        var context = TransactionContext(
             in: block, policy: profile.policy(of: header), natives: natives, gasLeft: .max, blobGasLeft: .max,
             index: calls.count, precompileMoves: moves, logsTransfers: simulation.tracesTransfers,
             exemptions: [.senderNotEOA, .senderKey])
+        context.supposedFeePayer = call.feePayer
         var tracer = LastOpcode()
         let outcome: TransactionOutcome
         do throws(ValidationFailure<CallState.Failure>) {

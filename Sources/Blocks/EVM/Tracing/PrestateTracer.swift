@@ -135,10 +135,12 @@ extension PrestateTracer {
         let changes = Dictionary(effects.accounts.map { ($0.address, $0) }) { first, _ in first }
         var addresses = accounts.union(named + [recipient])
         if calledNative { addresses.formUnion(effects.accounts.map(\.address)) }
+        // An update of a key writes to a native contract without calling it.
+        addresses.formUnion(effects.storage.map(\.address).filter { natives[$0] != nil })
         var accounts: [Address: TouchedAccount] = [:]
         let storage = Dictionary(
             grouping: effects.storage.filter {
-                calledNative || slots.contains(StorageKey(address: $0.address, slot: $0.slot))
+                calledNative || natives[$0.address] != nil || slots.contains(StorageKey(address: $0.address, slot: $0.slot))
             }, by: \.address)
         /// Whom the code of a callee names comes after the callee.
         var queue = addresses.sorted()

@@ -35,8 +35,11 @@ struct CallArgument {
         let data = try member(object, "data", dataArgument)
         isAmbiguous = input != nil && data != nil && input != data
         let chainID = try member(object, "chainId", quantityArgument)
+        let type = try KlaytnType(namedIn: object)
+        // Without a recipient it would run as a deployment.
+        let own = type?.runsCode == false ? from : nil
         request = CallRequest(
-            from: from, to: try member(object, "to", addressArgument),
+            from: from, to: try member(object, "to", addressArgument) ?? own,
             value: try member(object, "value", wideQuantityArgument) ?? .zero, data: input ?? data ?? [], gas: gas,
             nonce: nonce, chainID: chainID, gasPrice: gasPrice, maxFeePerGas: maxFeePerGas,
             maxPriorityFeePerGas: maxPriorityFeePerGas,
@@ -45,8 +48,7 @@ struct CallArgument {
             blobVersionedHashes: blobs, authorizations: authorizations)
         request.feePayer = try member(object, "feePayer", addressArgument)
         // The sender may have nothing.
-        if request.feePayer != nil { request = request.offering(cap: 0, tip: 0) }
-        let type = try KlaytnType(namedIn: object)
+        if request.feePayer != nil || type?.hasFeePayer == true { request = request.offering(cap: 0, tip: 0) }
         isKlaytns = type != nil || ["feePayer", "feeRatio", "key"].contains(where: object.names)
     }
 }

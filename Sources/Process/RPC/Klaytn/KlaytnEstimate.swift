@@ -19,7 +19,10 @@ extension RPCContext {
                 value: request.content.value, input: request.content.data, key: key ?? .unchanged,
                 feePayer: type.hasFeePayer ? request.feePayer : nil)
         }
-        guard let transaction else { return try estimate(run(request, arguments)) }
+        guard let transaction else {
+            guard request.feePayer == nil else { throw .invalidArgument(0, "typeInt is required with a feePayer") }
+            return try estimate(run(request, arguments))
+        }
         return try estimate(transaction, at: stateHeight(arguments.blockOrHash(1))) { (call) throws(RPCError) in
             try run(call, arguments)
         }
@@ -36,7 +39,11 @@ extension RPCContext {
             let breach: PartyBreach = hasCode ? .recipientHasCode(to) : .recipientHasNoCode(to)
             guard hasCode == transaction.type.runsCode else { throw .server(breach.description) }
         }
-        var keys: [KlaytnKey] = [try key(of: transaction.from, at: height)[transaction.senderRole]]
+        let own = try key(of: transaction.from, at: height)
+        if transaction.key != .unchanged {
+            do { _ = try own.updated(to: transaction.key) } catch { throw .server(PartyBreach.update(error).description) }
+        }
+        var keys: [KlaytnKey] = [own[transaction.senderRole]]
         if let payer = transaction.feePayer { keys.append(try key(of: payer, at: height)[.feePayer]) }
         let signing = keys.reduce(0) { $0 + Gas($1.publicKeys.dropFirst().count) * GasSchedule.furtherSignature }
         let content = transaction.content
