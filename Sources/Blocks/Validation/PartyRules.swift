@@ -50,7 +50,7 @@ public enum PartyBreach: Error, Hashable, Sendable, CustomStringConvertible {
             (
                 party == .sender ? .senderKey : .feePayerKey, key.demand(of: account),
                 "\(signers.count == 1 ? "one" : "\(signers.count)") by "
-                    + signers.map(\.address.hex).joined(separator: ", ")
+                    + signers.map { $0.name(beside: key, of: account) }.joined(separator: ", ")
             )
         case .recipientHasCode(let to): (.recipient, "a recipient without code", "code at \(to)")
         case .recipientHasNoCode(let to): (.recipient, "a recipient with code", "none at \(to)")
@@ -60,12 +60,19 @@ public enum PartyBreach: Error, Hashable, Sendable, CustomStringConvertible {
     }
 }
 
+extension AccountSigner {
+    /// In the terms in which `demand` speaks of that key.
+    fileprivate func name(beside wanted: KlaytnKey, of account: Address) -> String {
+        wanted == .legacy ? address.hex : address == account ? "the key that it had at first" : key.compressed.hex
+    }
+}
+
 extension KlaytnKey {
     /// What it takes to speak for an account that has this key in a role.
     fileprivate func demand(of account: Address) -> String {
         switch self {
         case .legacy: "one signature by \(account)"
-        case .publicKey(let key): "one signature by \(key.compressed.hex), the key of \(account) for this role"
+        case .publicKey(let key): "one signature by \(key.compressed.hex), the key that \(account) has been given"
         case .multisig(let threshold, let keys):
             "signatures of weight \(threshold) by the \(keys.count) keys of \(account) for this role, and no others"
         case .fail, .unchanged, .roles: "no signature, since \(account) has a fail key for this role"

@@ -36,6 +36,9 @@ extension ExplanationDraft {
             calls = tracer.calls
         }
         tell(difference, calls)
+        if let payer = known.feePayer, [payer, sender].contains(difference.address) {
+            story[2] += " Its sender is \(sender), and \(payer) has signed to pay its fee."
+        }
     }
 
     private mutating func tell(_ difference: AccessDifference, _ calls: [ExplainedCall]) {

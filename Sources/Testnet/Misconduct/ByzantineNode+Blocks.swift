@@ -84,7 +84,9 @@ extension ByzantineNode {
     private mutating func noteSpoiled(_ block: ValidatedBlock?) {
         guard let order = stage?.spoiling else { return }
         stage?.spoiling = nil
-        guard let block else { return settle(order, .missed("the block with the fault could not be built")) }
+        guard let block else {
+            return settle(order, .missed("the block with the fault could not be built: the node's log says why"))
+        }
         stage?.remember(spoiled: block.hash)
     }
 
