@@ -90,6 +90,7 @@ def refuse_by_rules(story, url):
         (story.sign(person, klaytn.CANCEL + klaytn.DELEGATED), 403, "only calls and"),
         (story.purchase(person, SEEDS, to=bytes(20)), 403, "only calls of"),
         (story.purchase(person, SEEDS, gasPrice=story.price + 1), 403, "gas price"),
+        (story.purchase(person, SEEDS, gasPrice=1), 403, "base fee"),
         (story.purchase(person, SEEDS, nonce=1), 403, "gap"),
         (story.purchase(person, SEEDS, gas=2 * GAS + 1), 429, "this customer"),
         (story.purchase(person, SEEDS, gas=21_000), 422, "gas"),

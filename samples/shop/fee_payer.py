@@ -79,7 +79,9 @@ class FeePayer:
             return "only account updates of customers are paid for"
         if fields["gasPrice"] > self.gas_price_max:
             return f"the gas price is above {self.gas_price_max} peb"
-        # What waits behind a gap would take from the budget and might never run.
+        # What waits for a lower fee, or behind a gap, would take from the budget and might never run.
+        if fields["gasPrice"] < int(self._ask("eth_baseFee"), 16):
+            return "the gas price is below the base fee"
         if fields["nonce"] > int(self._ask("eth_getTransactionCount", encode_hex(fields["from"]), "pending"), 16):
             return "the nonce leaves a gap"
         return None
