@@ -140,7 +140,8 @@ extension PrestateTracer {
         var accounts: [Address: TouchedAccount] = [:]
         let storage = Dictionary(
             grouping: effects.storage.filter {
-                calledNative || natives[$0.address] != nil || slots.contains(StorageKey(address: $0.address, slot: $0.slot))
+                calledNative || natives[$0.address] != nil
+                    || slots.contains(StorageKey(address: $0.address, slot: $0.slot))
             }, by: \.address)
         /// Whom the code of a callee names comes after the callee.
         var queue = addresses.sorted()

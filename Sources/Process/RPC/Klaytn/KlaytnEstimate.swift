@@ -41,7 +41,9 @@ extension RPCContext {
         }
         let own = try key(of: transaction.from, at: height)
         if transaction.key != .unchanged {
-            do { _ = try own.updated(to: transaction.key) } catch { throw .server(PartyBreach.update(error).description) }
+            do { _ = try own.updated(to: transaction.key) } catch {
+                throw .server(PartyBreach.update(error).description)
+            }
         }
         var keys: [KlaytnKey] = [own[transaction.senderRole]]
         if let payer = transaction.feePayer { keys.append(try key(of: payer, at: height)[.feePayer]) }

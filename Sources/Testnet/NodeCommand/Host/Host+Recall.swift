@@ -42,7 +42,8 @@ extension Host {
         handle(.admitted(entries, from: .journal))
         guard stranded.blocksLeft > 0 else { return }
         let refused = entries.compactMap(\.self).filter { entry in
-            !node.pool.contains(entry.sent.transaction.hash) && entry.sent.transaction.nonce >= entry.account?.nonce ?? 0
+            !node.pool.contains(entry.sent.transaction.hash)
+                && entry.sent.transaction.nonce >= entry.account?.nonce ?? 0
         }
         stranded.envelopes += refused.map(\.sent.transaction.envelope)
         if refused.count < entries.count { stranded.blocksLeft = StrandedTransactions.blocksMax }
