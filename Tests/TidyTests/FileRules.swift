@@ -7,7 +7,8 @@ enum FileRules {
     /// Functions that may be longer, each with its reason.
     static let longFunctions: [String: String] = [
         // One switch over all opcodes: apart, its parts could not keep the machine's registers in the processor's.
-        "Sources/Blocks/EVM/Machine/Interpreter.swift": "execute"
+        "Sources/Blocks/EVM/Machine/Interpreter.swift": "execute",
+        "Sources/Contracts/Wasm/Machine/Processor.swift": "step",
     ]
 
     /// Names that say nothing about what a thing is.

@@ -21,6 +21,11 @@ enum ModuleRules {
         "Task", "ContinuousClock", "SuspendingClock", "SystemRandomNumberGenerator", "Double", "Float", "print",
     ]
 
+    /// WebAssembly has floats: its machine uses only what IEEE 754 rounds exactly, and makes each NaN the same.
+    private static func worldlyWords(in module: String) -> Set<String> {
+        module.hasPrefix("Wasm") ? worldlyWords.subtracting(["Double", "Float"]) : worldlyWords
+    }
+
     /// Modules a file imports, each with its line.
     static func imports(of file: SourceFile) -> [(module: String, line: Int)] {
         file.text.lines.enumerated().compactMap { number, line in
@@ -40,10 +45,11 @@ enum ModuleRules {
     /// A file of a pure module imports nothing of the world and speaks of nothing in it.
     static func purity(_ file: SourceFile, in package: PackageLayout) -> [Violation] {
         guard let module = package.modules.first(where: { $0.owns(file) }), module.isPure else { return [] }
+        let banned = worldlyWords(in: module.name)
         return imports(of: file).filter { isWorldly($0.module) }.map {
             file.violation($0.line, "the pure module \(module.name) imports \($0.module)")
         }
-            + file.text.words.filter { worldlyWords.contains($0.text) }.map {
+            + file.text.words.filter { banned.contains($0.text) }.map {
                 file.violation($0.line, "\($0.text) in a pure module")
             }
     }
