@@ -37,7 +37,10 @@ let blocks: [Target] = [
 // What can be proven to anybody, and the contracts of the chain, which can check such a proof.
 let contracts: [Target] = [
     pure("FaultProofs", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation"]),
-    pure("SystemContracts", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "FaultProofs"]),
+    // A machine for WebAssembly, any stretch of whose run can be shown to a judge.
+    pure("Wasm", uses: ["Primitives", "Crypto"]),
+    pure(
+        "SystemContracts", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "FaultProofs", "Wasm"]),
 ]
 
 // How nodes agree on blocks and watch each other: one whole node as a value.
@@ -49,6 +52,8 @@ let node: [Target] = [
     pure(
         "Stewardship",
         uses: ["Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts"]),
+    // What solvers and challengers do before the court.
+    pure("Advocacy", uses: ["Primitives", "Crypto", "Wasm", "SystemContracts"]),
 ]
 
 // Where a node meets the world: sockets, disk, clients.
@@ -90,15 +95,15 @@ let testnet: [Target] = [
     shell(
         "Testnet",
         uses: [
-            "Primitives", "Compression", "Crypto", "Chain", "FaultProofs", "SystemContracts", "Network", "RPC", "Lab",
-            "Configuration", .nio, .nioPosix, .nioHTTP1,
+            "Primitives", "Compression", "Crypto", "Chain", "FaultProofs", "Wasm", "SystemContracts", "Advocacy",
+            "Network", "RPC", "Lab", "Configuration", .nio, .nioPosix, .nioHTTP1,
         ]),
     program(
         "NodeCommand",
         uses: [
             "Primitives", "Journals", "Compression", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain",
-            "Seals", "Calls", "FaultProofs", "SystemContracts", "Consensus", "Ranger", "Node", "Stewardship", "Network",
-            "Storage", "RPC", "Follower", "Lab", "Misconduct",
+            "Seals", "Calls", "FaultProofs", "Wasm", "SystemContracts", "Consensus", "Ranger", "Node", "Stewardship",
+            "Network", "Storage", "RPC", "Follower", "Lab", "Misconduct",
             "Simulator", "Configuration", "Testnet", .nio, .nioPosix, .logging, .arguments,
         ]),
 ]
@@ -109,6 +114,13 @@ let samples: [Target] = [
     pure("SampleChain", uses: ["Primitives", "Crypto", "EVM", "Chain", "Validation", "SystemContracts", "Misconduct"]),
     pure("SealMaker", uses: ["Primitives", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "Seals"]),
     shell("FuzzCases", uses: ["Primitives", "Crypto", "EVM", "Fixtures"]),
+    pure("WasmCases", uses: ["Primitives", "Wasm"]),
+    pure(
+        "CourtCases",
+        uses: [
+            "Primitives", "EVM", "Chain", "Validation", "Wasm", "SystemContracts", "Advocacy", "SampleChain",
+            "WasmCases",
+        ]),
     shell(
         "ProofCases",
         uses: [
@@ -133,7 +145,8 @@ let trials: [Target] = [
         "conversations", in: "Tests/Conversations",
         uses: ["Primitives", "RPC", "Configuration", "Testnet", "Fixtures", .arguments]),
     program(
-        "fuzz", in: "Tests/Fuzz", uses: ["Primitives", "EVM", "FuzzCases", "ProofCases", "RPCCases", .arguments],
+        "fuzz", in: "Tests/Fuzz",
+        uses: ["Primitives", "EVM", "FuzzCases", "CourtCases", "ProofCases", "RPCCases", .arguments],
         exclude: ["compare.py", "specs_oracle.py", "requirements.txt"]),
     .target(name: "CAllocationCount", path: "Tests/Benchmarks/CAllocationCount"),
     program(
@@ -176,6 +189,12 @@ let tests: [Target] = [
         uses: [
             "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts", "Stewardship",
             "Misconduct", "SampleChain",
+        ]),
+    tests(
+        "CourtTests",
+        uses: [
+            "Primitives", "Crypto", "Chain", "Validation", "FaultProofs", "Wasm", "SystemContracts", "Advocacy",
+            "Misconduct", "SampleChain", "WasmCases", "CourtCases",
         ]),
     tests("ConsensusTests", uses: ["Primitives", "Crypto", "Chain", "Consensus"]),
     tests(
@@ -267,7 +286,10 @@ func library(_ name: String, _ pkgConfig: String, apt: String, brew: String) -> 
 
 /// Decides in values. Only pure modules and C libraries that compute may stand below it.
 func pure(_ name: String, uses dependencies: [Target.Dependency] = []) -> Target {
-    .target(name: name, dependencies: dependencies, swiftSettings: .strict)
+    // Tests spend most of their time in these few, which seldom change. Their assertions stay.
+    let isHot = ["Primitives", "Crypto", "Trie", "Curves", "Wasm"].contains(name)
+    let optimized = SwiftSetting.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))
+    return .target(name: name, dependencies: dependencies, swiftSettings: .strict + (isHot ? [optimized] : []))
 }
 
 /// Acts on the world: sockets, files, processes, clocks.

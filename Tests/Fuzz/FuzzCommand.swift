@@ -1,4 +1,5 @@
 import ArgumentParser
+import CourtCases
 import EVM
 import Foundation
 import FuzzCases
@@ -17,10 +18,11 @@ struct FuzzCommand: AsyncParsableCommand {
             """)
 
     enum Kind: String, ExpressibleByArgument, CaseIterable {
-        case evm, proofs, rpc
+        case evm, proofs, rpc, court
     }
 
-    @Option(help: "evm for random contracts, proofs for fault proofs that must not be accepted, rpc for requests.")
+    @Option(
+        help: "evm for contracts, proofs for fault proofs that must not hold, rpc for requests, court for disputes.")
     var kind = Kind.evm
 
     @Flag(help: "Instead, change each byte of three fault proofs to every other value.")
@@ -75,6 +77,8 @@ struct FuzzCommand: AsyncParsableCommand {
                 try await requests.runCase(next, patience)
             } else if let proofs {
                 try proofs.runCase(next, patience)
+            } else if kind == .court {
+                try playGame(next, patience)
             } else {
                 try runCase(next, on: machine, patience)
             }
@@ -99,6 +103,16 @@ struct FuzzCommand: AsyncParsableCommand {
         write("\(seed) \(result.digest.hex.dropFirst(2).prefix(16))\n")
     }
 
+    private func playGame(_ seed: UInt64, _ patience: Patience) throws {
+        patience.begin(seed)
+        do {
+            var game = try CourtGame(seed: seed)
+            write("\(seed) \(try game.play()) moves\n")
+        } catch {
+            note("seed \(seed): \(error); again: fuzz --kind court --seed \(seed) --count 1")
+            throw ExitCode.failure
+        }
+    }
 }
 
 /// What this process has spent of the processor: other processes on the machine must not fail a case.

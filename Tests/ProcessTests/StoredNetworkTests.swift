@@ -25,6 +25,7 @@ extension Processes {
                 Release(commit: "2fe3f50", storeVersion: nil, isFixture: false),
                 Release(commit: "87dd4ef", storeVersion: nil, isFixture: false),
                 Release(commit: "d302d58", storeVersion: nil, isFixture: false),
+                Release(commit: "1ee8d18", storeVersion: nil, isFixture: false),
             ]
 
             var testDescription: String { commit }

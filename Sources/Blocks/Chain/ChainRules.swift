@@ -37,6 +37,7 @@ public struct RewardSplit: Hashable, Sendable {
 /// | 7 | members have stakes, and who contributes is paid (`economy`), on chains that were made so. |
 /// | 8 | other chains can stand below it (`canHaveChildren`), or it below another (`parent`), on chains that were made so. |
 /// | 9 | Klaytn's transactions, account keys and precompiled contracts (`hasKlaytnTransactions`), on chains that were made so. |
+/// | 10 | a court for computations (`hasCourt`), on chains that were made so. |
 public struct ChainRules: Hashable, Sendable {
     /// At most `Transaction.chainIDMax`.
     public var chainID: UInt64
@@ -79,6 +80,8 @@ public struct ChainRules: Hashable, Sendable {
     public var parent: ParentTerms?
     /// Whether Klaytn's types of transactions count beside Ethereum's, and accounts can change their keys.
     public var hasKlaytnTransactions: Bool
+    /// Whether claims about computations can be made and judged.
+    public var hasCourt: Bool
 
     /// Ethereum's limit.
     public static let codeBytesUsual = 24_576
@@ -106,7 +109,8 @@ public struct ChainRules: Hashable, Sendable {
         economy: EconomyRules? = nil,
         canHaveChildren: Bool = false,
         parent: ParentTerms? = nil,
-        hasKlaytnTransactions: Bool = false
+        hasKlaytnTransactions: Bool = false,
+        hasCourt: Bool = false
     ) {
         self.chainID = chainID
         self.transactionGasMax = transactionGasMax
@@ -129,6 +133,7 @@ public struct ChainRules: Hashable, Sendable {
         self.canHaveChildren = canHaveChildren
         self.parent = parent
         self.hasKlaytnTransactions = hasKlaytnTransactions
+        self.hasCourt = hasCourt
     }
 
     /// keccak(rlp(rules)): the genesis block carries it, so that chains with other rules have another genesis.
@@ -138,6 +143,7 @@ public struct ChainRules: Hashable, Sendable {
     ///
     /// The lowest that has all the rules in use, so that a chain keeps its hash when versions are added.
     public var version: UInt64 {
+        if hasCourt { return 10 }
         if hasKlaytnTransactions { return 9 }
         if hasNeighbours { return 8 }
         if economy != nil { return 7 }
@@ -150,7 +156,7 @@ public struct ChainRules: Hashable, Sendable {
     public var hasNeighbours: Bool { canHaveChildren || parent != nil }
 
     /// Those that this program knows.
-    public static let versions: ClosedRange<UInt64> = 2...9
+    public static let versions: ClosedRange<UInt64> = 2...10
 
     /// The rules once `version` is taken up, on a chain whose genesis has this base fee.
     public func taking(up version: UInt64, baseFeeAtGenesis: UInt256) -> ChainRules {
@@ -193,6 +199,7 @@ extension ChainRules: RLPEncodable {
                 list.append(economy)
             }
             if version >= 9 { list.append(hasKlaytnTransactions) }
+            if version >= 10 { list.append(hasCourt) }
         }
     }
 }

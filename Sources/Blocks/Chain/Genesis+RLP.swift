@@ -128,6 +128,7 @@ extension ChainRules: RLPDecodable {
             parent = try list.array(of: ParentTerms.self, max: 1).first
         }
         hasKlaytnTransactions = version >= 9 ? try list.bool() : false
+        hasCourt = version >= 10 ? try list.bool() : false
         try list.finish()
         // Two encodings of the same rules would be two chains.
         guard self.version == version else {

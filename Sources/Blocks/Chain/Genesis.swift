@@ -149,7 +149,7 @@ public struct Genesis: Sendable {
     public static func accounts(impliedBy rules: ChainRules, _ council: Council) -> [GenesisAccount] {
         let natives: [(isThere: Bool, address: Address)] = [
             (rules.canHaveChildren, SystemAddress.chainRegistry), (rules.hasNeighbours, SystemAddress.mailbox),
-            (rules.hasKlaytnTransactions, SystemAddress.accountKeys),
+            (rules.hasKlaytnTransactions, SystemAddress.accountKeys), (rules.hasCourt, SystemAddress.court),
         ]
         return (rules.hasCouncilVotes ? [CouncilSlots.account(of: council, keepsHistory: rules.economy != nil)] : [])
             + (rules.isForDevelopment ? Operators.accounts : [])

@@ -44,6 +44,9 @@ public enum SystemAddress {
     /// Keeps the keys of accounts that have changed theirs, on chains with Klaytn's transactions; native.
     public static let accountKeys = native(8)
 
+    /// Judges claims about computations that no block could hold; native.
+    public static let court = native(9)
+
     /// Klaytn's precompiled contracts, on the same chains.
     public static let vmLog = low(0x3fd), feePayer = low(0x3fe), validateSender = low(0x3ff)
 

@@ -65,7 +65,7 @@ struct TransactionProofDraft {
             parent: ancestry.parent, parentExtension: ancestry.parentExtension, witness: witness)
         // What was read may be damaged: only what the witness says by itself convinces anybody.
         guard execution.fitsLimits,
-            (try? rulebook.fault(of: subject, committedTo: block.extension, execution)) != nil
+            (try? rulebook.run(subject, committedTo: block.extension, execution).fault) != nil
         else { return nil }
         return fitting(.transaction(evidence(subject.position, execution)))
     }

@@ -97,15 +97,14 @@ struct Rulebook {
         }
     }
 
-    /// What a transaction breaks on the state that its witness shows.
-    func fault(
-        of subject: TransactionCase, committedTo blockExtension: BlockExtension,
+    /// What a transaction does on the state that its witness shows.
+    func run(
+        _ subject: TransactionCase, committedTo blockExtension: BlockExtension,
         _ execution: TransactionEvidence.Execution
-    ) throws(ReplayFailure) -> BlockFault? {
+    ) throws(ReplayFailure) -> TransactionReplay {
         try replay(
             subject, stateRoot: execution.parent.stateRoot, accessListRoot: blockExtension.accessListRoot,
-            witness: execution.witness, on: chain.inForce(after: execution.parentExtension)
-        ).fault
+            witness: execution.witness, on: chain.inForce(after: execution.parentExtension))
     }
 
     /// What a block breaks against the state, having kept all other rules.

@@ -21,12 +21,7 @@ extension FaultProof {
         case .fork(let evidence):
             let seals = evidence.first.certificate.seals.count + evidence.second.certificate.seals.count
             gas += Gas(seals + evidence.votes.count) * WorkPrice.signature
-        case .transaction(let evidence):
-            let transaction = try? evidence.transaction()
-            gas += evidence.accusation.gas + Gas(transaction?.signatureCount ?? 1) * WorkPrice.sender
-            if evidence.execution != nil, let transaction {
-                gas = gas.addingSaturating(transaction.gasLimit)
-            }
+        case .transaction(let evidence): gas = (gas + evidence.accusation.gas).addingSaturating(evidence.replayGas)
         case .execution(let evidence):
             gas += evidence.accusation.gas + WorkPrice.blockFrame
             for transaction in evidence.block.transactions {
@@ -34,6 +29,15 @@ extension FaultProof {
             }
         }
         return gas
+    }
+}
+
+extension TransactionEvidence {
+    /// What finding the transaction's signers and running it takes at most.
+    public var replayGas: Gas {
+        let transaction = try? transaction()
+        let signers = Gas(transaction?.signatureCount ?? 1) * WorkPrice.sender
+        return signers.addingSaturating(execution == nil ? 0 : transaction?.gasLimit ?? 0)
     }
 }
 

@@ -1,7 +1,8 @@
 import Chain
+import Crypto
 import Primitives
 import Trie
-import Validation
+public import Validation
 
 extension Verifier {
     /// BODY and EXEC by one transaction.
@@ -31,7 +32,7 @@ extension Verifier {
             header: header, transaction: transaction, sender: sender, position: evidence.position)
         let fault: BlockFault?
         do throws(ReplayFailure) {
-            fault = try rulebook.fault(of: subject, committedTo: evidence.extension, execution)
+            fault = try rulebook.run(subject, committedTo: evidence.extension, execution).fault
         } catch {
             throw ProofRejection(error)
         }
@@ -72,6 +73,29 @@ extension ProofRejection {
         case .surplusPreimages(let used, let found): self = .surplusWitness(used: used, found: found)
         case .surplusEntries(let used, let found):
             self = .accessList("\(found) entries, \(used) of which are used")
+        }
+    }
+}
+
+extension TransactionEvidence {
+    /// Runs the transaction on what its block says it found, whether that shows a fault or not. Nobody is accused, so no
+    /// signature of a node is looked at.
+    ///
+    /// - Returns: Nil where the header or the transaction is such that nothing can run.
+    public func replayed(on chain: ChainSpec) throws(ProofRejection) -> TransactionReplay? {
+        guard let execution else { throw .wrongKind(expected: .execution, found: .body) }
+        let verifier = Verifier(chain, councils: nil, scheme: P256())
+        try verifier.bind(`extension`, to: header, as: "the extension")
+        try verifier.bind(execution.parent, execution.parentExtension, toChild: header)
+        let (rulebook, transaction) = (verifier.rulebook, try transaction())
+        guard rulebook.fault(of: header, `extension`, childOf: execution.parent, execution.parentExtension) == nil,
+            case .success(let sender) = rulebook.sender(of: transaction, at: position, in: header)
+        else { return nil }
+        let subject = TransactionCase(header: header, transaction: transaction, sender: sender, position: position)
+        do throws(ReplayFailure) {
+            return try rulebook.run(subject, committedTo: `extension`, execution)
+        } catch {
+            throw ProofRejection(error)
         }
     }
 }

@@ -123,6 +123,6 @@ public enum ParameterCall {
 }
 
 /// The input of a call: the selector of `signature`, and `values`.
-func encodedCall(_ signature: String, _ values: [ABIValue]) -> Bytes {
+public func encodedCall(_ signature: String, _ values: [ABIValue]) -> Bytes {
     abiSelector(of: signature).selectorBytes + ABIValue.encode(values)
 }

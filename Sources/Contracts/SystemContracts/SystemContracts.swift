@@ -39,6 +39,7 @@ public enum SystemContracts {
         if rules.isForDevelopment {
             natives = natives.with(DeployedContract(Development()), at: SystemAddress.development)
         }
+        if rules.hasCourt { natives = natives.with(DeployedContract(Court(fund: rules.pocFund)), at: Court.address) }
         if rules.hasKlaytnTransactions {
             natives = natives.with(DeployedContract(AccountKeys()), at: SystemAddress.accountKeys)
             for precompile in KlaytnPrecompile.allCases { natives = natives.with(precompile, at: precompile.address) }

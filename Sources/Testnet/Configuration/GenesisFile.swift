@@ -124,6 +124,7 @@ extension ChainRules {
         if hasParameterVotes { members["parameterVotes"] = true }
         if let economy { members["economy"] = economy.json }
         if hasKlaytnTransactions { members["klaytnTransactions"] = true }
+        if hasCourt { members["court"] = true }
         if canHaveChildren { members["children"] = true }
         if let parent { members["parent"] = parent.json }
         if isForDevelopment { members["development"] = true }
@@ -150,7 +151,7 @@ extension JSONField {
             "transactionGasMax", "blockReward", "rewardSplit", "pocFund", "kirFund", "committeeSizeMax",
             "timestampDriftMilliseconds", "elasticity", "baseFeeChangeDenominator", "gasLimitBoundDivisor",
             "gasLimitMin", "fixedBaseFee", "councilVotes", "parameterVotes", "development", "codeBytesMax",
-            "economy", "children", "parent", "klaytnTransactions",
+            "economy", "children", "parent", "klaytnTransactions", "court",
         ])
         var rules = ChainRules(
             chainID: chainID, pocFund: try self["pocFund"].address(), kirFund: try self["kirFund"].address())
@@ -172,6 +173,7 @@ extension JSONField {
         rules.hasParameterVotes = try self["parameterVotes"].present?.bool() ?? false
         rules.economy = try self["economy"].present?.economy()
         rules.hasKlaytnTransactions = try self["klaytnTransactions"].present?.bool() ?? false
+        rules.hasCourt = try self["court"].present?.bool() ?? false
         rules.canHaveChildren = try self["children"].present?.bool() ?? false
         rules.parent = try self["parent"].present?.parentTerms()
         rules.isForDevelopment = try self["development"].present?.bool() ?? false

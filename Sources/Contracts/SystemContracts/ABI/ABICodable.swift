@@ -111,3 +111,10 @@ extension Array: ABICodable where Element: ABICodable {
         }
     }
 }
+
+extension ABICodable {
+    /// Reads what a function answers that has one result.
+    public init(answer: Bytes) throws(ABIError) {
+        try self.init(abiValue: ABIValue.decode(answer[...], as: [Self.abiType])[0])
+    }
+}

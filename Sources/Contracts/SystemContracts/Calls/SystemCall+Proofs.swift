@@ -5,6 +5,14 @@ import Primitives
 import Validation
 
 extension SystemCall {
+    /// Reads the genesis of another chain, at its price.
+    mutating func genesis(_ encoded: Bytes) throws(Failure) -> Genesis {
+        try charge(ChildPrice.genesis(of: encoded.count))
+        do throws(RLPError) { return try Genesis(rlp: encoded) } catch {
+            throw reverted("this is no genesis: \(error)")
+        }
+    }
+
     /// Checks the proof of a fault, at the price of what that makes every node do.
     ///
     /// - Parameters:

@@ -152,6 +152,13 @@ struct SystemCall<State: StateReader>: ~Copyable {
         return try read(account)?.hasCode ?? false
     }
 
+    /// The code at `account`, at the price of EXTCODESIZE (EIP-2929).
+    mutating func code(of account: Address) throws(Failure) -> Bytes {
+        try chargeAccess(to: account)
+        let found = try read(account)
+        do throws(State.Failure) { return try journal.code(of: found) } catch { throw .unreadable(error) }
+    }
+
     /// Peb, at the price of BALANCE (EIP-2929).
     mutating func balance(of account: Address) throws(Failure) -> UInt256 {
         try chargeAccess(to: account)

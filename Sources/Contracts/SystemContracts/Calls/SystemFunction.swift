@@ -80,14 +80,14 @@ struct Named<Value: ABICodable>: Sendable {
 }
 
 /// Hands out decoded values one after the other.
-private struct DecodedValues {
+public struct DecodedValues {
     private var values: IndexingIterator<[ABIValue]>
 
-    init(_ values: [ABIValue]) {
+    public init(_ values: [ABIValue]) {
         self.values = values.makeIterator()
     }
 
-    mutating func next<Value: ABICodable>(as type: Value.Type) throws(ABIError) -> Value {
+    public mutating func next<Value: ABICodable>(as type: Value.Type = Value.self) throws(ABIError) -> Value {
         guard let value = values.next() else { preconditionFailure("there is a value for each type") }
         return try Value(abiValue: value)
     }

@@ -105,7 +105,7 @@ struct ChainRegistry: SystemContract {
     private func register<State: StateReader>(
         _ call: inout SystemCall<State>, _ encoded: Bytes, window: UInt64
     ) throws(NativeFailure<State.Failure>) {
-        let genesis = try self.genesis(encoded, &call)
+        let genesis = try call.genesis(encoded)
         let id = genesis.rules.chainID
         try call.require(
             id != rules.chainID && id != rules.parent?.chainID && rules.parent?.line.contains(id) != true,
@@ -143,17 +143,6 @@ struct ChainRegistry: SystemContract {
         try child.freeze(after: child.terms.count - 1, &call)
         try call.transfer(bond, to: owner)
         try call.emit(Self.closed, id, owner, bond)
-    }
-
-    private func genesis<State: StateReader>(
-        _ encoded: Bytes, _ call: inout SystemCall<State>
-    ) throws(NativeFailure<State.Failure>) -> Genesis {
-        try call.charge(ChildPrice.genesis(of: encoded.count))
-        do throws(RLPError) {
-            return try Genesis(rlp: encoded)
-        } catch {
-            throw call.reverted("this is no genesis: \(error)")
-        }
     }
 
     // MARK: Commitments
@@ -213,7 +202,7 @@ struct ChainRegistry: SystemContract {
         try call.require(
             announced > 0 && announced < call.block.number,
             "\(call.caller) has not announced this proof in an earlier block")
-        let genesis = try self.genesis(genesis, &call)
+        let genesis = try call.genesis(genesis)
         let (fault, judged, good) = try judge(encoded, council, of: &child, genesis, &call)
         let reward = try seize(fault.guilty, of: judged, child, &call)
         try dropDemand(of: &child, above: good.commitment.height, &call)
