@@ -106,6 +106,27 @@ extension Processes {
         }
 
         @Test
+        func `is judged for a wrong block right after its council has changed`() async throws {
+            try await family(council: 3) { chains in
+                let (parent, child) = (chains[0], chains[1])
+                try await wait(for: 1_000 * Self.klay, of: child.record.accounts[9].address, on: child)
+                func command(_ words: String..., on network: TestNetwork) async throws -> Bool {
+                    try await NodeProgram.run(words + ["--dir", network.folder.path]).succeeded
+                }
+                #expect(try await !command("remove", "rn1", on: child), "nobody else has the key of the relay")
+                // So it hears of the change only when the fault is there.
+                try #require(try await command("down", on: parent))
+                try #require(try await command("add", "council", on: child))
+                try #require(try await command("inject", "hidden-mint", "--wait", "30s", on: child))
+                try #require(try await command("up", on: parent))
+                try await until("it is sent back", within: .seconds(40)) {
+                    try await ChainEnd(RPCAddress(parent.record.nodes[0].rpc)).standing(of: child.record.chainID)?.era
+                        == 1
+                }
+            }
+        }
+
+        @Test
         func `has its parent show the blocks that its council gives nobody`() async throws {
             try await family { chains in
                 let (parent, child) = (chains[0], chains[1])

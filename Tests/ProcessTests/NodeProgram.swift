@@ -44,7 +44,9 @@ enum NodeProgram {
     static let runDeadline = Duration.seconds(60)
 
     /// Runs `node` with `arguments` until it ends.
-    static func run(_ arguments: String...) async throws -> Run {
+    static func run(_ arguments: String...) async throws -> Run { try await run(arguments) }
+
+    static func run(_ arguments: [String]) async throws -> Run {
         let job = try Job(arguments)
         return try await job.end(within: runDeadline)
     }

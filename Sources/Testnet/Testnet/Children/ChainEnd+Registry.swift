@@ -93,6 +93,15 @@ extension ChainEnd {
         return line
     }
 
+    /// The id of the first chain in a `lineage` that the one above it has frozen.
+    static func firstFrozen(in line: [ChainEnd]) async throws(TestnetError) -> UInt64? {
+        for (upper, lower) in zip(line, line.dropFirst()) where try await upper.standing(of: lower.id)?.isFrozen == true
+        {
+            return lower.id
+        }
+        return nil
+    }
+
     /// What votes are signed for here by now, and the hash of the council that seals the next block.
     func sealers(of genesis: ChainIdentity) async throws(TestnetError) -> (identity: Hash32, council: Hash32) {
         let answers = try await results([RPCRequest("council_decision", "latest"), RPCRequest("council_members")])

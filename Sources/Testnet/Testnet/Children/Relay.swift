@@ -56,6 +56,9 @@ public struct Relay: Sendable {
         try await finalHeights().last ?? 0
     }
 
+    /// The first chain above the child that is frozen: whatever happens on it, or below it, counts for nothing.
+    public func frozenAncestor() async throws(TestnetError) -> UInt64? { try await ChainEnd.firstFrozen(in: line) }
+
     /// Does what is to be done now.
     ///
     /// - Returns: A line for each thing.
@@ -77,6 +80,11 @@ public struct Relay: Sendable {
         let cast = proof.continuation?.identity(of: genesis.identity).genesis ?? genesis.hash
         // The parent has judged it: now the child's nodes have to follow.
         guard cast == standing.identity else { return nil }
+        guard try await parent.finalHeight(of: child.id) < proof.height else {
+            throw .operation(
+                "its wrong block \(proof.height) stands",
+                reason: "nobody showed the parent the proof before it was final. Make this chain anew")
+        }
         let announced = try await parent.results([
             RPCRequest(
                 "eth_getStorageAt", .string(SystemAddress.chainRegistry.hex),
@@ -85,9 +93,14 @@ public struct Relay: Sendable {
         if announced.number.isZero {
             try await parent.send(RegistryCall.announce(proof, by: finder), to: SystemAddress.chainRegistry)
         }
-        try await parent.send(
-            RegistryCall.refute(genesis, proof, judging: try await child.council(at: proof.height)),
-            to: SystemAddress.chainRegistry)
+        // The registry judges the council that a commitment has named: it must hear of each change before the fault.
+        let council = try await child.council(at: proof.height)
+        while case let last = try await parent.committedHeight(of: child.id), last + 1 < proof.height,
+            try await child.council(at: last + 1).hash != council.hash
+        {
+            _ = try await commit(after: last, through: proof.height - 1)
+        }
+        try await parent.send(RegistryCall.refute(genesis, proof, judging: council), to: SystemAddress.chainRegistry)
         return "chain \(child.id) has sealed a wrong block \(proof.height): its parent sends it back"
     }
 
@@ -96,6 +109,10 @@ public struct Relay: Sendable {
         guard head > last else { return nil }
         // Also letters to those below it: they are brought once the block counts that has them.
         if head < last + period, try await !child.hasSent(in: last + 1...head) { return nil }
+        return try await commit(after: last, through: head)
+    }
+
+    private func commit(after last: Height, through head: Height) async throws(TestnetError) -> String {
         let height = try await child.lastSealed(bySameCouncilAs: last + 1, through: head)
         let council = try await child.council(at: height)
         try await parent.send(
