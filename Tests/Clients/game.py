@@ -140,6 +140,14 @@ def leave(family):
     expect(below.meadow.functions.strength(1).call() == strength > 0, "the animal is weaker than it was")
 
 
+def keep(options):
+    """An animal is on the child again, so the launcher does not remove it."""
+    folder = options.child.resolve().parent
+    words = [options.program, "reset", "--dir", folder.parents[1], "--child", folder.name]
+    reset = subprocess.run(words, capture_output=True, text=True)
+    expect(reset.returncode == 1 and "tokens of" in reset.stderr, f"reset says: {reset.stdout}{reset.stderr}")
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--network", type=pathlib.Path, required=True, help="the network.json of the chain above")
@@ -164,6 +172,7 @@ def main():
         print(f"the base fee there is {before[2]} peb before, {meanwhile[2]} peb meanwhile")
         leave(family)
         print(leave.__doc__, flush=True)
+        keep(options)
         for chain in (family.above, family.below):
             validated(rangers(chain.nodes, chain.network), chain.eth.block_number)
     except Difference as difference:

@@ -8,8 +8,9 @@ struct LeaveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "leave", abstract: "Takes home what people had on a chain that its parent has frozen.",
         discussion: """
-            A chain is frozen where its whole council has sealed something wrong. Its parent pays everybody what they had by \
-            its last good block. Anybody can ask for that, for any account; letters that were under way come back too.
+            A chain is frozen where its whole council has sealed something wrong, or shown nobody its blocks. Its parent \
+            pays everybody what they had by its last good commitment. \
+            Anybody can ask for that, for any account; letters that were under way come back too.
             """)
 
     @Option(help: ArgumentHelp("JSON-RPC of a node of the parent.", valueName: "url"))
@@ -34,6 +35,6 @@ struct LeaveCommand: AsyncParsableCommand {
             child: try await ChainEnd(try RPCAddress(option: "child", child)), period: 1)
         let lines = try await relay.leave(owners.isEmpty ? [payer.address] : owners)
         for line in lines { say(line) }
-        if lines.isEmpty { say("nobody of them had anything there") }
+        if lines.isEmpty { say("nobody of them has anything left there") }
     }
 }

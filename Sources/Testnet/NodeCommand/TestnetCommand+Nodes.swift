@@ -23,7 +23,8 @@ struct StatusCommand: AsyncParsableCommand {
         reader.close()
         let condition = ChainCondition(statuses, in: ChainSurroundings(network))
         if json {
-            sayJSON(.array(statuses.map { $0.json(in: condition) }))
+            let parent = await FamilySurvey.above(network)
+            sayJSON(.array(statuses.map { $0.json(in: condition, below: parent) }))
         } else {
             for line in Reports.status(statuses, condition, of: network) { say(line) }
             let economy = await EconomySurvey.lines(of: network)

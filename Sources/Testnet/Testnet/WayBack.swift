@@ -60,8 +60,8 @@ public struct WayBack: Sendable {
         throw .operation(
             "a chain below another one does not go back by itself",
             reason:
-                "its parent would take no commitment any more. After a wrong block that says how the chain goes on: "
-                + "\(network.command("status")) tells what it has said")
+                "its parent would take no commitment any more. After a wrong block the parent sends it back, "
+                + "and the parent's `status` tells of that")
     }
 
     /// Goes on from block `height`, and returns once all running nodes have the next one.

@@ -76,6 +76,9 @@ struct ParentLink: Sendable {
                 "this one is frozen: its whole council has sealed something wrong, or shown nobody its blocks",
                 reason: "`firetower leave` takes home what people had here")
         }
+        if let frozen = try await relay.frozenAncestor() {
+            throw .operation("chain \(frozen) above it is frozen", reason: "what people have here cannot get home")
+        }
         if let missing = try await relay.missingBlock(), let block = try await relay.shownBlock(missing) {
             log.info("block \(missing) was shown on the chain above")
             await host.handle(.found(block))

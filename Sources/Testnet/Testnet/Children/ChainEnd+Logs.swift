@@ -15,14 +15,14 @@ extension ChainEnd {
     ///   - backwards: Whether later blocks come first.
     ///   - takes: Is given the logs of some blocks, oldest first; false where it has enough.
     func readLogs(
-        of contract: Address, _ topics: [JSONTree], in heights: ClosedRange<Height>, backwards: Bool = false,
+        of contract: Address?, _ topics: [JSONTree], in heights: ClosedRange<Height>, backwards: Bool = false,
         _ takes: ([JSONTree]) throws(TestnetError) -> Bool
     ) async throws(TestnetError) {
         var (rest, count) = (heights.lowerBound..<heights.upperBound + 1, Self.blocksAtFirst)
         while !rest.isEmpty {
             let asked: Range<Height> = backwards ? rest.suffix(Int(count)) : rest.prefix(Int(count))
             let filter: JSONTree = [
-                "address": .string(contract.hex), "fromBlock": .string(asked.lowerBound.quantity),
+                "address": contract.map { .string($0.hex) } ?? .null, "fromBlock": .string(asked.lowerBound.quantity),
                 "toBlock": .string((asked.upperBound - 1).quantity), "topics": .array(topics),
             ]
             let logs: [JSONTree]

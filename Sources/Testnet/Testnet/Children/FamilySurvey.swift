@@ -1,5 +1,5 @@
 internal import Chain
-internal import Configuration
+public import Configuration
 internal import Primitives
 
 /// What a network's nodes say of the chains above and below.
@@ -35,15 +35,27 @@ public enum FamilySurvey {
     }
 
     /// What `council_parent` says; one node carries the letters, and knows best what is wrong.
-    private static func above(_ network: LocalNetwork) async -> JSONTree? {
+    public static func above(_ network: LocalNetwork) async -> JSONTree? {
         let answers = await answers("council_parent", of: network).filter { !$0.isNull }
         let found = answers.first { $0["trouble"]?.text != nil } ?? answers.first
-        guard case .object(var parent) = found, let relay = network.relay?.node, !network.isRunning(relay) else {
-            return found
+        guard case .object(var parent) = found, let relay = network.relay?.node else { return found }
+        if !network.isRunning(relay) {
+            parent["trouble"] = .string(
+                "\(relay.name) carries their letters, and does not run: \(network.command("start \(relay.name)"))")
+        } else if parent["trouble"]?.text == nil, let lag = await lag(of: relay, in: network), lag > lagMax {
+            parent["trouble"] = .string("\(relay.name) carries their letters, and lacks the last \(lag) blocks")
         }
-        parent["trouble"] = .string(
-            "\(relay.name) carries their letters, and does not run: \(network.command("start \(relay.name)"))")
         return .object(parent)
+    }
+
+    /// Blocks that a relay may be behind: those from one commitment to the next.
+    private static let lagMax: Height = 10
+
+    private static func lag(of node: NodeRecord, in network: LocalNetwork) async -> Height? {
+        let head = await answers("eth_blockNumber", of: network).compactMap(\.unsigned).max() ?? 0
+        let client = network.client(node)
+        defer { client.close() }
+        return (try? await client.height()).map { head - min(head, $0) }
     }
 
     private static func line(_ parent: JSONTree) -> [String] {

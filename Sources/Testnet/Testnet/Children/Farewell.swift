@@ -13,10 +13,12 @@ extension NetworkFolder {
         for (name, child) in children { try await child.goHome { report("\(name): \($0)") } }
         let network = try LocalNetwork(self)
         guard let farewell = try await Farewell(network) else { return }
+        try await farewell.requireWayHome()
         if try await !farewell.held().isZero {
             report("bringing home what people have on chain \(network.record.chainID)")
             try await farewell.bringHome()
         }
+        try await farewell.requireNothingHeld()
         // It must commit to nothing more.
         _ = try await network.down()
         report(try await farewell.close())
@@ -65,6 +67,28 @@ struct Farewell {
 
     /// What the parent keeps for people on the chain, in peb.
     func held() async throws(TestnetError) -> UInt256 { try await parent.letters(to: network.record.chainID).held }
+
+    /// Before anything is moved or stopped.
+    func requireWayHome() async throws(TestnetError) {
+        let id = network.record.chainID
+        if let frozen = try await ChainEnd.firstFrozen(in: parent.lineage()) {
+            throw .operation(
+                "what people have on chain \(id) cannot get home", reason: "chain \(frozen) above it is frozen")
+        }
+        if let token = try await parent.tokenAway(on: id) {
+            throw .operation(
+                "tokens of \(token) are still on chain \(id)", reason: "their owners take them home over the bridge")
+        }
+    }
+
+    func requireNothingHeld() async throws(TestnetError) {
+        let held = try await held()
+        guard held.isZero else {
+            throw .operation(
+                "\(held.inKLAY) there belong to contracts, or to accounts whose keys are not here",
+                reason: "the launcher cannot bring them home")
+        }
+    }
 
     /// Accounts whose keys the launcher has, with KLAY on the chain.
     private func accounts(on child: ChainEnd) async throws(TestnetError) -> [AccountKey] {
@@ -127,14 +151,7 @@ struct Farewell {
     /// Takes what the council had at stake, and what its relay has left.
     ///
     /// - Returns: What has come of it.
-    /// - Throws: Also where somebody else still has something there.
     func close() async throws(TestnetError) -> String {
-        let held = try await held()
-        guard held.isZero else {
-            throw .operation(
-                "\(held.inKLAY) there belong to contracts, or to accounts whose keys are not here",
-                reason: "so its council cannot have back what it has at stake")
-        }
         let id = network.record.chainID
         let bond = try await parent.standing(of: id)?.bond ?? 0
         try await wait("its last commitment is not final") { () throws(TestnetError) in
