@@ -72,6 +72,8 @@ public struct NodeConfiguration: Hashable, Sendable {
     public var parentNode: String?
     /// The secret of the account by which this node carries letters and commitments between the two; nil: others do.
     public var relayKey: Hash32?
+    /// Whether this node, if it is a ranger, is a challenger before the court.
+    public var rangersChallenge = false
     /// Limits that differ from what is usual; a time in milliseconds.
     public var limits: [NodeLimit: UInt64]
 
@@ -111,7 +113,7 @@ public struct NodeConfiguration: Hashable, Sendable {
         "rpcOrigins", "peers",
         "blockTime", "idlePeriod", "logLevel", "allowFaultInjection", "allowUnprotected",
         "developmentAccounts", "limits", "rulesChange", "decisionKey", "deciders", "recoverByItself",
-        "account", "parentNode", "relayKey",
+        "account", "parentNode", "relayKey", "rangersChallenge",
     ]
     /// So many deciders are followed.
     public static let decidersMax = 64
@@ -121,7 +123,7 @@ public struct NodeConfiguration: Hashable, Sendable {
     /// Optional keys: announce (where it listens), webSocket, rpcHostNames, rpcOrigins, peers (none), blockTime ("1s"), idlePeriod ("1s"),
     /// logLevel ("info"), allowFaultInjection (false), allowUnprotected (false), developmentAccounts (none),
     /// limits (none), rulesChange (none), decisionKey (none), deciders (none),
-    /// recoverByItself (false), account (none), parentNode (none), relayKey (none).
+    /// recoverByItself (false), account (none), parentNode (none), relayKey (none), rangersChallenge (false).
     public init(file: String) throws(ConfigurationError) {
         self = try JSONTree.reading(file) { (document) throws(ConfigurationError) in
             try Self(document: document, file: file)
@@ -166,6 +168,7 @@ public struct NodeConfiguration: Hashable, Sendable {
         decisionKey = try root["decisionKey"].present?.secret("a P-256 secret") { (try? NodeKey($0)) != nil }
         account = try root["account"].present?.secret("a secp256k1 secret") { (try? AccountKey($0)) != nil }
         recoverByItself = try root["recoverByItself"].present?.bool() ?? false
+        rangersChallenge = try root["rangersChallenge"].present?.bool() ?? false
         parentNode = try root["parentNode"].present?.string()
         relayKey = try root["relayKey"].present?.secret("a secp256k1 secret") { (try? AccountKey($0)) != nil }
         guard relayKey == nil || parentNode != nil else {
@@ -202,6 +205,7 @@ public struct NodeConfiguration: Hashable, Sendable {
         if let decisionKey { members["decisionKey"] = .string(decisionKey.hex) }
         if let account { members["account"] = .string(account.hex) }
         if recoverByItself { members["recoverByItself"] = true }
+        if rangersChallenge { members["rangersChallenge"] = true }
         if let parentNode { members["parentNode"] = .string(parentNode) }
         if let relayKey { members["relayKey"] = .string(relayKey.hex) }
         if !deciders.isEmpty { members["deciders"] = .array(deciders.map { .string($0.bytes.hex) }) }

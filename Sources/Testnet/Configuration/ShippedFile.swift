@@ -1,5 +1,5 @@
 public import Lab
-internal import Primitives
+public import Primitives
 
 /// A file of the repository's `configs` as it is inside the program: a manifest, or a scenario of the lab.
 public struct ShippedFile: Sendable {
@@ -10,10 +10,19 @@ public struct ShippedFile: Sendable {
     public let text: String
 
     /// The manifests first, each kind by name.
-    public static let all: [ShippedFile] = embeddedFiles.map { path, text in
+    public static let all: [ShippedFile] = embeddedFiles.filter { !$0.path.hasPrefix("court/") }.map { path, text in
         let parts = path.split(separator: "/")
         return ShippedFile(
             name: String(parts.last?.dropLast(".json".count) ?? ""), isScenario: parts.first == "scenarios", text: text)
+    }
+
+    /// The bytes under `key` in a file of `configs/court`, where compiled contracts and programs are.
+    public static func compiled(_ name: String, _ key: String) throws(ConfigurationError) -> Bytes {
+        let path = "court/\(name).json"
+        guard let file = embeddedFiles.first(where: { $0.path == path }) else {
+            throw .senseless(file: path, reason: "the program was built without it")
+        }
+        return try JSONField(JSONTree(parsing: Bytes(file.text.utf8), file: path), file: path)[key].data()
     }
 
     func document() throws(ConfigurationError) -> JSONTree {

@@ -61,6 +61,10 @@ public struct TestnetManifest: Hashable, Sendable {
     public var economy: EconomyRules?
     /// Whether Klaytn's types of transactions count, and accounts can change their keys.
     public var klaytnTransactions: Bool = true
+    /// Whether claims about computations can be made and judged.
+    public var court: Bool = true
+    /// Whether rangers check those claims, and bring down the false ones.
+    public var rangersChallenge = false
     /// Whether other chains can stand below this one.
     public var children = true
     /// The chain that this one stands below; nil for most.
@@ -87,7 +91,7 @@ public struct TestnetManifest: Hashable, Sendable {
         "mnemonic", "accounts", "accountBalance", "alloc", "blockReward", "rewardSplit", "committeeSizeMax",
         "logLevel", "allowFaultInjection", "limits", "rpcHost", "rpcHostNames", "rpcOrigins", "unlockAccounts",
         "allowUnprotected", "recoverByItself", "rulesChange", "hosts", "development", "codeBytesMax",
-        "economy", "children", "parent", "parentNode", "klaytnTransactions",
+        "economy", "children", "parent", "parentNode", "klaytnTransactions", "court", "rangersChallenge",
     ]
 
     /// Reads `file` over the defaults.
@@ -147,6 +151,9 @@ public struct TestnetManifest: Hashable, Sendable {
         rewardSplit = try root["rewardSplit"].present?.rewardSplit() ?? rewardSplit
         economy = try root["economy"].present?.economy()
         klaytnTransactions = try root["klaytnTransactions"].present?.bool() ?? klaytnTransactions
+        court = try root["court"].present?.bool() ?? court
+        rangersChallenge = try root["rangersChallenge"].present?.bool() ?? rangersChallenge
+        guard court || !rangersChallenge else { throw root["rangersChallenge"].fault("false where there is no court") }
         children = try root["children"].present?.bool() ?? children
         parent = try root["parent"].present?.parentTerms()
         parentNode = try root["parentNode"].present?.string()

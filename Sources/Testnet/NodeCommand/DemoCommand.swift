@@ -12,14 +12,18 @@ struct DemoCommand: AsyncParsableCommand {
 
             service-chain: four chains, one below the other. One forges money, is judged by its parent, and nobody else \
             loses any. Takes less than two minutes.
+
+            truebit: a computation too large for a block is solved, lied about, and judged: in one transaction, and by \
+            the long game of halving. Takes about a minute.
             """)
 
     enum Story: String, ExpressibleByArgument, CaseIterable {
         case economy
         case serviceChain = "service-chain"
+        case truebit
     }
 
-    @Argument(help: "economy or service-chain.")
+    @Argument(help: "economy, service-chain or truebit.")
     var story: Story
     @Flag(help: "Leave the network running afterwards, to look around.")
     var keep = false
@@ -37,6 +41,8 @@ struct DemoCommand: AsyncParsableCommand {
                 case .economy: try await Self.economy(folder, executable, port)
                 case .serviceChain:
                     try await ServiceChainDemo(folder, executable: executable) { say("\($0)\n") }.run(basePort: port)
+                case .truebit:
+                    try await TruebitDemo(folder, executable: executable, basePort: port) { say("\($0)\n") }.run()
                 }
             }
         } catch {

@@ -189,6 +189,7 @@ struct Demand {
                 "klaytnTransactions", manifest.klaytnTransactions == rules.hasKlaytnTransactions,
                 rules.hasKlaytnTransactions ? "Klaytn's transactions" : "Ethereum's transactions alone"
             ),
+            ("court", manifest.court == rules.hasCourt, rules.hasCourt ? "a court" : "no court"),
             ("mnemonic", isMnemonic(of: record), "the accounts of another mnemonic"),
             ("accounts", manifest.accounts == record.accounts.count, "\(record.accounts.count) development accounts"),
             ("accountBalance", hasBalances(of: record), "other balances in its development accounts"),
@@ -217,6 +218,7 @@ struct Demand {
         let purses = genesis.rules.economy.map { [Provision.purse.klay, (Provision.purse + $0.rangerBond).klay] } ?? []
         return genesis.accounts.allSatisfy { account in
             wanted[account.address] != nil || own.contains(account.address) || purses.contains(account.balance)
+                || (manifest.rangersChallenge && account.balance == CourtParty.rangersPurse)
         }
             && manifest.alloc.allSatisfy { account in
                 guard let found = there[account.address] else { return account.isEmpty }
@@ -241,6 +243,7 @@ struct Demand {
         ("allowFaultInjection", { $1.allowFaultInjection = $0.allowFaultInjection }),
         ("allowUnprotected", { $1.allowUnprotected = $0.allowUnprotected }),
         ("recoverByItself", { $1.recoverByItself = $0.recoverByItself }),
+        ("rangersChallenge", { $1.rangersChallenge = $0.rangersChallenge }),
         ("parentNode", { $1.parentNode = $0.parentNode }),
         ("limits", { $1.limits = $0.limits }),
         ("rulesChange", { $1.rulesChange = $0.rulesChange }),
@@ -276,6 +279,7 @@ extension TestnetManifest {
         allowFaultInjection = configuration.allowFaultInjection
         allowUnprotected = configuration.allowUnprotected
         recoverByItself = configuration.recoverByItself
+        rangersChallenge = configuration.rangersChallenge
         parentNode = configuration.parentNode
         rulesChange = configuration.rulesChange
     }

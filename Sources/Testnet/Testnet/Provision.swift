@@ -151,6 +151,7 @@ public struct Provision: Sendable {
         (configuration.rpcHostNames, configuration.rpcOrigins) = (manifest.rpcHostNames, manifest.rpcOrigins)
         configuration.allowUnprotected = manifest.allowUnprotected
         configuration.recoverByItself = manifest.recoverByItself
+        configuration.rangersChallenge = manifest.rangersChallenge
         configuration.rulesChange = manifest.rulesChange
         configuration.decisionKey = decisionKey
         configuration.account = accountSecrets[node.name]
@@ -187,6 +188,7 @@ public struct Provision: Sendable {
         (rules.hasCouncilVotes, rules.hasParameterVotes) = (true, true)
         rules.economy = manifest.economy
         rules.hasKlaytnTransactions = manifest.klaytnTransactions
+        rules.hasCourt = manifest.court
         (rules.canHaveChildren, rules.parent) = (manifest.children, manifest.parent)
         rules.isForDevelopment = manifest.isForDevelopment
         rules.codeBytesMax = manifest.codeBytesMax ?? rules.codeBytesMax
@@ -197,13 +199,22 @@ public struct Provision: Sendable {
             .map { GenesisAccount(address: $0.address, balance: $0.balance) }
             + manifest.alloc.filter { !$0.isEmpty || !$0.storage.isEmpty }
             + (try purses(wallet, except: named))
+        let challengers = try challengers(keys.dropFirst(manifest.council))
         do {
             return try Genesis(
                 rules: rules, council: try Council(members), timestampMilliseconds: timestampMilliseconds,
                 gasLimit: manifest.gasLimit, baseFeePerGas: manifest.baseFeePerGas ?? Self.baseFeePerGas,
-                accounts: funded)
+                accounts: funded + challengers)
         } catch {
             throw .operation("the manifest describes no chain", reason: "\(error)")
+        }
+    }
+
+    /// A chain below another one begins without money: all of it comes from above.
+    private func challengers(_ rangers: ArraySlice<NodeKey>) throws(TestnetError) -> [GenesisAccount] {
+        guard manifest.rangersChallenge, manifest.parent == nil else { return [] }
+        return try rangers.map { (key) throws(TestnetError) in
+            GenesisAccount(address: try CourtParty.account(ofRanger: key).address, balance: CourtParty.rangersPurse)
         }
     }
 

@@ -56,6 +56,8 @@ struct RunningNode {
     private let events: HostNetwork
     /// nil where there is no chain above.
     private var parentLink: Task<Void, Never>?
+    /// nil unless this is a ranger that challenges.
+    private var challenger: Task<Void, Never>?
 
     /// Opens the disk, catches up with it, listens, and begins.
     ///
@@ -145,8 +147,23 @@ struct RunningNode {
             await host.recover(by: SelfRecovery(eras: eras, readers: readers, log: log))
         }
         if let link { parentLink = Task { await link.run() } }
+        if settings.role == .ranger, settings.rangersChallenge { challenger = challenge(at: settings.rpc, key) }
         log.info(
             "\(settings.role.rawValue) \(key.publicKey.address) listens on \(listening), JSON-RPC on \(settings.rpc)")
+    }
+
+    /// The challenger asks this node alone, so it acts only on blocks that the ranger has checked.
+    private func challenge(at rpc: Endpoint, _ key: NodeKey) -> Task<Void, Never> {
+        Task { [log] in
+            do throws(TestnetError) {
+                try await CourtParty(
+                    [RPCAddress(rpc)], key: CourtParty.account(ofRanger: key), tell: { log.info("challenger: \($0)") },
+                    complain: { log.warning("challenger: \($0)") }
+                ).run()
+            } catch {
+                log.error("challenger: cannot start: \(error)")
+            }
+        }
     }
 
     private func parentLink(
@@ -237,7 +254,9 @@ struct RunningNode {
     /// Ends everything, outside first, so that nothing is lost: clients, peers, decisions, disk.
     func stop() async {
         parentLink?.cancel()
+        challenger?.cancel()
         await parentLink?.value
+        await challenger?.value
         await server?.stop()
         await host.stop()
         await network.shutdown()

@@ -19,11 +19,13 @@ public struct ChainEnd: Sendable {
     /// How long a block may be away.
     private static let patience = Duration.seconds(60)
     private static let interval = Duration.milliseconds(50)
+    static let silence = "a node does not answer"
 
     /// - Throws: `.operation` where no node answers at `address`.
-    public init(_ address: RPCAddress, key: AccountKey? = nil) async throws(TestnetError) {
+    public init(_ address: RPCAddress, key: AccountKey? = nil, timeout: Duration? = nil) async throws(TestnetError) {
         var options = RPCClientOptions()
         options.takesPacked = false
+        options.timeout = timeout ?? options.timeout
         (client, self.key) = (RPCClient(address, options), key)
         id = try await Self.results(client, [RPCRequest("eth_chainId")])[0].number.asUInt64 ?? 0
     }
@@ -37,7 +39,7 @@ public struct ChainEnd: Sendable {
         do throws(RPCClientError) {
             answers = try await client.batch(calls)
         } catch {
-            throw .operation("a node does not answer", reason: "\(error)")
+            throw .operation(silence, reason: "\(error)")
         }
         return try zip(calls, answers).map { (call, answer) throws(TestnetError) in
             switch answer {
@@ -241,11 +243,14 @@ public struct ChainEnd: Sendable {
 
     /// What nodes say where somebody else has used the same nonce of the account in the meantime.
     private static let clashes = ["underpriced", "nonce too low", "already known", replaced]
-    private static let replaced = "another transaction has taken its place"
+    static let replaced = "another transaction has taken its place"
     private static let triesMax = 10
 
     /// Calls a contract and waits for the block. A call that would fail is refused before, with its reason.
-    func send(_ data: Bytes, to contract: Address, value: UInt256 = 0) async throws(TestnetError) {
+    ///
+    /// - Returns: The receipt.
+    @discardableResult
+    func send(_ data: Bytes, to contract: Address, value: UInt256 = 0) async throws(TestnetError) -> JSONTree {
         for _ in 1..<Self.triesMax {
             do throws(TestnetError) { return try await sendOnce(data, to: contract, value: value) } catch {
                 guard Self.clashes.contains(where: { error.description.contains($0) }), !Task.isCancelled else {
@@ -254,40 +259,71 @@ public struct ChainEnd: Sendable {
                 await pause(Self.interval * 4)
             }
         }
-        try await sendOnce(data, to: contract, value: value)
+        return try await sendOnce(data, to: contract, value: value)
     }
 
-    private func sendOnce(_ data: Bytes, to contract: Address, value: UInt256) async throws(TestnetError) {
+    private func sendOnce(_ data: Bytes, to contract: Address, value: UInt256) async throws(TestnetError) -> JSONTree {
+        let gas = try await gasLimit(for: data, to: contract, value: value)
+        return try await settle(submit(data, to: contract, value: value, gasLimit: gas), of: payer().address)
+    }
+
+    private func payer() throws(TestnetError) -> AccountKey {
         guard let key else { throw .operation("nobody pays on chain \(id)", reason: "a call takes an account") }
+        return key
+    }
+
+    /// Enough for a call after all that waits in the pool. A call that would fail is refused, with its reason.
+    func gasLimit(for data: Bytes, to contract: Address, value: UInt256) async throws(TestnetError) -> Gas {
         let call: JSONTree = [
-            "from": .string(key.address.hex), "to": .string(contract.hex), "data": .string(data.hex),
+            "from": .string(try payer().address.hex), "to": .string(contract.hex), "data": .string(data.hex),
             "value": .string(value.quantity),
         ]
-        let usual = try await gasPrice()
+        let estimate = try await results([RPCRequest("eth_estimateGas", call, "pending")])[0].number
+        return min(Self.gasMax, (estimate.asUInt64 ?? 0) * 5 / 4)
+    }
+
+    /// Gives a call to the pool, behind those of the account that wait there.
+    func submit(
+        _ data: Bytes, to contract: Address, value: UInt256, gasLimit: Gas
+    ) async throws(TestnetError) -> Transaction {
+        let (key, usual) = (try payer(), try await gasPrice())
         let answers = try await results([
             RPCRequest("eth_getTransactionCount", .string(key.address.hex), "pending"),
-            RPCRequest("eth_estimateGas", call, "pending"),
             RPCRequest("eth_getBalance", .string(key.address.hex), "latest"),
         ]).map(\.number)
         // Where there are no fees the account may have nothing, though others pay tips.
-        let price = answers[2].isZero ? 0 : usual
+        let price = answers[1].isZero ? 0 : usual
         let tip = price.isZero ? 0 : LoadAccounts.tip
         let content = Transaction.Content(
             chainID: id, nonce: answers[0].asUInt64 ?? 0, maxPriorityFeePerGas: tip, maxFeePerGas: price * 2 + tip,
-            gasLimit: min(Self.gasMax, (answers[1].asUInt64 ?? 0) * 5 / 4), to: contract, value: value, data: data)
-        let signed = Transaction.signed(content, by: key)
-        let hash: JSONTree
+            gasLimit: gasLimit, to: contract, value: value, data: data)
         do throws(TestnetError) {
-            hash = try await results([RPCRequest("eth_sendRawTransaction", .string(signed.envelope.hex))])[0]
+            return try await submit(Transaction.signed(content, by: key))
         } catch {
-            guard answers[2].isZero else { throw error }
+            guard answers[1].isZero else { throw error }
             throw .operation("\(key.address) has nothing on chain \(id) to pay with", reason: "\(error)")
         }
-        try await settle(hash, of: key.address, nonce: content.nonce)
     }
 
-    /// Waits until a block has a transaction.
-    private func settle(_ hash: JSONTree, of account: Address, nonce: UInt64) async throws(TestnetError) {
+    @discardableResult
+    func submit(_ signed: Transaction) async throws(TestnetError) -> Transaction {
+        _ = try await results([RPCRequest("eth_sendRawTransaction", .string(signed.envelope.hex))])
+        return signed
+    }
+
+    /// Replaces a transaction that the base fee has left behind.
+    func outbid(_ old: Transaction, baseFee: UInt256) async throws(TestnetError) -> Transaction {
+        let tip = old.maxPriorityFeePerGas * 2
+        let content = Transaction.Content(
+            chainID: id, nonce: old.nonce, maxPriorityFeePerGas: tip, maxFeePerGas: baseFee * 2 + tip,
+            gasLimit: old.gasLimit, to: old.to, value: old.value, data: old.data)
+        return try await submit(Transaction.signed(content, by: payer()))
+    }
+
+    /// Waits until a block has a transaction, and gives its receipt.
+    @discardableResult
+    func settle(_ sent: Transaction, of account: Address) async throws(TestnetError) -> JSONTree {
+        let (hash, nonce) = (JSONTree.string(sent.hash.hex), sent.nonce)
         let end = ContinuousClock.now + Self.patience
         var next: UInt256 = 0
         while ContinuousClock.now < end, !Task.isCancelled {
@@ -298,7 +334,7 @@ public struct ChainEnd: Sendable {
             ])
             next = answers[0].number
             guard answers[1].isNull else {
-                if answers[1]["status"]?.text == "0x1" { return }
+                if answers[1]["status"]?.text == "0x1" { return answers[1] }
                 throw .operation("chain \(id) has refused a call", reason: "see transaction \(hash.text ?? "")")
             }
             guard next <= UInt256(nonce) else {

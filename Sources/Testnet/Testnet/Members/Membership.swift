@@ -42,8 +42,19 @@ public struct Membership: Sendable {
         }
         guard !Task.isCancelled else { throw .interrupted(running: [node.name], directory: network.folder.path) }
         try await equip(node)
+        if role == .ranger { try await fundChallenger(node) }
         if role == .council { try await voteIn(node) }
         return node
+    }
+
+    /// Gives a ranger that challenges what those of the genesis began with.
+    private func fundChallenger(_ node: NodeRecord) async throws(TestnetError) {
+        let (settings, key) = try configured { () throws(ConfigurationError) in
+            let settings = try NodeConfiguration(file: network.folder.configPath(of: node.name))
+            return (settings, try NodeKeyFile.read(settings.keyPath))
+        }
+        guard settings.rangersChallenge, settings.parentNode == nil else { return }
+        _ = try await network.fund(CourtParty.account(ofRanger: key).address, with: CourtParty.rangersPurse)
     }
 
     /// Lets a node that is there already into the council.
@@ -86,6 +97,13 @@ public struct Membership: Sendable {
         }
         let node = try network.record.node(name)
         try network.requireOwnProcesses(to: "remove \(name)")
+        guard network.relay?.node != node else {
+            throw .operation(
+                "cannot remove \(name)",
+                reason:
+                    "it carries the letters of this chain, and has the key for that; \(network.command("kill \(name)")) "
+                    + "shows what happens without it")
+        }
         // Members may also have voted a ranger in, by JSON-RPC.
         if node.role == .council || network.runningNodes.contains(where: { $0 != node }) {
             let voice = try await voice(except: node, else: "take it out of the council")

@@ -1,0 +1,173 @@
+internal import Advocacy
+internal import Chain
+internal import Dispatch
+internal import Primitives
+internal import Synchronization
+internal import SystemContracts
+internal import Wasm
+
+/// Works out a party's replies in the disputes that concern it. It keeps nothing of one that is decided.
+final class DisputeDesk {
+    fileprivate typealias Advice = [(to: DocketEntry, reply: CourtReply)]
+
+    private final class Dossier {
+        /// Nil where the claim cannot be checked here.
+        var study: ClaimStudy?
+        var chore: Chore<ClaimStudy.Opinion>?
+        /// The moves that the latest chore was given.
+        var studied: [DocketEntry] = []
+        var advice: Advice?
+    }
+
+    private let party: CourtParty
+    private let shelf: ProgramShelf
+    private var disputes: [[DocketEntry]] = []
+    /// By root.
+    private var dossiers: [UInt64: Dossier] = [:]
+    /// Open moves against which it has put a deposit. A liar would else repeat a report that has fallen.
+    private var answered: Set<UInt64> = []
+
+    /// Machines that check claims at once. As many again are kept free for disputes that have begun.
+    private static let checksMax = 4
+
+    init(for party: CourtParty, _ shelf: ProgramShelf) { (self.party, self.shelf) = (party, shelf) }
+
+    var choreCount: Int { dossiers.values.count { $0.chore != nil } }
+
+    func take(_ docket: OpenDocket, after done: [CourtDeed]) {
+        var byRoot = [UInt64: [DocketEntry]](grouping: docket.entries, by: \.move.root)
+        if party.solving != nil {
+            // A solver need not check its own claim, and the market finalizes that.
+            byRoot = byRoot.filter { $0.value.contains { $0.move.owner == party.account } }
+                .mapValues { $0.filter { $0.move.parent != 0 } }.filter { !$0.value.isEmpty }
+        }
+        disputes = byRoot.values.sorted { ($0[0].move.window, $0[0].id) < ($1[0].move.window, $1[0].id) }
+        // A machine that still runs still counts.
+        dossiers = dossiers.filter { byRoot[$0.key] != nil || ($0.value.chore != nil && $0.value.chore?.value == nil) }
+        for deed in done where !deed.value.isZero {
+            if case .move(let id) = deed.matter { answered.insert(id) }
+        }
+        answered.formIntersection(docket.entries.map(\.id))
+    }
+
+    func deeds(by end: ChainEnd, at height: Height) async throws(TestnetError) -> [CourtDeed] {
+        var deeds: [CourtDeed] = []
+        for moves in disputes {
+            guard let dossier = dossiers[moves[0].move.root] else { continue }
+            hear(dossier, on: moves[0].move.root)
+            // Advice holds for as long as its move is the same, however many others have come since.
+            for (entry, reply) in dossier.advice ?? [] where moves.contains(entry) {
+                if !(reply.takesDeposit && answered.contains(entry.id)) { deeds.append(CourtDeed(reply, to: entry)) }
+            }
+        }
+        for moves in disputes { try await study(moves, end, height) }
+        return deeds
+    }
+
+    private func hear(_ dossier: Dossier, on root: UInt64) {
+        guard let opinion = dossier.chore?.value else { return }
+        dossier.chore = nil
+        guard case .formed(let holds, let advice) = opinion else {
+            dossier.study = nil
+            return party.complain("cannot check claim \(root): it takes over \(party.stepsMax.withCommas) steps")
+        }
+        if dossier.advice == nil, party.solving == nil {
+            party.tell("finds claim \(root) \(holds ? "right" : "wrong")")
+        }
+        dossier.advice = advice
+    }
+
+    private func study(_ moves: [DocketEntry], _ end: ChainEnd, _ height: Height) async throws(TestnetError) {
+        let root = moves[0].move.root
+        guard dossiers[root]?.studied != moves,
+            moves.contains(where: { $0.verdict == .open || $0.move.owner == party.account }),
+            choreCount < Self.checksMax * (moves.last?.id == root ? 1 : 2)
+        else { return }
+        if dossiers[root] == nil { dossiers[root] = try await open(moves[0], end, height) }
+        guard let dossier = dossiers[root], dossier.chore == nil, let study = dossier.study else { return }
+        dossier.studied = moves
+        // A queue of its own has a thread at once, however few cores there are.
+        dossier.chore = Chore(on: DispatchQueue(label: "dispute")) { study.opinion(on: moves) }
+    }
+
+    private func open(_ first: DocketEntry, _ end: ChainEnd, _ height: Height) async throws(TestnetError) -> Dossier {
+        let (dossier, root) = (Dossier(), first.move.root)
+        guard let program = try await shelf.program(first.move.program, from: end) else {
+            party.complain("cannot check claim \(root): its program is not WebAssembly")
+            return dossier
+        }
+        let claim = first.id == root ? first : try await end.moves([root], at: height)[0]
+        let input: Bytes = try await end.askCourt(CourtCall.input(root), at: height)
+        try TaskQuestion.check(input)
+        dossier.study = ClaimStudy(claim.move, program, input, party)
+        return dossier
+    }
+}
+
+/// What a party has computed of the run that a claim is about. Only chores call it, one at a time.
+private final class ClaimStudy: Sendable {
+    enum Opinion {
+        case tooLong
+        case formed(holds: Bool, DisputeDesk.Advice)
+    }
+
+    private let claim: CourtMove
+    private let party: CourtParty
+    private let knowledge: Mutex<(run: Computation, holds: Bool?)>
+
+    init(_ claim: CourtMove, _ program: WasmProgram, _ input: Bytes, _ party: CourtParty) {
+        (self.claim, self.party) = (claim, party)
+        knowledge = Mutex((Computation(program, input: input), nil))
+    }
+
+    func opinion(on moves: [DocketEntry]) -> Opinion {
+        knowledge.withLock { known in
+            guard let holds = known.holds ?? check(known.run, moves) else { return .tooLong }
+            known.holds = holds
+            let advocate = Advocate(party.account, manner: party.parts.map { .game(parts: $0) } ?? .quick)
+            return .formed(holds: holds, advocate.replies(in: moves, knowing: known.run))
+        }
+    }
+
+    /// Whether the claim holds; nil where the run is too long.
+    private func check(_ run: Computation, _ moves: [DocketEntry]) -> Bool? {
+        // Anybody can name it as the owner of a first claim.
+        let hasStake = moves.contains { $0.move.owner == party.account && $0.move.parent != 0 }
+        // The real steps count: a liar could claim many, to be left alone.
+        guard hasStake || claim.steps <= party.stepsMax || run.solve(stepsMax: party.stepsMax, stride: .max) != nil
+        else {
+            return nil
+        }
+        // One pass for a whole game that it finds under way.
+        _ = run.states(after: Set(claim.boundaries + moves.flatMap(\.move.boundaries)).sorted())
+        let holds = run.states(after: claim.boundaries) == claim.states
+        if !holds, claim.owner == party.account, let lie = party.solving?.lieAt {
+            _ = run.solve(stepsMax: claim.steps, stride: .max, lieAt: lie)
+        }
+        return holds
+    }
+}
+
+extension CourtDeed {
+    fileprivate init(_ reply: CourtReply, to entry: DocketEntry) {
+        let move = entry.move
+        let name =
+            move.parent == 0
+            ? "claim \(entry.id)" : "\(move.isClaim ? "report" : "challenge") \(entry.id) of claim \(move.root)"
+        func steps(_ segment: Int) -> String {
+            let (first, last) = (move.boundaries[segment] + 1, move.boundaries[segment + 1])
+            return first == last ? "step \(last.withCommas)" : "steps \(first.withCommas) to \(last.withCommas)"
+        }
+        let words =
+            switch reply {
+            case .refute(let segment, _): "refutes \(name) by a replay of \(steps(segment))"
+            case .challenge(let segment, _): "challenges \(name) on \(steps(segment))"
+            case .report(let checkpoints): "answers \(name) with \(steps(0)) in \(checkpoints.count + 1) parts"
+            case .settle: "defeats \(name) by a replay of \(steps(0))"
+            case .finalize: "has \(name) upheld"
+            }
+        self.init(
+            matter: .move(entry.id), contract: SystemAddress.court, data: reply.data(to: entry),
+            value: reply.takesDeposit ? move.deposit : 0, words: words)
+    }
+}
