@@ -7,6 +7,7 @@ import { drawFamily } from "./family.js";
 import { drawFigures, start as startFigures } from "./figures.js";
 import { drawLab } from "./lab.js";
 import { network, on, start } from "./nodes.js";
+import { drawTasks } from "./tasks.js";
 import { ago, grouped, put, set } from "./text.js";
 import { drawTrouble } from "./trouble.js";
 
@@ -73,6 +74,7 @@ function drawSlow() {
   drawFigures(place("charts"));
   drawEconomy(place("books"));
   drawFamily(place("tree"));
+  drawTasks(place("market"));
 }
 
 function drawPulse() {
