@@ -148,6 +148,9 @@ let trials: [Target] = [
         "fuzz", in: "Tests/Fuzz",
         uses: ["Primitives", "EVM", "FuzzCases", "CourtCases", "ProofCases", "RPCCases", .arguments],
         exclude: ["compare.py", "specs_oracle.py", "requirements.txt"]),
+    program(
+        "wasm-trial", in: "Tests/WasmTrial", uses: ["Primitives", "Crypto", "Wasm", "WasmCases"],
+        exclude: ["bench.py", "compare.py", "requirements.txt"]),
     .target(name: "CAllocationCount", path: "Tests/Benchmarks/CAllocationCount"),
     program(
         "benchmarks", in: "Tests/Benchmarks/Benchmarks",
@@ -184,6 +187,7 @@ let tests: [Target] = [
             "Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts", "Consensus",
             "Misconduct", "SampleChain", "ProofCases",
         ]),
+    tests("WasmTests", uses: ["Primitives", "Crypto", "Wasm", "WasmCases"]),
     tests(
         "SystemContractsTests",
         uses: [
@@ -288,7 +292,9 @@ func library(_ name: String, _ pkgConfig: String, apt: String, brew: String) -> 
 func pure(_ name: String, uses dependencies: [Target.Dependency] = []) -> Target {
     // Tests spend most of their time in these few, which seldom change. Their assertions stay.
     let isHot = ["Primitives", "Crypto", "Trie", "Curves", "Wasm"].contains(name)
-    let optimized = SwiftSetting.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))
+    // Its interpreter is generic, and file by file nothing is specialized.
+    let whole = name == "Wasm" ? ["-whole-module-optimization", "-num-threads", "1", "-disable-batch-mode"] : []
+    let optimized = SwiftSetting.unsafeFlags(["-O", "-assert-config", "Debug"] + whole, .when(configuration: .debug))
     return .target(name: name, dependencies: dependencies, swiftSettings: .strict + (isHot ? [optimized] : []))
 }
 
