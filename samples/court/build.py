@@ -1,0 +1,55 @@
+#!/usr/bin/env python3
+"""Makes the compiled files in configs/court again, which the program carries inside itself.
+
+    python samples/court/build.py
+
+Run it after a change of contracts/TaskMarket.vy or of Dogecoin's check. It needs Vyper 0.4.3, clang and wasm-ld.
+"""
+
+import argparse
+import json
+import pathlib
+import subprocess
+import tempfile
+from typing import Any
+
+from vyper import compile_code
+
+REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
+COMPILED = REPOSITORY / "configs/court"
+CLANG = [
+    "clang", "--target=wasm32", "-O2", "-mbulk-memory", "-ffreestanding", "-nostdlib", "-Wall", "-Wextra", "-Werror",
+    "-Wl,--no-entry,--export=run,--stack-first,--strip-all",
+]
+# The demo needs a real header where there are no fixtures.
+HEADER = (
+    "0x03006200f1f6e1ddb572d25473f6d8d2740b08ad5d0f8d285edd24b2b877b4de04b23b037a1ae8d4"
+    "d70345c9cea8999d2c2460c48ad373a8218a31cb5b367658e71022e30d3b2956ffff0f1eea660000"
+)
+HEADER_SOURCE = "Dogecoin header from test/headers/dogeHeaders.txt of dogethereum/dogethereum-contracts at 3b198151 (MIT)"
+
+
+def market() -> dict[str, Any]:
+    source = (REPOSITORY / "contracts/TaskMarket.vy").read_text(encoding="utf-8")
+    return compile_code(source, output_formats=["abi", "bytecode"])
+
+
+def dogecoin() -> dict[str, str]:
+    with tempfile.TemporaryDirectory() as folder:
+        file = pathlib.Path(folder, "dogecoin.wasm")
+        subprocess.run([*CLANG, "samples/court/dogecoin.c", "-o", file], cwd=REPOSITORY, check=True)
+        module = file.read_bytes()
+    # Only the same compiler must give the same bytes.
+    compiler = subprocess.check_output([CLANG[0], "--version"], text=True).splitlines()[0]
+    return {"module": "0x" + module.hex(), "compiler": compiler, "header": HEADER, "source": HEADER_SOURCE}
+
+
+def main() -> None:
+    argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter).parse_args()
+    for name, make in (("dogecoin.json", dogecoin), ("TaskMarket.json", market)):
+        (COMPILED / name).write_text(json.dumps(make(), indent=1) + "\n", encoding="utf-8")
+        print("wrote", (COMPILED / name).relative_to(REPOSITORY))
+
+
+if __name__ == "__main__":
+    main()
