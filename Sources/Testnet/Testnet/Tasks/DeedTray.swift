@@ -23,9 +23,15 @@ final class DeedTray {
     private let party: CourtParty
     private var underWay: [(deed: CourtDeed, transaction: Transaction)] = []
     private var setbacks: [CourtDeed.Matter: (height: Height, count: Int)] = [:]
+    /// The block at which it first had something to send.
+    private var firstHeight: Height?
+    private var hasSent = false
 
     /// For estimates in one go: a challenge may have come meanwhile.
     private static let sittingMax = Duration.milliseconds(500)
+
+    /// Blocks that it waits for transactions from before its start.
+    private static let leftoverBlocksMax: Height = 2
 
     init(for party: CourtParty) { self.party = party }
 
@@ -40,8 +46,27 @@ final class DeedTray {
     {
         let wanted = Set((urgent + others).map(\.matter))
         setbacks = setbacks.filter { wanted.contains($0.key) }
+        guard !wanted.isEmpty, try await !awaitsLeftovers(end, tip) else { return }
         try await send(urgent, gasMax: .max, end, tip)
         try await send(others, gasMax: tip.gasLimit / 2, end, tip)
+    }
+
+    /// What a killed party had sent may still come, and the court would take the same move twice, with two deposits.
+    private func awaitsLeftovers(_ end: ChainEnd, _ tip: ChainTip) async throws(TestnetError) -> Bool {
+        let first = firstHeight ?? tip.height
+        firstHeight = first
+        guard !hasSent, tip.height < first + Self.leftoverBlocksMax else { return false }
+        let nonces = try await nonces(end, tip)
+        return nonces.sealed < nonces.pending
+    }
+
+    private func nonces(_ end: ChainEnd, _ tip: ChainTip) async throws(TestnetError) -> (
+        sealed: UInt256, pending: UInt256
+    ) {
+        let account = JSONTree.string(party.account.hex)
+        let answers = try await end.results(
+            [tip.height.quantity, "pending"].map { RPCRequest("eth_getTransactionCount", account, .string($0)) })
+        return (answers[0].number, answers[1].number)
     }
 
     private func send(_ deeds: [CourtDeed], gasMax: Gas, _ end: ChainEnd, _ tip: ChainTip) async throws(TestnetError) {
@@ -61,6 +86,7 @@ final class DeedTray {
             try await attempt(deed, at: tip) { () async throws(TestnetError) in
                 let sent = try await end.submit(deed.data, to: deed.contract, value: deed.value, gasLimit: gas)
                 underWay.append((deed, sent))
+                hasSent = true
             }
         }
     }
@@ -70,17 +96,13 @@ final class DeedTray {
     /// - Returns: The deeds that have succeeded.
     func collect(from end: ChainEnd, at tip: ChainTip) async throws(TestnetError) -> [CourtDeed] {
         guard !underWay.isEmpty else { return [] }
-        let nonces = try await end.results(
-            [tip.height.quantity, "pending"].map {
-                RPCRequest("eth_getTransactionCount", .string(party.account.hex), .string($0))
-            }
-        ).map(\.number)
+        let nonces = try await nonces(end, tip)
         var done: [CourtDeed] = []
         for (deed, sent) in underWay {
             var waiting: Transaction?
-            if UInt256(sent.nonce) < nonces[0] {
+            if UInt256(sent.nonce) < nonces.sealed {
                 if try await hasSucceeded(deed, sent, end, tip) { done.append(deed) }
-            } else if UInt256(sent.nonce) < nonces[1] {
+            } else if UInt256(sent.nonce) < nonces.pending {
                 waiting = sent
                 if sent.maxFeePerGas < tip.baseFee {
                     try await attempt(deed, at: tip) { () async throws(TestnetError) in

@@ -1,0 +1,271 @@
+#!/usr/bin/env python3
+"""Uses `task`, `solver` and `challenger` as a person would, kills them in the middle of games, and watches on the page.
+
+    tasks.py --network .testnet/network.json --program firetower
+
+The network needs four validators, short blocks, no tasks yet, and no ranger that challenges. It is taken back once, and its first
+node is killed and started again. Beside it run `demo truebit` and some small networks. A picture goes to .build/page.
+"""
+
+import contextlib
+import json
+import re
+import subprocess
+import sys
+import tempfile
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from eth_account import Account
+from eth_utils import keccak
+
+from browser import Browser
+from market import command_line, compiled
+from nodes import Difference, Node, expect
+from page import PICTURES, send
+
+PAGE = Path(__file__).resolve().parents[2] / "Sources/Process/Page/Files/tasks.js"
+DOGECOIN = compiled("dogecoin.json")
+# (module (func (export "run") unreachable))
+TRAP = bytes.fromhex("0061736d01000000 010401600000 03020100 0707010372756e0000 0a05010300000b")
+# (module (func (export "run") (loop (br 0))))
+ENDLESS = bytes.fromhex("0061736d01000000 010401600000 03020100 0707010372756e0000 0a0901070003400c000b0b")
+WINDOW = 8
+WITHOUT_CHECKPOINTS = ("--stride", 10**9)
+
+
+class Place:
+    """The program at one network."""
+
+    def __init__(self, program, folder, scratch):
+        self.program, self.folder, self.scratch = program, folder, scratch
+        self.header = (scratch / "dogecoin.wasm", "--input", DOGECOIN["header"])
+
+    def connect(self):
+        network = json.loads((self.folder / "network.json").read_text(encoding="utf-8"))
+        self.node = Node(network["nodes"][-1]["rpcUrl"])
+        self.accounts = [Account.from_key(account["privateKey"]) for account in network["accounts"]]
+        return self
+
+    def court(self):
+        found = next(contract for contract in self.node.ask("council_contracts") if contract["name"] == "Court")
+        return self.node.eth.contract(address=found["address"], abi=found["abi"])
+
+    def alone(self, *words, code=0, says=""):
+        done = subprocess.run([self.program, *map(str, words)], capture_output=True, text=True, check=False)
+        said = done.stdout + done.stderr
+        expect(done.returncode == code and says in said, f"{words}: expected {code} and {says!r}, found {done.returncode}: {said}")
+        return done.stdout
+
+    def run(self, *words, **expected):
+        return self.alone(*words, "--dir", self.folder, **expected)
+
+    def post(self, *terms, window=WINDOW):
+        return json.loads(self.run("task", "post", *self.header, "--window", window, "--json", *terms))
+
+    def task(self, number):
+        return next(task for task in json.loads(self.run("task", "list", "--json")) if task["task"] == number)
+
+    def hear(self, log, pattern):
+        try:
+            return self.node.wait(pattern, lambda: re.search(pattern, log.read_text(encoding="utf-8")))
+        except Difference as difference:
+            raise Difference(f"{difference}; it said:\n{log.read_text(encoding='utf-8')[-3000:]}") from None
+
+    @contextlib.contextmanager
+    def party(self, *words):
+        """Gives what waits for a line of it. In the end it is killed without warning."""
+        command = [self.program, *map(str, words), "--dir", self.folder]
+        with tempfile.NamedTemporaryFile() as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
+            try:
+                yield lambda pattern: self.hear(Path(log.name), pattern)
+                expect(process.poll() is None, f"{words} has ended with {process.returncode}")
+            finally:
+                process.kill()
+
+    @contextlib.contextmanager
+    def beside(self, name, **settings):
+        other, manifest = Place(self.program, self.scratch / name, self.scratch), self.scratch / f"{name}.json"
+        manifest.write_text(json.dumps({"council": 1} | settings), encoding="utf-8")
+        other.run("up", "--manifest", manifest, "--base-port", 0)
+        try:
+            yield other.connect()
+        finally:
+            other.run("reset")
+
+
+def refuse_clearly(place):
+    """Commands say what is wrong, and exit as the manual has it."""
+    module, trap = place.header[0], place.scratch / "trap.wasm"
+    place.alone("task", "run", trap, code=1, says="unreachable")
+    place.alone("task", "run", *place.header, "--steps-max", 1000, code=1, says="after 1,000 steps")
+    place.alone("task", "run", __file__, code=2, says="is no program")
+    place.alone("task", "run", module, "--input", "0xz", code=64, says="--input")
+    place.run("challenger", "--game", 1, code=64, says="expected 2 to 64")
+    with place.beside("lawless", court=False, rangers=0) as lawless:
+        lawless.run("solver", code=1, says="has no court")
+        lawless.run("task", "post", module, code=2, says="has no court")
+
+
+def rangers_challenge(place):
+    """A ranger refutes a lie, and the giver gets the true result, also where blocks take no time."""
+    file = place.scratch / "header"
+    file.write_bytes(bytes.fromhex(DOGECOIN["header"][2:]))
+    truth = json.loads(place.alone("task", "run", place.header[0], "--input-file", file, "--json"))["output"]
+    with place.beside("watched", rangers=1, rangersChallenge=True, blockTime="0s", idlePeriod="250ms") as watched:
+        with watched.party("solver", "--lie", 1) as liar:
+            watched.post()
+            watched.hear(watched.folder / "rn1/log", "refutes claim 1 by a replay of steps 1 to ")
+            liar("leaves task 1: one lie")
+        with watched.party("solver") as solver:
+            second = watched.post("--wait", "60s")
+            solver("finishes task 1 and gets 1 KLAY")
+            expect(watched.task(1)["output"] == second["output"] == truth, f"expected {truth}, found {second}")
+            watched.run("task", "post", *place.header, "--window", 2, "--deadline", 12, "--wait", "60s", code=1, says="1 KLAY back")
+            solver("leaves task 3: a defence needs a window of")
+        watched.run("task", "post", *place.header, "--deposit", "0.5", code=2, says="expected 1 KLAY at least")
+        watched.run("task", "post", *place.header, "--account", 50, code=2, says="cannot offer 1 KLAY")
+        watched.run("task", "close", 9, code=1, says="there is no task 9")
+
+
+def move_once(place):
+    """A challenger that is killed while its challenge waits for a block does not make it again."""
+    with place.beside("halted", rangers=0, blockTime="250ms") as halted:
+        node, account = halted.node, halted.accounts[2].address
+        with halted.party("solver", "--lie") as liar:
+            halted.post(*WITHOUT_CHECKPOINTS, window=100)
+            liar("lies about task 1")
+        node.ask("evm_setAutomine", False)
+        for _ in range(2):
+            with halted.party("challenger") as challenger:
+                challenger("finds claim 1 wrong")
+                node.wait("a challenge", lambda: node.eth.get_transaction_count(account, "pending"))
+                time.sleep(0.5)  # A second one would follow the finding at once.
+        counts = [node.eth.get_transaction_count(account, block) for block in ("latest", "pending")]
+        expect(counts == [0, 1], f"expected one challenge that waits, found the nonces {counts}")
+
+
+def see_through_decoys(place):
+    """Claims about endless runs keep a challenger from no short lie; a chain that is at fault gives no result."""
+    with place.beside("decoyed", rangers=1, blockTime="250ms") as decoyed:
+        calls, owner = decoyed.court().functions, decoyed.accounts[5].address
+        program = calls.deploy(1, ENDLESS).call()
+        decoyed.node.receipt(calls.deploy(1, ENDLESS).transact({"from": owner}))
+        for _ in range(12):
+            calls.claim(program, b"", 2**40, 0, b"", [], 100, owner).transact({"from": owner, "value": 10**18})
+        with decoyed.party("solver", "--lie") as liar:
+            decoyed.post(window=200)
+            liar("lies about task 1")
+        with decoyed.party("challenger", "--steps-max", 2**39) as challenger:
+            challenger("refutes claim 13 ")
+        decoyed.run("inject", "wrong-state-root", "--wait", "30s")
+        decoyed.run("task", "post", *place.header, code=2, says="has sealed something wrong")
+
+
+def tell_the_story(place):
+    """The demo catches one lie in a transaction, and the same in a game of over 20 halvings."""
+    story = place.alone("testnet", "demo", "truebit")
+    counts = re.search(r"^transactions +1 +1 +(\d+)$", story, re.MULTILINE)
+    expect(counts and 40 <= int(counts[1]) <= 50, story)
+
+
+def watch_a_game(place):
+    """Liar and challenger are killed in their game and go on; the page shows it narrow down to the step of the lie."""
+    with Browser(height=1000) as page:
+        page.open(place.node.url)
+        page.wait("a look at the market", lambda: page.text("#market th"))
+        expect(page.run("document.querySelector('#tasks').hidden"), "tasks are shown, and there are none")
+        address = place.run("task", "market").strip().lower()
+        expect(address in PAGE.read_text(encoding="utf-8"), f"{PAGE} must name the market, which is at {address} now")
+        place.post(*WITHOUT_CHECKPOINTS)
+        for last in ("challenges report", "has challenge .* upheld"):
+            with place.party("solver", "--lie", 777), place.party("challenger", "--game", 16) as challenger:
+                challenger(last)
+        page.wait("the verdict", lambda: "The claim has fallen" in page.text(".dispute"))
+        expect(page.text(".replayed") == "The court runs step 777", page.text(".dispute"))
+        widths = page.run("[...document.querySelectorAll('.dispute rect')].map((bar) => bar.width.baseVal.value)")
+        expect(len(widths) > 5 and widths == sorted(set(widths), reverse=True), f"the bars do not narrow: {widths}")
+        for account in place.accounts[2:4]:
+            expect(account.address[:8].lower() in page.text(".dispute p"), f"{account.address} is not named")
+        page.run("document.querySelector('#tasks').scrollIntoView()")
+        page.picture(PICTURES / "tasks.png")
+        expect(not page.complaints, "the console has errors:\n" + "\n".join(page.complaints))
+
+
+def defend_the_truth(place):
+    """A solver that was killed in a game defends its claim, a challenger steps in for it, and it is paid."""
+    court = place.court()
+    deposit, before = int(place.task(1)["deposit"]), place.node.eth.get_balance(place.accounts[1].address)
+
+    def slander(move):
+        *_, program, _, steps, _, states = court.functions.move(move).call()[0]
+        statement = keccak(program + (steps // (len(states) - 1)).to_bytes(32, "big") + states[0] + states[1])
+        call = {"to": court.address, "value": deposit, "data": court.encode_abi("challenge", [move, 0, statement, 64])}
+        expect(send(place.node, place.accounts[5], call)["status"] == 1, f"move {move} cannot be challenged")
+
+    with place.party("solver") as solver:
+        solver("solves task 1")
+        claim = court.functions.count().call()
+        slander(claim)
+        solver(f"answers challenge {claim + 1} ")
+    for number, role in enumerate(("solver", "challenger"), claim + 3):
+        slander(claim + 2)
+        with place.party(role) as defender:
+            defender(f"defeats challenge {number} ")
+    with place.party("solver") as solver:
+        solver("finishes task 1")
+    won = place.node.eth.get_balance(place.accounts[1].address) - before
+    expect(deposit < won < deposit + 10**18, f"expected the reward and two half deposits less gas, found {won}")
+
+
+def outlast_accidents(place):
+    """A solver waits for money; both parties outlast their node, and a chain that gives a claim's number to another."""
+    poor, key = Account.create(), place.scratch / "key"
+    key.write_text(poor.key.to_0x_hex(), encoding="utf-8")
+    key.chmod(0o600)
+    snapshot = place.node.ask("evm_snapshot")
+    with place.party("challenger") as challenger:
+        with place.party("solver", "--key", key) as solver:
+            place.post(window=100)
+            solver("puts off task 2")
+            place.run("fund", poor.address, 100)
+            solver("solves task 2")
+        claim = place.task(2)["claim"]
+        challenger(f"finds claim {claim} right")
+        place.node.ask("evm_revert", snapshot)
+        challenger("has gone back")
+        with place.party("solver", "--lie") as liar:
+            liar("looks for tasks")
+            place.run("kill", "cn1")
+            place.post(window=100)
+            challenger(f"refutes claim {claim} ")
+        place.run("start", "cn1")
+
+
+def in_turn(place, *laws):
+    for law in laws:
+        law(place)
+        print(law.__doc__, flush=True)
+
+
+def main():
+    options = command_line(__doc__).parse_args()
+    with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor() as pool:
+        place = Place(options.program, Path(options.network).parent, Path(scratch)).connect()
+        place.header[0].write_bytes(bytes.fromhex(DOGECOIN["module"][2:]))
+        (place.scratch / "trap.wasm").write_bytes(TRAP)
+        # Side by side, since most of the time goes into waiting for windows.
+        lanes = ([watch_a_game, defend_the_truth, outlast_accidents], [refuse_clearly, rangers_challenge, see_through_decoys], [tell_the_story, move_once])
+        differences = []
+        for lane in [pool.submit(in_turn, place, *laws) for laws in lanes]:
+            try:
+                lane.result()
+            except Difference as difference:
+                differences.append(f"tasks.py: {difference}")
+    if differences:
+        sys.exit("\n".join(differences))
+
+
+if __name__ == "__main__":
+    main()
