@@ -46,16 +46,18 @@ struct Hearing {
     }
 
     /// Both sides play until nothing is open, and none of their calls fails.
-    func play(_ manner: Advocate.Manner = .quick) throws -> [(reply: CourtReply, gas: Gas)] {
+    func play(_ manner: Advocate.Manner = .quick, by challengers: [Address] = [challenger]) throws -> [(
+        reply: CourtReply, gas: Gas
+    )] {
         var calls: [(CourtReply, Gas)] = []
         // A liar that was caught would tell its story again for as long as it may.
         var said: Set<Bytes> = []
         while try !court.undecided().isEmpty {
             court.height += 1
             try #require(court.height < 200)
-            for (who, run) in [(Self.challenger, truth), (Self.solver, story)] {
+            for (who, run) in challengers.map({ ($0, truth) }) + [(Self.solver, story)] {
                 for (entry, reply) in Advocate(who, manner: manner).replies(in: try court.undecided(), knowing: run)
-                where said.insert(reply.data(to: entry)).inserted {
+                where said.insert(who.bytes + reply.data(to: entry)).inserted {
                     let answer = court.send(reply, to: entry, from: who)
                     #expect(answer.refusal == nil)
                     calls.append((reply, answer.gas))
@@ -97,6 +99,22 @@ struct `The court` {
         #expect(hearing.refusal(.report(hearing.truth.states(after: [hearing.solution.steps / 2])), to: 2) == "")
         hearing.court.height += 4
         #expect(try hearing.play().map(\.reply) == [.finalize] && hearing.verdict() == .upheld)
+    }
+
+    @Test
+    func `gives two honest challengers a game each, and not twice as many in each round`() throws {
+        let (alone, both) = (try Hearing { $0 }, try Hearing { $0 })
+        let one = try alone.play(.game(parts: 2)).count(where: \.reply.takesDeposit)
+        let two = try both.play(.game(parts: 2), by: [Hearing.challenger, Hearing.stranger])
+        #expect(try two.count(where: \.reply.takesDeposit) == 2 * one && both.verdict() == .fallen)
+    }
+
+    @Test
+    func `has a claim checked as far as its first false state, or as the steps reach`() throws {
+        let hearing = try Hearing(stride: 20) { _ in 1 }
+        let claim = try hearing.court.entry(1).move
+        #expect(hearing.truth.check(claim, stepsMax: 1) == .undecided)
+        #expect(hearing.truth.check(claim, stepsMax: 20) == .wrong(1) && claim.steps > 40)
     }
 
     @Test

@@ -25,6 +25,7 @@ public struct Advocate: Sendable {
     public func replies(in dispute: [DocketEntry], knowing run: Computation) -> [(to: DocketEntry, reply: CourtReply)] {
         let answered = Set(dispute.filter { $0.move.owner == account }.map(\.move.parent))
         let awaited = awaited(in: dispute, answered: answered)
+        let vital = vital(in: dispute, answered: answered)
         return dispute.compactMap { entry in
             let reply: CourtReply? =
                 switch entry.verdict {
@@ -33,8 +34,21 @@ public struct Advocate: Sendable {
                     entry.move.isClaim ? attack(entry, run) : defend(against: entry, run)
                 default: nil
                 }
-            return reply.map { (entry, $0) }
+            return reply.flatMap { !$0.takesDeposit || vital.contains(entry.id) ? (entry, $0) : nil }
         }
+    }
+
+    /// The moves that are worth a deposit: those on which the first claim, or a move of its own, still depends. Where it has
+    /// replied, it leaves the branches of other replies to their makers: else two honest parties would double each round.
+    private func vital(in dispute: [DocketEntry], answered: Set<UInt64>) -> Set<UInt64> {
+        var vital: Set<UInt64> = []
+        for entry in dispute.sorted(by: { $0.id < $1.id }) {
+            let parent = entry.move.parent
+            if parent == 0 || entry.move.owner == account || (vital.contains(parent) && !answered.contains(parent)) {
+                vital.insert(entry.id)
+            }
+        }
+        return vital
     }
 
     /// Replies to its moves that it has missed, and all below them. Who has stepped in there may have gone before the end.
@@ -50,11 +64,8 @@ public struct Advocate: Sendable {
 
     private func attack(_ claim: DocketEntry, _ run: Computation) -> CourtReply? {
         let boundaries = claim.move.boundaries
-        let truth = run.states(after: boundaries)
         // What starts from a false state is a quarrel among liars.
-        guard let wrong = truth.indices.first(where: { truth[$0] != claim.move.states[$0] }), wrong > 0 else {
-            return nil
-        }
+        guard case .wrong(let wrong) = run.check(claim.move), wrong > 0 else { return nil }
         if let witness = witness(of: boundaries[wrong - 1]..<boundaries[wrong], for: claim, run) {
             return .refute(segment: wrong - 1, witness: witness)
         }
@@ -63,7 +74,7 @@ public struct Advocate: Sendable {
 
     private func defend(against challenge: DocketEntry, _ run: Computation) -> CourtReply? {
         let move = challenge.move
-        guard run.states(after: move.boundaries) == move.states else { return nil }
+        guard run.check(move) == .right else { return nil }
         let stretch = move.first..<move.first + move.steps
         if let witness = witness(of: stretch, for: challenge, run) { return .settle(witness: witness) }
         guard challenge.takesReplies, move.steps > 1 else { return nil }

@@ -43,13 +43,39 @@ public final class Computation {
     /// - Parameter steps: In ascending order.
     public func states(after steps: [UInt64]) -> [Hash32] {
         lazy var machine = WasmMachine(program, input: input)
-        return steps.map { step in
-            if let state = known[step] { return told(state, after: step) }
-            machine.run(step - machine.steps)
-            let state = machine.root()
-            known[step] = state
-            return told(state, after: step)
+        return steps.map { state(after: $0, on: machine) }
+    }
+
+    /// What is known of a move's states.
+    public enum Finding: Hashable, Sendable {
+        case right
+        /// The index of the first that is false.
+        case wrong(Int)
+        /// All are true as far as the steps have reached.
+        case undecided
+    }
+
+    /// Runs no further than to the first false state, and no more than `stepsMax` steps, however many are claimed.
+    public func check(_ move: CourtMove, stepsMax: UInt64 = .max) -> Finding {
+        lazy var machine = WasmMachine(program, input: input)
+        for (index, step) in move.boundaries.enumerated() {
+            if step > stepsMax, known[step] == nil {
+                machine.run(stepsMax - machine.steps)
+                guard machine.ending != nil else { return .undecided }
+            }
+            guard state(after: step, on: machine) == move.states[index] else { return .wrong(index) }
         }
+        return .right
+    }
+
+    /// - Parameter machine: Not beyond `step`.
+    private func state(after step: UInt64, on machine: @autoclosure () -> WasmMachine) -> Hash32 {
+        if let state = known[step] { return told(state, after: step) }
+        let machine = machine()
+        machine.run(step - machine.steps)
+        let state = machine.root()
+        known[step] = state
+        return told(state, after: step)
     }
 
     func checkpoints(of stretch: Range<UInt64>, segments: Int) -> [Hash32] {

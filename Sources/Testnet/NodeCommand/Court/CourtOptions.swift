@@ -27,6 +27,14 @@ struct CourtPlaceOptions: ParsableArguments {
         guard network.record.nodes.contains(where: network.isRunning) else { throw network.isDown }
         return network.record.nodes.map { RPCAddress($0.rpc) }
     }
+
+    /// The same, unless the chain is proven to be at fault.
+    @discardableResult
+    func soundNodes() async throws -> [RPCAddress] {
+        let nodes = try nodes()
+        try await ChainEnd.requireSoundChain(at: nodes)
+        return nodes
+    }
 }
 
 /// Which chain, and who pays there.
@@ -60,7 +68,7 @@ struct CourtAccountOptions: ParsableArguments {
         return try HDWallet(mnemonic: mnemonic).account(UInt32(account ?? usual.rawValue))
     }
 
-    func market() async throws -> TaskMarket { try await TaskMarket(place.nodes(), key: payer(.giver)) }
+    func market() async throws -> TaskMarket { try await TaskMarket(place.soundNodes(), key: payer(.giver)) }
 }
 
 struct StepLimitOptions: ParsableArguments {

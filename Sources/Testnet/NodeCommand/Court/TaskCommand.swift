@@ -90,7 +90,11 @@ struct TaskPostCommand: AsyncParsableCommand {
         let task = try await market.post(question, terms)
         if !json { say(task.sentence) }
         guard let wait else { return task }
-        return try await market.follow(task, within: wait.duration, orAt: chain.place.nodes()) { if !json { say($0) } }
+        let last = try await market.follow(task, within: wait.duration, orAt: chain.place.nodes()) {
+            if !json { say($0) }
+        }
+        try await chain.place.soundNodes()
+        return last
     }
 }
 
@@ -104,7 +108,7 @@ struct TaskListCommand: AsyncParsableCommand {
     @OptionGroup var place: CourtPlaceOptions
 
     func run() async throws {
-        let tasks = try await TaskMarket(place.nodes()).latest(last)
+        let tasks = try await TaskMarket(place.soundNodes()).latest(last)
         guard !json else { return sayJSON(.array(tasks.map(\.json))) }
         for line in tasks.isEmpty ? ["no tasks"] : MarketTask.table(of: tasks).lines { say(line) }
     }

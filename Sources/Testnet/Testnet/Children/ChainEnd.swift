@@ -278,8 +278,16 @@ public struct ChainEnd: Sendable {
             "from": .string(try payer().address.hex), "to": .string(contract.hex), "data": .string(data.hex),
             "value": .string(value.quantity),
         ]
-        let estimate = try await results([RPCRequest("eth_estimateGas", call, "pending")])[0].number
-        return min(Self.gasMax, (estimate.asUInt64 ?? 0) * 5 / 4)
+        do throws(TestnetError) {
+            let estimate = try await results([RPCRequest("eth_estimateGas", call, "pending")])[0].number
+            return min(Self.gasMax, (estimate.asUInt64 ?? 0) * 5 / 4)
+        } catch {
+            let account = try payer().address
+            guard !error.isSilence, case let balance = try await balance(of: account), balance < value else {
+                throw error
+            }
+            throw .operation("\(account) cannot pay \(value.inKLAY)", reason: "it has \(balance.inShort)")
+        }
     }
 
     /// Gives a call to the pool, behind those of the account that wait there.

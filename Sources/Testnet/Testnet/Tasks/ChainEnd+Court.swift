@@ -36,6 +36,19 @@ extension ChainEnd {
         throw failure
     }
 
+    /// Those who have sealed a wrong block go on and answer, while challengers on honest nodes stand still.
+    ///
+    /// - Throws: Where one of `nodes` has stopped for a proven fault. Those that do not answer say nothing.
+    public static func requireSoundChain(at nodes: [RPCAddress]) async throws(TestnetError) {
+        let stops = try await together(nodes) { node throws(TestnetError) -> JSONTree? in
+            try? await ChainEnd(node, timeout: .seconds(2)).results([RPCRequest("ranger_status")])[0]["stopped"]
+        }
+        guard stops.contains(where: { $0?.isNull == false }) else { return }
+        throw .operation(
+            "the council has sealed something wrong, so no result on this chain counts",
+            reason: "`firetower status` says what, and `firetower recover` goes on from the last good block")
+    }
+
     /// The latest block where `height` is nil; nil where there is no such block.
     func tip(at height: Height? = nil) async throws(TestnetError) -> ChainTip? {
         let block = try await results([RPCRequest("eth_getBlockByNumber", .string(height?.quantity ?? "latest"), false)]

@@ -17,6 +17,8 @@ final class DisputeDesk {
         /// The moves that the latest chore was given.
         var studied: [DocketEntry] = []
         var advice: Advice?
+        /// How far the next chore may run to find out whether the claim holds.
+        var steps: UInt64 = DisputeDesk.stepsAtFirst
     }
 
     private let party: CourtParty
@@ -27,8 +29,11 @@ final class DisputeDesk {
     /// Open moves against which it has put a deposit. A liar would else repeat a report that has fallen.
     private var answered: Set<UInt64> = []
 
-    /// Machines that check claims at once. As many again are kept free for disputes that have begun.
-    private static let checksMax = 4
+    /// Machines that check claims of one effort at once.
+    private static let checksMax = 2
+    /// A check that needs more goes back into the line for four times as many, behind all that have had fewer. So claims
+    /// about endless runs keep it from no short one.
+    private static let stepsAtFirst: UInt64 = 1 << 22
 
     init(for party: CourtParty, _ shelf: ProgramShelf) { (self.party, self.shelf) = (party, shelf) }
 
@@ -37,9 +42,10 @@ final class DisputeDesk {
     func take(_ docket: OpenDocket, after done: [CourtDeed]) {
         var byRoot = [UInt64: [DocketEntry]](grouping: docket.entries, by: \.move.root)
         if party.solving != nil {
-            // A solver need not check its own claim, and the market finalizes that.
-            byRoot = byRoot.filter { $0.value.contains { $0.move.owner == party.account } }
-                .mapValues { $0.filter { $0.move.parent != 0 } }.filter { !$0.value.isEmpty }
+            // A solver need not look at its claim before somebody replies.
+            byRoot = byRoot.filter { _, moves in
+                moves.contains { $0.move.owner == party.account } && moves.contains { $0.move.parent != 0 }
+            }
         }
         disputes = byRoot.values.sorted { ($0[0].move.window, $0[0].id) < ($1[0].move.window, $1[0].id) }
         // A machine that still runs still counts.
@@ -60,14 +66,26 @@ final class DisputeDesk {
                 if !(reply.takesDeposit && answered.contains(entry.id)) { deeds.append(CourtDeed(reply, to: entry)) }
             }
         }
-        for moves in disputes { try await study(moves, end, height) }
+        for moves in disputes.sorted(by: { effort($0) < effort($1) }) { try await study(moves, end, height) }
         return deeds
+    }
+
+    private func effort(_ moves: [DocketEntry]) -> UInt64 { dossiers[moves[0].move.root]?.steps ?? Self.stepsAtFirst }
+
+    /// Machines are kept free for each lesser effort, and for disputes that have begun.
+    private func hasRoom(for moves: [DocketEntry]) -> Bool {
+        let (steps, hasBegun) = (effort(moves), dossiers[moves[0].move.root]?.advice != nil)
+        let rivals = dossiers.values.count { $0.chore != nil && $0.steps <= steps }
+        return rivals < Self.checksMax * (hasBegun ? 2 : 1)
     }
 
     private func hear(_ dossier: Dossier, on root: UInt64) {
         guard let opinion = dossier.chore?.value else { return }
         dossier.chore = nil
         guard case .formed(let holds, let advice) = opinion else {
+            guard dossier.steps >= party.stepsMax else {
+                return (dossier.steps, dossier.studied) = (4 * dossier.steps, [])
+            }
             dossier.study = nil
             return party.complain("cannot check claim \(root): it takes over \(party.stepsMax.withCommas) steps")
         }
@@ -81,13 +99,14 @@ final class DisputeDesk {
         let root = moves[0].move.root
         guard dossiers[root]?.studied != moves,
             moves.contains(where: { $0.verdict == .open || $0.move.owner == party.account }),
-            choreCount < Self.checksMax * (moves.last?.id == root ? 1 : 2)
+            hasRoom(for: moves)
         else { return }
         if dossiers[root] == nil { dossiers[root] = try await open(moves[0], end, height) }
         guard let dossier = dossiers[root], dossier.chore == nil, let study = dossier.study else { return }
         dossier.studied = moves
+        let steps = min(dossier.steps, party.stepsMax)
         // A queue of its own has a thread at once, however few cores there are.
-        dossier.chore = Chore(on: DispatchQueue(label: "dispute")) { study.opinion(on: moves) }
+        dossier.chore = Chore(on: DispatchQueue(label: "dispute")) { study.opinion(on: moves, within: steps) }
     }
 
     private func open(_ first: DocketEntry, _ end: ChainEnd, _ height: Height) async throws(TestnetError) -> Dossier {
@@ -113,38 +132,43 @@ private final class ClaimStudy: Sendable {
 
     private let claim: CourtMove
     private let party: CourtParty
-    private let knowledge: Mutex<(run: Computation, holds: Bool?)>
+    private let knowledge: Mutex<(run: Computation, finding: Computation.Finding)>
 
     init(_ claim: CourtMove, _ program: WasmProgram, _ input: Bytes, _ party: CourtParty) {
         (self.claim, self.party) = (claim, party)
-        knowledge = Mutex((Computation(program, input: input), nil))
+        knowledge = Mutex((Computation(program, input: input), .undecided))
     }
 
-    func opinion(on moves: [DocketEntry]) -> Opinion {
+    func opinion(on moves: [DocketEntry], within steps: UInt64) -> Opinion {
         knowledge.withLock { known in
-            guard let holds = known.holds ?? check(known.run, moves) else { return .tooLong }
-            known.holds = holds
+            if known.finding == .undecided { known.finding = check(known.run, moves, within: steps) }
+            var reach = claim.steps
+            switch known.finding {
+            case .undecided: return .tooLong
+            case .right: break
+            case .wrong(let index): reach = claim.boundaries[index]
+            }
+            // Behind the first false state the run may be endless.
+            let moves = moves.filter { $0.move.parent == 0 || $0.move.first < reach }
+            // One pass for a whole game that it finds under way.
+            _ = known.run.states(after: Set(moves.flatMap(\.move.boundaries)).filter { $0 <= reach }.sorted())
             let advocate = Advocate(party.account, manner: party.parts.map { .game(parts: $0) } ?? .quick)
-            return .formed(holds: holds, advocate.replies(in: moves, knowing: known.run))
+            // A solver has the market finalize its claim.
+            let advice = advocate.replies(in: moves, knowing: known.run)
+                .filter { party.solving == nil || $0.to.move.parent != 0 }
+            return .formed(holds: known.finding == .right, advice)
         }
     }
 
-    /// Whether the claim holds; nil where the run is too long.
-    private func check(_ run: Computation, _ moves: [DocketEntry]) -> Bool? {
+    private func check(_ run: Computation, _ moves: [DocketEntry], within steps: UInt64) -> Computation.Finding {
         // Anybody can name it as the owner of a first claim.
         let hasStake = moves.contains { $0.move.owner == party.account && $0.move.parent != 0 }
-        // The real steps count: a liar could claim many, to be left alone.
-        guard hasStake || claim.steps <= party.stepsMax || run.solve(stepsMax: party.stepsMax, stride: .max) != nil
-        else {
-            return nil
+        let finding = run.check(claim, stepsMax: hasStake ? .max : steps)
+        guard case .wrong = finding, claim.owner == party.account, let lie = party.solving?.lieAt else {
+            return finding
         }
-        // One pass for a whole game that it finds under way.
-        _ = run.states(after: Set(claim.boundaries + moves.flatMap(\.move.boundaries)).sorted())
-        let holds = run.states(after: claim.boundaries) == claim.states
-        if !holds, claim.owner == party.account, let lie = party.solving?.lieAt {
-            _ = run.solve(stepsMax: claim.steps, stride: .max, lieAt: lie)
-        }
-        return holds
+        _ = run.solve(stepsMax: claim.steps, stride: .max, lieAt: lie)
+        return .right
     }
 }
 

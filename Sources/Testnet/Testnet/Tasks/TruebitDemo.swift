@@ -75,7 +75,7 @@ public struct TruebitDemo: Sendable {
         tell("The honest solver comes back, and both tasks get the true answer.")
         tell(Self.table([honest, quick, game]).lines.joined(separator: "\n"))
         tell(
-            "A block takes \(Self.blockTime.text). The first and the last column include a window of \(Self.window) seconds."
+            "A block takes \(Self.blockTime.text). The first and the last column include a window of about \(Self.window) seconds."
         )
     }
 
