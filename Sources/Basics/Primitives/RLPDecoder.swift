@@ -126,6 +126,7 @@ public struct RLPDecoder: Sendable {
     }
 
     /// A list of at most `max` values.
+    @inlinable
     public mutating func array<Element: RLPDecodable>(
         of type: Element.Type, max: Int
     ) throws(RLPError) -> [Element] {

@@ -7,7 +7,7 @@ public protocol RLPEncodable {
 extension RLPEncodable {
     /// The value's whole encoding.
     public var rlp: Bytes {
-        var encoder = RLPEncoder()
+        var encoder = RLPEncoder(capacity: 88)
         encode(into: &encoder)
         return encoder.bytes
     }
@@ -60,22 +60,17 @@ public struct RLPEncoder: Sendable {
         if let small = number.asUInt64 { return append(small) }
         let count = number.byteCount
         bytes.append(0x80 + UInt8(truncatingIfNeeded: count))
-        for index in 32 - count..<32 { bytes.append(number.byte(index)) }
+        appendLow(count, of: number.hash)
     }
 
     public mutating func append(_ hash: Hash32) {
         bytes.append(0xa0)
-        appendLow(8, of: hash.word0)
-        appendLow(8, of: hash.word1)
-        appendLow(8, of: hash.word2)
-        appendLow(8, of: hash.word3)
+        appendLow(32, of: hash)
     }
 
     public mutating func append(_ address: Address) {
         bytes.append(0x94)
-        appendLow(8, of: address.word0)
-        appendLow(8, of: address.word1)
-        appendLow(4, of: UInt64(address.word2))
+        append(0..<20, of: (address.word0.bigEndian, address.word1.bigEndian, address.word2.bigEndian))
     }
 
     /// The address, or the empty string for none, as a transaction's `to`.
@@ -103,10 +98,24 @@ public struct RLPEncoder: Sendable {
     }
 
     /// Appends a list of whatever `body` appends.
+    @inlinable
     public mutating func list<Failure: Error>(_ body: (inout RLPEncoder) throws(Failure) -> Void) throws(Failure) {
-        let start = bytes.count
-        bytes.append(0xc0)
+        let start = beginList()
         try body(&self)
+        endList(at: start)
+    }
+
+    /// Takes back all that was written from byte `start` on. The room stays.
+    public mutating func removeAll(from start: Int = 0) { bytes.removeLast(bytes.count - start) }
+
+    @usableFromInline
+    mutating func beginList() -> Int {
+        bytes.append(0xc0)
+        return bytes.count - 1
+    }
+
+    @usableFromInline
+    mutating func endList(at start: Int) {
         let payloadBytes = bytes.count - start - 1
         if payloadBytes < 56 {
             bytes[start] = 0xc0 + UInt8(truncatingIfNeeded: payloadBytes)
@@ -115,6 +124,7 @@ public struct RLPEncoder: Sendable {
         }
     }
 
+    @inlinable
     public mutating func append(list values: some Sequence<some RLPEncodable>) {
         list { encoder in
             for value in values { value.encode(into: &encoder) }
@@ -149,8 +159,18 @@ public struct RLPEncoder: Sendable {
 
     /// The `count` (0...8) lowest bytes of `word`, the most significant first.
     private mutating func appendLow(_ count: Int, of word: UInt64) {
-        unsafe withUnsafeBytes(of: word.bigEndian) { buffer in
-            unsafe bytes.append(contentsOf: buffer[(8 - count)...])
+        append(8 - count..<8, of: word.bigEndian)
+    }
+
+    private mutating func appendLow(_ count: Int, of hash: Hash32) {
+        let words = (hash.word0.bigEndian, hash.word1.bigEndian, hash.word2.bigEndian, hash.word3.bigEndian)
+        append(32 - count..<32, of: words)
+    }
+
+    /// In one copy: a slice of raw bytes would be appended byte by byte.
+    private mutating func append(_ range: Range<Int>, of words: some BitwiseCopyable) {
+        unsafe withUnsafeBytes(of: words) { raw in
+            unsafe bytes.append(contentsOf: UnsafeRawBufferPointer(rebasing: raw[range]))
         }
     }
 }

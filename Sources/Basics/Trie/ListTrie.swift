@@ -10,7 +10,8 @@ public struct ListTrie: TrieNodeSource, Sendable {
     /// - Precondition: No item is empty.
     public init(_ items: [Bytes]) {
         var nodes: [Hash32: Bytes] = [:]
-        root = MerkleTrie.root(ofSorted: MerkleTrie.orderedEntries(items)) { nodes[$0] = $1 }
+        root = MerkleTrie.orderedRoot(
+            count: items.count, keeping: { nodes[$0] = $1 }, write: { $1.appendRaw(items[$0]) })
         self.nodes = nodes
     }
 

@@ -7,7 +7,7 @@ extension MerkleTrie {
     /// - Precondition: keys are distinct and values are not empty. Keys may have any length.
     public static func root(of entries: [(key: Bytes, value: Bytes)]) -> Hash32 {
         let sorted = entries.sorted { $0.key.lexicographicallyPrecedes($1.key) }
-        return root(ofSorted: sorted, keeping: nil)
+        return RootWriter.root(of: sorted.map(\.key), keeping: nil) { $1.appendRaw(sorted[$0].value) }
     }
 
     /// The root of a list: a trie whose keys are the RLP of the positions 0, 1, 2, …, as for the
@@ -15,112 +15,120 @@ extension MerkleTrie {
     ///
     /// - Precondition: values are not empty.
     public static func orderedRoot(_ values: [Bytes]) -> Hash32 {
-        root(ofSorted: orderedEntries(values), keeping: nil)
+        orderedRoot(count: values.count) { $1.appendRaw(values[$0]) }
     }
 
-    /// `values` under the RLP of their positions, sorted by key.
-    static func orderedEntries(_ values: [Bytes]) -> [(key: Bytes, value: Bytes)] {
+    /// The same where `write` gives the value of each position, so that none needs memory of its own.
+    ///
+    /// - Parameter keep: Sees each node that is found by its hash, the root included.
+    public static func orderedRoot(
+        count: Int, keeping keep: ((Hash32, Bytes) -> Void)? = nil, write: @escaping (Int, inout RLPEncoder) -> Void
+    ) -> Hash32 {
         // 1 to 127 encode as themselves, 0 as 0x80, larger ones behind a length: this order is sorted.
-        let order = Array(1..<max(1, min(128, values.count))) + (values.isEmpty ? [] : [0])
-        let rest = values.count > 128 ? Array(128..<values.count) : []
-        return (order + rest).map { (UInt64($0).rlp, values[$0]) }
+        let keys = (0..<count).map { PositionKey(position: $0 < 128 ? ($0 + 1) % min(count, 128) : $0) }
+        return RootWriter.root(of: keys, keeping: keep) { write(keys[$0].position, &$1) }
+    }
+}
+
+private protocol NibbleKey {
+    var count: Int { get }
+    subscript(index: Int) -> UInt8 { get }
+}
+
+extension NibbleKey {
+    var nibbleCount: Int { 2 * count }
+    func nibble(_ index: Int) -> UInt8 { index & 1 == 0 ? self[index >> 1] >> 4 : self[index >> 1] & 15 }
+}
+
+extension Array: NibbleKey where Element == UInt8 {}
+
+/// The bytes of a position's RLP.
+private struct PositionKey: NibbleKey {
+    let position: Int
+
+    var count: Int { position < 128 ? 1 : 1 + (71 - position.leadingZeroBitCount) / 8 }
+
+    subscript(index: Int) -> UInt8 {
+        index == 0 && !(1..<128).contains(position)
+            ? 0x7f + UInt8(count) : UInt8(truncatingIfNeeded: position >> (8 * (count - 1 - index)))
+    }
+}
+
+/// Writes each node inside its parent, and puts its hash in its place where it is too long to stay: one buffer holds the
+/// way from the root to one leaf, and nothing else is allocated.
+private struct RootWriter<Key: NibbleKey> {
+    private let keys: [Key]
+    private let keep: ((Hash32, Bytes) -> Void)?
+    private let write: (Int, inout RLPEncoder) -> Void
+    private var value = RLPEncoder()
+    private var path = Bytes()
+
+    /// - Parameter keys: In ascending order.
+    static func root(
+        of keys: [Key], keeping keep: ((Hash32, Bytes) -> Void)?, write: @escaping (Int, inout RLPEncoder) -> Void
+    ) -> Hash32 {
+        guard !keys.isEmpty else { return MerkleTrie.emptyRoot }
+        var (writer, out) = (RootWriter(keys: keys, keep: keep, write: write), RLPEncoder(capacity: 960))
+        writer.node(of: keys.indices, depth: 0, &out)
+        return writer.hash(from: 0, of: out)
     }
 
-    /// Sees each node that is found by its hash, the root included.
-    typealias Keeper = (Hash32, Bytes) -> Void
+    /// The keys of `group` share their first `depth` nibbles.
+    private mutating func node(of group: Range<Int>, depth: Int, _ out: inout RLPEncoder) {
+        let (first, last) = (keys[group.lowerBound], keys[group.upperBound - 1])
+        let end = min(first.nibbleCount, last.nibbleCount)
+        let fork = (depth..<end).first { first.nibble($0) != last.nibble($0) } ?? end
+        out.list { out in
+            guard group.count == 1 || fork > depth else { return branches(of: group, depth: depth, &out) }
+            appendPath(first, depth..<fork, isLeaf: group.count == 1, &out)
+            if group.count == 1 { appendValue(group.lowerBound, &out) } else { reference(to: group, depth: fork, &out) }
+        }
+    }
 
-    static func root(ofSorted entries: [(key: Bytes, value: Bytes)], keeping keep: Keeper?) -> Hash32 {
-        guard !entries.isEmpty else { return emptyRoot }
-        let node = node(of: entries[...], depth: 0, keeping: keep)
-        let hash = keccak256(node)
-        keep?(hash, node)
+    private mutating func branches(of group: Range<Int>, depth: Int, _ out: inout RLPEncoder) {
+        // The one key that ends here sorts before those that go on.
+        let hasValue = keys[group.lowerBound].nibbleCount == depth
+        var rest = hasValue ? group.dropFirst() : group
+        precondition(keys[rest.lowerBound].nibbleCount > depth, "the keys of a trie are distinct")
+        for slot in 0..<16 as Range<UInt8> {
+            let part = rest.prefix { keys[$0].nibble(depth) == slot }
+            rest = part.upperBound..<rest.upperBound
+            if part.isEmpty { out.append(Bytes()) } else { reference(to: part, depth: depth + 1, &out) }
+        }
+        if hasValue { appendValue(group.lowerBound, &out) } else { out.append(Bytes()) }
+    }
+
+    private mutating func reference(to group: Range<Int>, depth: Int, _ out: inout RLPEncoder) {
+        let start = out.bytes.count
+        node(of: group, depth: depth, &out)
+        guard out.bytes.count - start >= 32 else { return }
+        let hash = hash(from: start, of: out)
+        out.removeAll(from: start)
+        out.append(hash)
+    }
+
+    private func hash(from start: Int, of out: RLPEncoder) -> Hash32 {
+        let hash = keccak256(out.bytes[start...])
+        keep?(hash, Bytes(out.bytes[start...]))
         return hash
     }
 
-    /// The RLP of the node for sorted `entries`, which share their first `depth` nibbles.
-    private static func node(
-        of entries: ArraySlice<(key: Bytes, value: Bytes)>, depth: Int, keeping keep: Keeper?
-    ) -> Bytes {
-        let first = entries[entries.startIndex]
-        guard entries.count > 1 else {
-            precondition(!first.value.isEmpty, "a trie holds no empty values")
-            var encoder = RLPEncoder(capacity: first.value.count + first.key.count + 8)
-            encoder.list {
-                $0.append(compact(first.key, depth..<2 * first.key.count, isLeaf: true))
-                $0.append(first.value)
-            }
-            return encoder.bytes
-        }
-        let fork = commonNibbles(first.key, entries[entries.endIndex - 1].key)
-        let branch = branch(of: entries, depth: fork, keeping: keep)
-        guard fork > depth else { return branch }
-        var encoder = RLPEncoder(capacity: 70)
-        encoder.list {
-            $0.append(compact(first.key, depth..<fork, isLeaf: false))
-            appendReference(to: branch, &$0, keeping: keep)
-        }
-        return encoder.bytes
-    }
-
-    private static func branch(
-        of entries: ArraySlice<(key: Bytes, value: Bytes)>, depth: Int, keeping keep: Keeper?
-    ) -> Bytes {
-        var rest = entries
-        var value: Bytes = []
-        // The one key that ends here sorts before those that go on.
-        if let first = rest.first, 2 * first.key.count == depth {
-            value = first.value
-            rest.removeFirst()
-        }
-        var encoder = RLPEncoder(capacity: 540)
-        encoder.list { encoder in
-            for slot in 0..<16 as Range<UInt8> {
-                let end =
-                    rest.firstIndex {
-                        precondition(2 * $0.key.count > depth, "the keys of a trie are distinct")
-                        return nibble($0.key, depth) != slot
-                    } ?? rest.endIndex
-                let group = rest[rest.startIndex..<end]
-                rest = rest[end...]
-                if group.isEmpty {
-                    encoder.append(Bytes())
-                } else {
-                    appendReference(
-                        to: node(of: group, depth: depth + 1, keeping: keep), &encoder, keeping: keep)
-                }
-            }
-            encoder.append(value)
-        }
-        return encoder.bytes
-    }
-
-    private static func appendReference(to node: Bytes, _ encoder: inout RLPEncoder, keeping keep: Keeper?) {
-        guard node.count >= 32 else {
-            encoder.appendRaw(node)
-            return
-        }
-        let hash = keccak256(node)
-        keep?(hash, node)
-        encoder.append(hash)
-    }
-
-    private static func nibble(_ key: Bytes, _ index: Int) -> UInt8 {
-        index & 1 == 0 ? key[index >> 1] >> 4 : key[index >> 1] & 15
-    }
-
-    private static func commonNibbles(_ left: Bytes, _ right: Bytes) -> Int {
-        let end = 2 * min(left.count, right.count)
-        return (0..<end).first { nibble(left, $0) != nibble(right, $0) } ?? end
+    private mutating func appendValue(_ index: Int, _ out: inout RLPEncoder) {
+        value.removeAll()
+        write(index, &value)
+        precondition(!value.bytes.isEmpty, "a trie holds no empty values")
+        out.append(value.bytes)
     }
 
     /// The hex-prefix form (yellow paper, appendix C) of the nibbles `range` of `key`.
-    private static func compact(_ key: Bytes, _ range: Range<Int>, isLeaf: Bool) -> Bytes {
+    private mutating func appendPath(_ key: Key, _ range: Range<Int>, isLeaf: Bool, _ out: inout RLPEncoder) {
         let isOdd = range.count & 1 == 1
         let flag: UInt8 = (isLeaf ? 2 : 0) | (isOdd ? 1 : 0)
-        var bytes = [flag << 4 | (isOdd ? nibble(key, range.lowerBound) : 0)]
+        path.removeAll(keepingCapacity: true)
+        path.append(flag << 4 | (isOdd ? key.nibble(range.lowerBound) : 0))
         for index in stride(from: range.lowerBound + (isOdd ? 1 : 0), to: range.upperBound, by: 2) {
-            bytes.append(nibble(key, index) << 4 | nibble(key, index + 1))
+            path.append(key.nibble(index) << 4 | key.nibble(index + 1))
         }
-        return bytes
+        out.append(path)
     }
 }

@@ -45,7 +45,7 @@ public struct Block: Hashable, Sendable {
     public var transactionsRoot: Hash32 { root.value { Self.transactionsRoot(of: transactions) } }
 
     public static func transactionsRoot(of transactions: [Transaction]) -> Hash32 {
-        MerkleTrie.orderedRoot(transactions.map(\.envelope))
+        MerkleTrie.orderedRoot(count: transactions.count) { $1.appendRaw(transactions[$0].envelope) }
     }
 
     /// Equal headers make equal blocks only if the bodies are equal too: a body need not match its header.

@@ -31,7 +31,7 @@ public struct Receipt: Hashable, Sendable {
 
     /// The root over the envelopes of `receipts` by position, as the header must name it.
     public static func root(of receipts: [Receipt]) -> Hash32 {
-        MerkleTrie.orderedRoot(receipts.map(\.envelope))
+        MerkleTrie.orderedRoot(count: receipts.count) { receipts[$0].writeEnvelope(into: &$1) }
     }
 
     /// The filter over all logs of a block.
@@ -44,6 +44,11 @@ public struct Receipt: Hashable, Sendable {
     /// The type and the list (EIP-2718); for a legacy transaction the list alone.
     public var envelope: Bytes {
         var encoder = RLPEncoder(capacity: 280)
+        writeEnvelope(into: &encoder)
+        return encoder.bytes
+    }
+
+    private func writeEnvelope(into encoder: inout RLPEncoder) {
         if kind != .legacy { encoder.append(UInt64(kind.rawValue)) }
         encoder.list { list in
             if let stateRoot { list.append(stateRoot) } else { list.append(succeeded) }
@@ -51,7 +56,6 @@ public struct Receipt: Hashable, Sendable {
             list.append(bloom)
             list.append(list: logs)
         }
-        return encoder.bytes
     }
 
     /// Decodes a whole envelope. Refuses a bloom that is not that of the logs.
