@@ -1,19 +1,41 @@
 public import Crypto
 public import Primitives
+import Synchronization
 
 /// A signed transaction of one of Ethereum's five kinds, or of Klaytn's types. Immutable, so its hash is computed once.
 ///
-/// The bytes it came in are not kept: the decoder takes canonical input only, so encoding gives them back.
 /// Whether it may run is asked of `check(under:)` and, where the state matters, of validation.
 public struct Transaction: Sendable {
+    /// Shared by all copies: pools, blocks and lists move one word, and nothing is worked out twice.
+    private final class Parts: Sendable {
+        let content: Content
+        let signature: AccountSignature
+        let hash: Hash32
+        let klaytn: KlaytnPart?
+        /// Nil where it is mostly data, which would be there twice.
+        let envelope: Bytes?
+        let sender = Mutex<Address?>(nil)
+
+        private static let keptBytesMax: Int = 1_024
+
+        init(_ content: Content, _ signature: AccountSignature, _ envelope: Bytes, _ klaytn: KlaytnPart?) {
+            (self.content, self.signature, self.klaytn, hash) = (content, signature, klaytn, keccak256(envelope))
+            self.envelope = klaytn != nil || envelope.count <= Self.keptBytesMax ? envelope : nil
+        }
+    }
+
+    private let parts: Parts
+
     /// What was signed; of a transaction of Klaytn, what Ethereum has words for.
-    public let content: Content
+    public var content: Content { parts.content }
     /// The sender's; the first, where it has several.
-    public let signature: AccountSignature
+    public var signature: AccountSignature { parts.signature }
     /// keccak(envelope).
-    public let hash: Hash32
+    public var hash: Hash32 { parts.hash }
     /// Nil in Ethereum's kinds.
-    public let klaytn: KlaytnPart?
+    public var klaytn: KlaytnPart? { parts.klaytn }
+    /// The bytes that are hashed and sent (EIP-2718). The decoder takes canonical input only, so encoding gives them back.
+    public var envelope: Bytes { parts.envelope ?? content.envelope(signature: signature) }
 
     /// The longest envelope that is decoded.
     ///
@@ -36,7 +58,7 @@ public struct Transaction: Sendable {
         precondition(content.to != nil || kind.mayCreate, "a \(kind) transaction has a recipient")
         let normalized = content.normalized
         let envelope = normalized.envelope(signature: signature)
-        self.init(decoded: normalized, signature: signature, hash: keccak256(envelope))
+        self.init(decoded: normalized, signature: signature, envelope: envelope)
     }
 
     /// The same with values from outside.
@@ -52,15 +74,12 @@ public struct Transaction: Sendable {
         guard envelope.count <= Transaction.envelopeBytesMax else {
             throw .tooLarge(limit: Transaction.envelopeBytesMax, found: envelope.count)
         }
-        self.init(decoded: normalized, signature: signature, hash: keccak256(envelope))
+        self.init(decoded: normalized, signature: signature, envelope: envelope)
     }
 
-    /// For the decoder, which has the envelope at hand. `content` is normalized, and `hash` that of its envelope.
-    init(decoded content: Content, signature: AccountSignature, hash: Hash32, klaytn: KlaytnPart? = nil) {
-        self.content = content
-        self.signature = signature
-        self.hash = hash
-        self.klaytn = klaytn
+    /// For the decoder, which has the envelope at hand. `content` is normalized.
+    init(decoded content: Content, signature: AccountSignature, envelope: Bytes, klaytn: KlaytnPart? = nil) {
+        parts = Parts(content, signature, envelope, klaytn)
     }
 
     /// Signs `content` with the key of the account that sends it. The preconditions of `init` hold.
@@ -68,22 +87,22 @@ public struct Transaction: Sendable {
         Transaction(content, signature: key.sign(content.normalized.signingHash))
     }
 
-    public var kind: Kind { content.kind }
-    public var chainID: UInt64? { content.chainID }
-    public var nonce: UInt64 { content.nonce }
-    public var maxPriorityFeePerGas: UInt256 { content.maxPriorityFeePerGas }
-    public var maxFeePerGas: UInt256 { content.maxFeePerGas }
+    public var kind: Kind { parts.content.kind }
+    public var chainID: UInt64? { parts.content.chainID }
+    public var nonce: UInt64 { parts.content.nonce }
+    public var maxPriorityFeePerGas: UInt256 { parts.content.maxPriorityFeePerGas }
+    public var maxFeePerGas: UInt256 { parts.content.maxFeePerGas }
     /// The one gas price of a legacy or access-list transaction; nil in the kinds that have two fees.
     public var gasPrice: UInt256? { kind.hasGasPrice ? maxFeePerGas : nil }
-    public var gasLimit: Gas { content.gasLimit }
-    public var to: Address? { content.to }
+    public var gasLimit: Gas { parts.content.gasLimit }
+    public var to: Address? { parts.content.to }
     public var isCreation: Bool { to == nil }
-    public var value: UInt256 { content.value }
-    public var data: Bytes { content.data }
-    public var accessList: [AccessListEntry] { content.accessList }
-    public var maxFeePerBlobGas: UInt256 { content.maxFeePerBlobGas }
-    public var blobVersionedHashes: [Hash32] { content.blobVersionedHashes }
-    public var authorizations: [Authorization] { content.authorizations }
+    public var value: UInt256 { parts.content.value }
+    public var data: Bytes { parts.content.data }
+    public var accessList: [AccessListEntry] { parts.content.accessList }
+    public var maxFeePerBlobGas: UInt256 { parts.content.maxFeePerBlobGas }
+    public var blobVersionedHashes: [Hash32] { parts.content.blobVersionedHashes }
+    public var authorizations: [Authorization] { parts.content.authorizations }
 
     /// What one gas costs the sender where the base fee is `baseFee`, or nil if that is above `maxFeePerGas`.
     public func effectiveGasPrice(baseFee: UInt256) -> UInt256? {
@@ -111,7 +130,9 @@ public struct Transaction: Sendable {
             signature.s < Transaction.curveOrder
         else { throw .signatureOutOfRange }
         guard signature.isLowS else { throw .highS }
+        if let known = parts.sender.withLock({ $0 }) { return known }
         guard let sender = recoverAddress(signature, digest: signingHash) else { throw .unrecoverable }
+        parts.sender.withLock { $0 = sender }
         return sender
     }
 

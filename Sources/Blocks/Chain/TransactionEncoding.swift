@@ -2,11 +2,6 @@ import Crypto
 public import Primitives
 
 extension Transaction {
-    /// The bytes that are hashed and sent (EIP-2718).
-    public var envelope: Bytes {
-        klaytn?.envelope ?? content.envelope(signature: signature)
-    }
-
     /// Decodes a whole envelope. Canonical input only, and nothing behind it.
     ///
     /// - Throws: A case of `TransactionError`'s first group.
@@ -30,7 +25,7 @@ extension Transaction {
         let tail = try content.decode(envelope, payloadAt: 0)
         let yParity = try content.readV(tail.parityOrV)
         let signature = AccountSignature(r: tail.r, s: tail.s, yParity: yParity)
-        self.init(decoded: content, signature: signature, hash: keccak256(envelope))
+        self.init(decoded: content, signature: signature, envelope: envelope)
     }
 
     private init(_ kind: Kind, typed envelope: Bytes) throws(TransactionError) {
@@ -41,7 +36,7 @@ extension Transaction {
         guard tail.parityOrV <= 1 else { throw .invalidParity(tail.parityOrV) }
         guard content.to != nil || kind.mayCreate else { throw .missingRecipient(kind) }
         let signature = AccountSignature(r: tail.r, s: tail.s, yParity: tail.parityOrV == 1)
-        self.init(decoded: content, signature: signature, hash: keccak256(envelope))
+        self.init(decoded: content, signature: signature, envelope: envelope)
     }
 
     /// Whether a blob transaction comes as [transaction, blobs, commitments, proofs] (EIP-4844).

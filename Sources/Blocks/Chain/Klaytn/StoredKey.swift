@@ -22,7 +22,7 @@ public struct StoredKey: Hashable, Sendable {
     ) throws(Failure) {
         let first = try word(Self.slot(of: account))
         words = first.isZero ? [] : [first]
-        while words.count < Self.wordCount(Self.length(in: first)) {
+        while !first.isZero, words.count < Self.wordCount(Self.length(in: first)) {
             words.append(try word(Self.slot(of: account, words.count)))
         }
     }

@@ -39,11 +39,10 @@ public struct KlaytnSigners: Hashable, Sendable {
 /// What a transaction of Klaytn has beyond one of Ethereum. A class, so that it costs the others one word.
 public final class KlaytnPart: Sendable {
     public let fields: KlaytnTransaction
-    let envelope: Bytes
     /// Keys, never a verdict: that can change with each transaction before this one.
     fileprivate let recovered = Mutex<KlaytnSigners?>(nil)
 
-    fileprivate init(_ fields: KlaytnTransaction, envelope: Bytes) { (self.fields, self.envelope) = (fields, envelope) }
+    fileprivate init(_ fields: KlaytnTransaction) { self.fields = fields }
 
     /// Recovered when they are first asked for.
     ///
@@ -66,8 +65,8 @@ extension Transaction {
             throw .unsigned(.feePayer)
         }
         self.init(
-            decoded: fields.content, signature: fields.signatures[0], hash: keccak256(envelope),
-            klaytn: KlaytnPart(fields, envelope: envelope))
+            decoded: fields.content, signature: fields.signatures[0], envelope: envelope,
+            klaytn: KlaytnPart(fields))
     }
 
     /// Who has agreed to pay the fee, or a share of it; nil where nobody but the sender has signed.
