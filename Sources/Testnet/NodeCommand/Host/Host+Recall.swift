@@ -24,7 +24,7 @@ extension Host {
         crew.read { reader in
             for start in stride(from: 0, to: envelopes.count, by: Self.recalledAtOnce) {
                 let chunk = Array(envelopes[start..<min(start + Self.recalledAtOnce, envelopes.count)])
-                let entries = chunk.map { reader.entry(for: $0) }
+                let entries = reader.entries(for: chunk)
                 self.loop.execute { self.assumeIsolated { $0.takeBack(chunk, entries, of: era) } }
             }
             // Behind the last of these events: what a block has included meanwhile is let go of.

@@ -40,7 +40,7 @@ extension Host {
                     let (steward, order) = try reader.read { (view) throws(StorageError) in
                         try consulted.acting(on: chain, view, councils)
                     }
-                    (next, entry) = (steward, order.flatMap { reader.entry(for: $0.envelope) })
+                    (next, entry) = (steward, order.flatMap { reader.entries(for: [$0.envelope])[0] })
                 } catch {
                     self.log.warning("this node's account could not be looked after: \(error)")
                 }

@@ -298,7 +298,7 @@ actor Host {
     private func admit(_ envelopes: [Bytes], from number: PeerNumber) {
         let era = node.eras.identity
         crew.read { reader in
-            let entries = envelopes.map { reader.entry(for: $0) }
+            let entries = reader.entries(for: envelopes)
             self.loop.execute {
                 self.assumeIsolated { host in
                     // What came before the chain went back is forgotten with all that waited then.

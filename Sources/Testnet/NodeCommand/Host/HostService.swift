@@ -20,7 +20,7 @@ struct HostService: NodeService {
         let unreadable = TransactionRefusal("the state cannot be read")
         while true {
             let rewindCount = board.rewinds.count
-            let entries = transactions.map { accounts.entry(for: $0) }
+            let entries = accounts.entries(for: transactions)
             // Where the chain has gone back meanwhile, the senders' accounts are others: they are read again.
             guard let fates = await host.submit(entries.compactMap(\.self), readAfter: rewindCount) else { continue }
             return outcomes(refused: entries.map { $0 == nil ? unreadable : nil }, others: fates.map(\.asRefusal))

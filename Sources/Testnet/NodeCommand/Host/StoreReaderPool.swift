@@ -53,32 +53,43 @@ final class StoreReaderPool: Sendable {
     /// A quarter of a frame: the last block that is added may be a large one, of 8 MiB and its seals.
     static let servedBytesMax = 4 << 20
 
-    /// Decodes a transaction, recovers its sender and reads that account; nil where one of these fails.
-    func entry(for envelope: Bytes) -> OfferedTransaction? {
-        guard let transaction = try? Transaction(envelope: envelope),
-            let sender = try? rules.map({ try transaction.sender(under: $0) }) ?? transaction.recoverSender()
-        else {
-            return nil
+    /// Decodes transactions, recovers their senders and reads these accounts; nil for each where one of these fails.
+    func entries(for envelopes: [Bytes]) -> [OfferedTransaction?] {
+        let sent = envelopes.map { envelope -> SentTransaction? in
+            guard let transaction = try? Transaction(envelope: envelope),
+                let sender = try? rules.map({ try transaction.sender(under: $0) }) ?? transaction.recoverSender()
+            else { return nil }
+            return SentTransaction(transaction, from: sender)
         }
-        return entry(for: SentTransaction(transaction, from: sender))
+        return entries(for: sent)
     }
 
-    func entry(for sent: SentTransaction) -> OfferedTransaction? {
-        let found = readOrReport { [rules] (view) throws(StorageError) in
-            let account = try view.account(sent.sender, at: view.stateHeight)
-            let code = try view.code(account?.codeHash ?? Account.emptyCodeHash)
-            var entry = OfferedTransaction(
-                sent, account: account,
-                isFromContract: !code.isEmpty && !isDelegation(code) && sent.transaction.claimedSender == nil)
-            guard rules?.hasKlaytnTransactions == true else { return entry }
-            try entry.readParties(
-                account: { (address) throws(StorageError) in try view.account(address, at: view.stateHeight) },
-                storage: { (address, slot) throws(StorageError) in try view.storage(address, slot, at: view.stateHeight)
-                })
+    /// In one view of the store, which costs more to open than to ask.
+    func entries(for transactions: [SentTransaction?]) -> [OfferedTransaction?] {
+        let found = readOrReport { (view) throws(StorageError) in
+            try transactions.map { (sent) throws(StorageError) -> OfferedTransaction? in
+                guard let sent else { return nil }
+                return try entry(for: sent, in: view)
+            }
+        }
+        return transactions.indices.map { index in
+            guard var entry = found?[index] else { return nil }
+            entry.authorities = Self.authorities(of: entry.sent.transaction, paidBy: entry.account)
             return entry
         }
-        guard var entry = found else { return nil }
-        entry.authorities = Self.authorities(of: sent.transaction, paidBy: entry.account)
+    }
+
+    private func entry(for sent: SentTransaction, in view: StoreView) throws(StorageError) -> OfferedTransaction {
+        let height = view.stateHeight
+        let account = try view.account(sent.sender, at: height)
+        let code = try view.code(account?.codeHash ?? Account.emptyCodeHash)
+        var entry = OfferedTransaction(
+            sent, account: account,
+            isFromContract: !code.isEmpty && !isDelegation(code) && sent.transaction.claimedSender == nil)
+        guard rules?.hasKlaytnTransactions == true else { return entry }
+        try entry.readParties(
+            account: { (address) throws(StorageError) in try view.account(address, at: height) },
+            storage: { (address, slot) throws(StorageError) in try view.storage(address, slot, at: height) })
         return entry
     }
 
