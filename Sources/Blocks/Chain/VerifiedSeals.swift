@@ -13,6 +13,9 @@ extension Verified where Statement == CommitCertificate {
         self.init(unchecked: certificate)
     }
 
+    /// The votes that its seals are.
+    public var commits: [Verified<SignedVote>] { value.votes.map(Verified<SignedVote>.init(unchecked:)) }
+
     /// The certificate that `commits` make up, each of them verified before; nil where they are no quorum of
     /// `committee` for one block in one round.
     public init?(commits: [Verified<SignedVote>], committee: Committee) {

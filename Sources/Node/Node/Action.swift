@@ -66,6 +66,8 @@ public struct ValidationRequest: Sendable {
     public let senders: [Hash32: Address]
     /// Whether to build a proof if the block is invalid, and who is accused then.
     public let accusation: Accusation?
+    /// Those of the sealed block that will be asked for next, whose senders can be recovered meanwhile.
+    public var upcoming: [Transaction] = []
     public var executor: any BlockExecutor = RuleExecutor()
 }
 

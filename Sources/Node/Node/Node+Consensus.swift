@@ -129,12 +129,12 @@ extension Node {
             ancestry: ancestry, beneficiary: consensus.committee.member(address)?.rewardAddress ?? .zero,
             timestampMilliseconds: orders?.timestamp ?? timestampForBuilding,
             candidates: orders?.transactions
-                ?? pool.candidates(baseFee: chain.baseFee(after: tail.header), max: Self.candidatesMax),
+                ?? pool.candidates(baseFee: chain.baseFee(after: tail.header), max: candidatesMax),
             timeMax: settings.timeouts.base, rulesVersion: dueRulesVersion)
     }
 
-    /// More transactions than this do not fit into a block of 60 M gas.
-    static var candidatesMax: Int { 3_000 }
+    /// More transactions than this do not fit into the next block; some more, since not all may run.
+    private var candidatesMax: Int { max(3_000, Int(chain.gasLimit(after: tail.header.gasLimit) / 20_000)) }
 
     mutating func built(_ block: ValidatedBlock?, height: Height, round: UInt64) {
         endWork(on: nil)
@@ -200,7 +200,7 @@ extension Node {
         pace.sealed(tail.hash, at: now, blockTime: blockTime)
         ranger.sealed(SealedHeader(tail.header, hash: tail.hash, certificate: certificate))
         accessLists.keep(validated.accessList, of: tail.hash)
-        archiveGenuine(certificate.votes)
+        for commit in seals.commits where isUnheard(commit.value) { archive(commit) }
         note(
             .sealed(
                 height: tail.height, round: certificate.round, block: tail.hash,

@@ -27,10 +27,8 @@ extension Node {
     public func council(at height: Height) -> Council {
         // What was decided holds against what blocks before have named.
         let first = eras.continuation(at: height).map { $0.height + 1 } ?? 0
-        let change = sync.queueBlocks.last {
-            (first..<max(first, height)).contains($0.block.number) && $0.block.extension.nextCouncil != nil
-        }
-        return change?.block.extension.nextCouncil ?? councils.council(at: height)
+        let change = sync.councils.last { (first..<max(first, height)).contains($0.after) }
+        return change?.council ?? councils.council(at: height)
     }
 
     /// The same; nil where blocks yet to come may change it.

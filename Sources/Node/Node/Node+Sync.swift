@@ -167,7 +167,8 @@ extension Node {
             .validate(
                 ValidationRequest(
                     block: next.block, ancestry: ancestry, bound: bound, purpose: .sealed(next.certificate),
-                    senders: senders(of: next.block), accusation: nil)))
+                    senders: senders(of: next.block), accusation: nil,
+                    upcoming: sync.queue.dropFirst().first?.value.block.transactions ?? [])))
         return true
     }
 

@@ -16,6 +16,8 @@ struct SyncState: Sendable {
 
     /// In the order of heights, without gaps, the first right above the head.
     private(set) var queue: [Verified<CertifiedBlock>] = []
+    /// What blocks of the queue name for the heights above them.
+    private(set) var councils: [(after: Height, council: Council)] = []
     var request: Request?
     /// The block at the head of the queue is being executed.
     var isValidating = false
@@ -37,17 +39,21 @@ struct SyncState: Sendable {
 
     /// Takes `block` if it is wanted.
     mutating func enqueue(_ block: Verified<CertifiedBlock>, after head: Height) {
-        if wants(block.value.block.number, after: head) { queue.append(block) }
+        let height = block.value.block.number
+        guard wants(height, after: head) else { return }
+        queue.append(block)
+        if let council = block.value.block.extension.nextCouncil { councils.append((height, council)) }
     }
 
     mutating func headMoved(to head: Height) {
-        queue.removeAll { $0.value.block.number <= head }
+        queue.removeFirst(queue.firstIndex { $0.value.block.number > head } ?? queue.count)
+        councils.removeAll { $0.after <= head }
         isValidating = false
     }
 
     /// Forgets the queue: its first block was refused, so the rest is worth nothing.
     mutating func drop() {
-        queue = []
+        (queue, councils) = ([], [])
         isValidating = false
     }
 }

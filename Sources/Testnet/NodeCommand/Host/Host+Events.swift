@@ -10,6 +10,7 @@ extension Host {
     /// Makes events of the notes that are some.
     func announce(_ note: Note) {
         switch note {
+        case .sealed where !board.events.isWatched: announceSync()
         case .sealed(let height, let round, let block, _):
             var news = [NodeEvent.verdict(verdictReport(at: height))]
             if let report = roundReport(at: height, round, sealed: block) {

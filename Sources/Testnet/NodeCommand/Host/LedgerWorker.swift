@@ -154,6 +154,8 @@ actor LedgerWorker {
 
     private func outcome(of request: ValidationRequest) -> ValidationOutcome {
         if !request.executor.isRepeatable { unrepeatable.append(request.block.hash) }
+        // A mere proposal gets no such work before its header is checked.
+        if case .sealed = request.purpose { request.recoverSenders() }
         return hosted.outcome(of: request)
     }
 
