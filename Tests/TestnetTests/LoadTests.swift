@@ -61,7 +61,7 @@ struct `Load` {
 
     @Test(arguments: [nil, 2000] as [Double?])
     func `no rate drowns a network that cannot keep up`(rate: Double?) {
-        let count = LoadOptions.outstandingAtRateMax
+        let count = LoadOptions.outstandingMax
         let ledger = LoadLedger((0..<count).map { Hash32(0, 0, 0, UInt64($0)) })
         let sender = LoadSender(clients: [], envelopes: [], ledger: ledger, transfersPerSecond: rate)
         #expect(sender.dueCount(0, .zero) > 0 && sender.dueCount(0, .seconds(3600)) > 0)

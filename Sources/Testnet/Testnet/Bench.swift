@@ -26,6 +26,8 @@ public struct Bench: Sendable {
     public static let basePortDefault = 18_545
     /// Idle time before memory is read.
     private static let rest = Duration.seconds(5)
+    /// The usual 60,000,000 hold 2,857 transfers: that would be measured, and not the nodes.
+    private static let gasLimit: Gas = 600_000_000
     private static let syncDeadline = Duration.seconds(600)
 
     /// - Parameter report: Is given each figure when it is known, and a line for each step.
@@ -34,9 +36,10 @@ public struct Bench: Sendable {
             throw .operation("cannot use \(folder.path)", reason: "it exists: remove it or pass --dir")
         }
         try System.makeDirectory(folder.path)
-        for line in MeasuredMachine(directory: folder.path).lines { report(line) }
+        let machine = MeasuredMachine(directory: folder.path)
+        for line in machine.lines { report(line) }
         do throws(TestnetError) {
-            try await measureThroughput(report)
+            try await measureThroughput(on: machine, report)
             try await measureLatency(report)
         } catch {
             // The logs stay for a look.
@@ -54,6 +57,7 @@ public struct Bench: Sendable {
         manifest.rangers = rangers
         manifest.blockTime = blockTime
         manifest.basePort = basePort
+        manifest.gasLimit = Self.gasLimit
         manifest.logLevel = .warning
         manifest.allowFaultInjection = false
         wishes.manifest = manifest
@@ -78,30 +82,44 @@ public struct Bench: Sendable {
         _ = try await network.down()
     }
 
-    /// Four council nodes with the default block time: start, memory at rest, transfers a second, disk, sync.
-    private func measureThroughput(_ report: @Sendable @escaping (String) -> Void) async throws(TestnetError) {
+    /// Four council nodes and a ranger with the default block time: start, memory at rest, transfers a second, disk, sync.
+    private func measureThroughput(
+        on machine: MeasuredMachine, _ report: @Sendable @escaping (String) -> Void
+    ) async throws(TestnetError) {
         let network = try await up("load", rangers: 1, blockTime: .seconds(1), report)
+        func load(_ title: String, _ kind: LoadOptions.Kind, at rate: Double? = nil) async throws(TestnetError)
+            -> LoadReport
+        {
+            let load = try await Load(
+                network, LoadOptions(transfersPerSecond: rate, duration: loadDuration, kind: kind)
+            )
+            .run { _ in }
+            report("\(title):")
+            for line in load.lines { report("  \(line)") }
+            return load
+        }
+        func share(_ rate: Double, nodes: Int) -> String {
+            let limit = machine.recoveries / Double(nodes)
+            return "\(Int(100 * rate / limit)) % of the \(Int(limit)) that recovering senders alone allows"
+        }
         try await using(network) { () throws(TestnetError) in
             await pause(Self.rest)
             for line in Self.memory(network) { report(line) }
-            let ranger = try network.record.node("rn1")
-            _ = try await network.stop(ranger)
             let before = try await Snapshot(network)
-            let load = try await Load(
-                network, LoadOptions(transfersPerSecond: nil, duration: loadDuration)
-            ).run { _ in }
-            report("transfers at 4 council nodes, block time \(network.record.blockTime.text):")
-            for line in load.lines { report("  \(line)") }
-            let after = try await Snapshot(network)
-            for line in after.growth(since: before) { report(line) }
-            try await measureSync(network, ranger, after.height, report)
+            let full = try await load("transfers at 4 council nodes and a ranger, block time 1s", .transfer)
+            report("  that is   \(share(full.transfersPerSecond, nodes: network.record.nodes.count))")
+            for line in try await Snapshot(network).growth(since: before) { report(line) }
+            let rate = try await Double(full.included) / sync(network).seconds
+            report("sync of these blocks, start included: \(Int(rate)) transfers/s, \(share(rate, nodes: 1))")
+            _ = try await load("at 70 % of that load", .transfer, at: 0.7 * full.transfersPerSecond)
+            _ = try await load("transfers of a token", .erc20)
         }
     }
 
-    /// A ranger without data catches up with all that was sealed.
-    private func measureSync(
-        _ network: LocalNetwork, _ ranger: NodeRecord, _ height: Height, _ report: (String) -> Void
-    ) async throws(TestnetError) {
+    /// The ranger loses its data, and catches up with all that was sealed.
+    private func sync(_ network: LocalNetwork) async throws(TestnetError) -> (height: Height, seconds: Double) {
+        let (ranger, height) = (try network.record.node("rn1"), try await Snapshot(network).height)
+        if network.isRunning(ranger) { _ = try await network.stop(ranger) }
         let data = try configured { () throws(ConfigurationError) in
             try NodeConfiguration(file: network.folder.configPath(of: ranger.name)).dataDirectory
         }
@@ -110,21 +128,24 @@ public struct Bench: Sendable {
         let start = clock.now
         let identity = try network.process(ranger).start(executable: executable)
         try await Readiness(network: network).wait(for: ranger, identity, height: height, within: Self.syncDeadline)
-        let elapsed = clock.now - start
-        let rate = Double(height) / elapsed.inSeconds
-        report(
-            "sync of a fresh ranger: \(Duration.decimal(rate, digits: 1)) blocks/s "
-                + "(\(height) blocks in \(elapsed.seconds(digits: 2)) s, start included)")
+        return (height, (clock.now - start).inSeconds)
     }
 
-    /// Four council nodes as fast as they go, hardly any load.
+    /// Four council nodes as fast as they go, hardly any load: latency, and sync of small blocks.
     private func measureLatency(_ report: @Sendable @escaping (String) -> Void) async throws(TestnetError) {
-        let network = try await up("latency", rangers: 0, blockTime: .zero, report)
+        let network = try await up("latency", rangers: 1, blockTime: .zero, report)
         try await using(network) { () throws(TestnetError) in
+            _ = try await network.stop(network.record.node("rn1"))
             let probe = LatencyProbe(
                 network: network, from: try network.record.node("cn1"), to: try network.record.node("cn3"))
             let latencies = try await probe.run(count: probes)
             report("send to receipt at another node, block time 0: \(latencies.summary) (\(latencies.count) transfers)")
+            let load = try await Load(network, LoadOptions(transfersPerSecond: 200, duration: loadDuration)).run { _ in
+            }
+            let (height, seconds) = try await sync(network)
+            report(
+                "sync of \(height) blocks with \(load.included + probes) transfers, start included: "
+                    + "\(Int(Double(height) / seconds)) blocks/s")
         }
     }
 

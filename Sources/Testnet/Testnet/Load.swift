@@ -133,7 +133,7 @@ public struct Load: Sendable {
     }
 
     /// More than any network on one machine takes: what is signed must not run out before time does.
-    private static let highestRate = 4000.0
+    private static let highestRate = 10_000.0
 
     private func signed(_ senders: [LoadAccounts.Sender], _ plan: LoadPlan) async throws(TestnetError) -> [[Signed]] {
         try await together(Array(senders.indices)) { index throws(TestnetError) in

@@ -47,10 +47,8 @@ public struct LoadOptions: Sendable {
     public static let transactionsMax = 5_000_000
     /// In one HTTP request.
     public static let batchMax = 100
-    /// Sent and not yet in a block, where no rate is given.
-    public static let outstandingMax = 8000
-    /// The same at a given rate: half a pool, so that a network which cannot keep up is not drowned in what it refuses.
-    public static let outstandingAtRateMax = 16_000
+    /// Sent and not yet in a block: half a pool, so that a network which cannot keep up is not drowned in what it refuses.
+    public static let outstandingMax = 16_000
     /// After the last one was sent, blocks have this long to take the rest.
     public static let drainDeadline = Duration.seconds(30)
     /// What a node that has failed may have lost is sent again so often.

@@ -94,7 +94,7 @@ struct LoadSender: Sendable {
         // The first is due at once: else the last would be due when the time is over.
         return min(
             Int(elapsed.inSeconds * transfersPerSecond) + 1 - taken,
-            LoadOptions.outstandingAtRateMax - ledger.outstanding)
+            LoadOptions.outstandingMax - ledger.outstanding)
     }
 
     /// Sends once more what a node may have lost, in the order of the nonces, to the first that takes it.

@@ -1,4 +1,6 @@
 internal import Configuration
+internal import Crypto
+internal import Primitives
 
 #if canImport(FoundationEssentials)
     internal import FoundationEssentials
@@ -18,6 +20,8 @@ struct MeasuredMachine {
     let memoryBytes: UInt64
     /// How long one small durable append takes on the disk in question; nil if it could not be tried.
     let sync: Percentiles?
+    /// Senders a second that all cores could recover if they did nothing else: every node must, for every transaction.
+    let recoveries: Double
 
     /// - Parameter directory: A folder on the disk in question.
     init(directory: String) {
@@ -29,9 +33,20 @@ struct MeasuredMachine {
         cores = ProcessInfo.processInfo.activeProcessorCount
         memoryBytes = ProcessInfo.processInfo.physicalMemory
         sync = Self.measureSync("\(directory)/.sync")
+        recoveries = Double(cores) / Self.measureRecovery().inSeconds
     }
 
     private static let syncs = 100
+
+    /// The best of ten tries.
+    private static func measureRecovery() -> Duration {
+        guard let key = try? AccountKey(Hash32(0, 0, 0, 1)) else { preconditionFailure("1 is a secret") }
+        let signed = (0..<200).map { keccak256(Hash32(0, 0, 0, $0)) }.map { (digest: $0, signature: key.sign($0)) }
+        let times = (0..<10).map { _ in
+            ContinuousClock().measure { for one in signed { _ = recoverAddress(one.signature, digest: one.digest) } }
+        }
+        return (times.min() ?? .zero) / signed.count
+    }
 
     private static func measureSync(_ path: String) -> Percentiles? {
         let file = unsafe open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
@@ -56,6 +71,7 @@ struct MeasuredMachine {
         [
             "\(processor), \(cores) cores, \(memoryBytes >> 30) GiB",
             "a durable append of 128 bytes here: \(sync?.summary ?? "not measured")",
+            "recovering a sender here: \(Duration.decimal(1e6 * Double(cores) / recoveries, digits: 1)) µs",
         ]
     }
 }
