@@ -207,8 +207,11 @@ extension Node {
                 transactions: validated.block.transactions.count))
         for remark in validated.remarks { note(.contractSaid(remark, height: tail.height)) }
         settlePool(after: validated.changes)
+        let wasFull = sync.isFull
         sync.headMoved(to: tail.height)
         send(.sealed(certificate), to: table.numbers)
+        // The next blocks travel while those that wait are executed.
+        if wasFull { requestBlocks() }
         tellFinds()
         haltIfRulesAreUnknown()
         advance()
