@@ -250,6 +250,7 @@ def read_consensus_info(chain, receipts):
             place = int(receipt["transactionIndex"], 16)
             equal("a receipt in its block", [block["transactions"][place], listed[place]], [receipt] * 2)
     chain.refuse("1 to 64", method + "NumberRange", "0x2", "0x1")
+    chain.node.reach(0x41)
     chain.refuse("1 to 64", method + "NumberRange", "0x1", "0x41")
 
 

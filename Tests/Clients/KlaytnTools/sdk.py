@@ -36,7 +36,7 @@ def equal(found, wanted):
 
 
 def fill(transaction):
-    """The SDK does it unless gas is given. It has every type estimated as if it were Ethereum's."""
+    """The SDK does it unless gas is given."""
     if transaction["gas"] is None:
         # A copy, since the lists in a key become tuples on the way.
         return fill_transaction(copy.deepcopy(transaction), w3)
@@ -90,12 +90,12 @@ def klaytn_types(payers):
     equal(one(TxType.SMART_CONTRACT_EXECUTION, {"to": contract, "data": "0x01"})["to"], contract.lower())
     one(TxType.CANCEL, {})
     # The SDK's estimate would run the data as the code of a new contract.
-    equal(one(TxType.CHAIN_DATA_ANCHORING, {"data": "0xc3808180", "gas": 50_000})["input"], "0xc3808180")
+    equal(one(TxType.CHAIN_DATA_ANCHORING, {"data": "0xc3808180"})["input"], "0xc3808180")
 
 
 def sender_without_klay():
     # The SDK's estimate would ask the sender for the fee.
-    send(TxType.FEE_DELEGATED_VALUE_TRANSFER, TRANSFER | {"value": 0, "gas": 31_000}, [Account.create()], [payer])
+    send(TxType.FEE_DELEGATED_VALUE_TRANSFER, TRANSFER | {"value": 0}, [Account.create()], [payer])
 
 
 def public(signer):

@@ -6,26 +6,29 @@ import Validation
 
 // The gas of a transaction of Klaytn that nobody has signed yet.
 extension RPCContext {
-    /// As eth_estimateGas. The object may say less than its type demands, and more: libraries ask before they know all.
-    func klaytnEstimate(_ arguments: Arguments) throws(RPCError) -> Gas {
+    /// Nil where it names none of Klaytn's types. The object may say less than its type demands, and more: libraries ask before they know all.
+    func klaytnEstimate(_ arguments: Arguments) throws(RPCError) -> Gas? {
+        guard profile.hasKlaytnTransactions else { return nil }
         let request = try arguments.read(0, CallRequest.init)
         let transaction = try arguments.read(0) { (value) throws(ArgumentError) -> KlaytnTransaction? in
             let object = try objectArgument(value)
             guard let type = try KlaytnType(namedIn: object) else { return nil }
-            let key = try type.fields.contains(.key) ? member(object, "key", accountKeyArgument) : nil
+            // Libraries also send a key in a form of their own.
+            let isReadable = object["key"]?.object?.names("keyType") ?? true
+            let key = try type.fields.contains(.key) && isReadable ? member(object, "key", accountKeyArgument) : nil
             return KlaytnTransaction(
                 type, chainID: profile.chainID, nonce: 0, gasPrice: 0, gasLimit: 0, from: request.from,
                 to: request.content.to,
                 value: request.content.value, input: request.content.data, key: key ?? .unchanged,
                 feePayer: type.hasFeePayer ? request.feePayer : nil)
         }
-        guard let transaction else {
-            guard request.feePayer == nil else { throw .invalidArgument(0, "typeInt is required with a feePayer") }
-            return try estimate(run(request, arguments))
-        }
-        return try estimate(transaction, at: stateHeight(arguments.blockOrHash(1))) { (call) throws(RPCError) in
+        guard let transaction else { return nil }
+        let isKeyOpen = transaction.type.purpose == .accountUpdate && transaction.key == .unchanged
+        let keysMax = Gas(isKeyOpen ? KlaytnKey.keysMax * KlaytnKey.Role.allCases.count : 0)
+        let gas = try estimate(transaction, at: stateHeight(arguments.blockOrHash(1))) { (call) throws(RPCError) in
             try run(call, arguments)
         }
+        return gas + keysMax * GasSchedule.installedKey
     }
 
     /// Enough also where all keys of a multisig sign.
@@ -41,7 +44,10 @@ extension RPCContext {
         }
         let own = try key(of: transaction.from, at: height)
         if transaction.key != .unchanged {
-            do { _ = try own.updated(to: transaction.key) } catch {
+            do {
+                try transaction.key.check()
+                _ = try own.updated(to: transaction.key)
+            } catch {
                 throw .server(PartyBreach.update(error).description)
             }
         }

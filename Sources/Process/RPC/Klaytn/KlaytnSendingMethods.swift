@@ -55,7 +55,12 @@ func klaytnSendingMethods(_ context: RPCContext, of family: String) -> [RPCMetho
             result: "quantity",
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(arguments.blockOrHash(1))
-                writer.quantity(try context.klaytnEstimate(arguments))
+                if let gas = try context.klaytnEstimate(arguments) { return writer.quantity(gas) }
+                let request = try arguments.read(0, CallRequest.init)
+                guard request.feePayer == nil else {
+                    throw .invalidArgument(0, "typeInt is required with a feePayer")
+                }
+                writer.quantity(try context.estimate(context.run(request, arguments)))
             }),
     ]
 }

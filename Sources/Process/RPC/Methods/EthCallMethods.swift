@@ -28,6 +28,7 @@ func ethCallMethods(_ context: RPCContext) -> [RPCMethod] {
             result: "quantity",
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(arguments.blockOrHash(1))
+                if let gas = try context.klaytnEstimate(arguments) { return writer.quantity(gas) }
                 writer.quantity(try context.estimate(context.run(arguments)))
             }),
         RPCMethod(
