@@ -53,6 +53,8 @@ final class DisputeDesk {
         for deed in done where !deed.value.isZero {
             if case .move(let id) = deed.matter { answered.insert(id) }
         }
+        // What it had sent before it was started again may arrive while advice is worked out.
+        answered.formUnion(docket.entries.filter { $0.move.owner == party.account }.map(\.move.parent))
         answered.formIntersection(docket.entries.map(\.id))
     }
 
