@@ -49,6 +49,14 @@ struct `Limits of the machine` {
     }
 
     @Test
+    func `the words of callers stay when the stacks move to make room`() throws {
+        // Calls itself with a byte less, below 1,000 words that it then adds to what has come back.
+        let call = "32 0 1 CALLDATASIZE SUB 0 0 0xaa GAS CALL POP"
+        let code = "CALLDATASIZE 5 JUMPI STOP JUMPDEST CALLDATASIZE^1000 \(call) 0 MLOAD ADD^1000" + returnTop
+        #expect(try UInt256(bigEndian: run(code, input: Bytes(repeating: 0, count: 20)).output) == 210_000)
+    }
+
+    @Test
     func `memory that no gas can pay for is out of gas`() throws {
         let far = "0xffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
         let nearEnd = "0x0100000000"

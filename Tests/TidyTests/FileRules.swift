@@ -6,7 +6,7 @@ enum FileRules {
 
     /// Functions that may be longer, each with its reason.
     static let longFunctions: [String: String] = [
-        // One switch over all opcodes: apart, its parts could not keep the machine's registers in the processor's.
+        // One switch over opcodes, which is one jump.
         "Sources/Blocks/EVM/Machine/Interpreter.swift": "execute",
         "Sources/Contracts/Wasm/Machine/Processor.swift": "step",
     ]

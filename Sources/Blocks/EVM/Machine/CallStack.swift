@@ -6,8 +6,9 @@ struct CallStack: ~Copyable {
     var frames = Buffer<Frame>(capacity: 16)
     /// The code of each frame.
     var codes: [Code] = []
-    /// The stacks of all frames, one behind the other. Pages that are never used are never there.
-    let words: UnsafeMutablePointer<UInt256>
+    /// The stacks of all frames, one behind the other.
+    private(set) var words: UnsafeMutablePointer<UInt256>
+    private var wordsMax: Int = 2 * OpcodeRule.stackWordsMax
     var memory = SharedMemory()
     /// What the last call returned to the one that runs (EIP-211).
     var returnData = ReturnData()
@@ -25,13 +26,22 @@ struct CallStack: ~Copyable {
     private(set) var fork = Fork.osaka
     private(set) var codeBytesMax = 0
 
-    private static var wordsMax: Int { (MachineLimits.depthMax + 1) * OpcodeRule.stackWordsMax }
+    init() { unsafe words = Self.allocate(words: wordsMax) }
 
-    init() {
-        // Aligned, so that no word lies across two lines of the cache.
-        unsafe words = UnsafeMutableRawPointer.allocate(
-            byteCount: Self.wordsMax * OpcodeRule.wordBytes, alignment: 64
-        ).bindMemory(to: UInt256.self, capacity: Self.wordsMax)
+    /// Aligned, so that no word lies across two lines of the cache.
+    private static func allocate(words count: Int) -> UnsafeMutablePointer<UInt256> {
+        unsafe UnsafeMutableRawPointer.allocate(byteCount: count * OpcodeRule.wordBytes, alignment: 64)
+            .bindMemory(to: UInt256.self, capacity: count)
+    }
+
+    /// Makes room for a full stack of the frame on top, before it first runs. The words may move.
+    mutating func makeRoom(for frame: borrowing Frame) {
+        guard frame.stackBase + OpcodeRule.stackWordsMax > wordsMax else { return }
+        wordsMax = 2 * (frame.stackBase + OpcodeRule.stackWordsMax)
+        let larger = unsafe Self.allocate(words: wordsMax)
+        unsafe larger.initialize(from: words, count: frame.stackBase)
+        unsafe words.deallocate()
+        unsafe words = larger
     }
 
     deinit {

@@ -4,17 +4,22 @@ import Primitives
 extension CallStack {
     /// Runs the frame on top until it ends, opens another, or lacks something.
     ///
-    /// The one loop of the machine. Before each opcode its table entry says what it costs and how much stack it needs;
-    /// so the bodies are bare arithmetic. One function, because all registers then stay registers; it is long
-    /// because there are 150 opcodes.
+    /// The outer loop, for all that the inner one leaves. Before each opcode its table entry says what it costs and how
+    /// much stack it needs; so the bodies are bare arithmetic. It is long because there are many opcodes.
     mutating func execute<Observer: Tracer>(
         _ overlay: inout Overlay, in environment: borrowing Environment, tracer: inout Observer
     ) -> Pause {
         let level = frames.count - 1
         let frame = frames[level]
+        makeRoom(for: frame)
         let rules = unsafe OpcodeRules.of(environment.block.fork).rules
         var r = unsafe Registers(frame, codes[level], stack: words, memory: memory.base)
+        let runsAhead = Observer.self == NoTracer.self && environment.block.fork >= .shanghai
         while true {
+            if runsAhead {
+                r.runInnerLoop()
+                if r.gas < 0 { return .halted(.outOfGas) }
+            }
             let opcode = unsafe r.next.pointee
             let rule = unsafe rules[Int(opcode)]
             if Observer.self != NoTracer.self {
@@ -31,15 +36,6 @@ extension CallStack {
                 return .stopped
 
             // Arithmetic
-            case .add:
-                let left = r.pop()
-                r.top = left &+ r.top
-            case .mul:
-                let left = r.pop()
-                r.top = left &* r.top
-            case .sub:
-                let left = r.pop()
-                r.top = left &- r.top
             case .div:
                 let left = r.pop()
                 r.top = r.top.isZero ? 0 : left / r.top
@@ -69,45 +65,13 @@ extension CallStack {
                 let index = r.pop()
                 r.top = r.top.signextend(index)
 
-            // Comparison and bits
-            case .lt:
-                let left = r.pop()
-                r.top = UInt256(left < r.top ? 1 : 0)
-            case .gt:
-                let left = r.pop()
-                r.top = UInt256(r.top < left ? 1 : 0)
-            case .slt:
-                let left = r.pop()
-                r.top = UInt256(left.signedLess(r.top) ? 1 : 0)
-            case .sgt:
-                let left = r.pop()
-                r.top = UInt256(r.top.signedLess(left) ? 1 : 0)
-            case .eq:
-                let left = r.pop()
-                r.top = UInt256((left ^ r.top).isZero ? 1 : 0)
-            case .iszero: r.top = UInt256(r.top.isZero ? 1 : 0)
-            case .and:
-                let left = r.pop()
-                r.top = left & r.top
-            case .or:
-                let left = r.pop()
-                r.top = left | r.top
-            case .xor:
-                let left = r.pop()
-                r.top = left ^ r.top
-            case .not: r.top = ~r.top
+            // Bits
             case .byte:
                 let index = r.pop()
                 r.top = index < 32 ? UInt256(UInt64(r.top.byte(Int(index.limb0)))) : 0
-            case .shl:
-                let bits = r.pop()
-                r.top = bits < 256 ? r.top << Int(bits.limb0) : 0
-            case .shr:
-                let bits = r.pop()
-                r.top = bits < 256 ? r.top >> Int(bits.limb0) : 0
             case .sar:
                 let bits = r.pop()
-                r.top = r.top.arithmeticShiftRight(bits < 256 ? Int(bits.limb0) : 256)
+                r.top = r.top.arithmeticShiftRight(bits.asShift)
             case .clz: r.top = UInt256(UInt64(r.top.leadingZeroBitCount))
 
             case .keccak256:
@@ -193,16 +157,13 @@ extension CallStack {
                 r.top = r.top < UInt256(UInt64(hashes.count)) ? UInt256(hashes[Int(r.top.limb0)]) : 0
             case .blobbasefee: r.push(environment.block.blobBaseFee)
 
-            // Stack, memory, storage, flow
-            case .pop: r.drop(1)
+            // Memory, storage, flow
             case .mload:
-                let offset = r.top
-                if !r.holds(offset, 32), !reach(offset, 32, &r, frame) { return .halted(.outOfGas) }
-                r.top = r.loadWord(Int(truncatingIfNeeded: offset.limb0))
+                if !reach(r.top, 32, &r, frame) { return .halted(.outOfGas) }
+                r.loadWord()
             case .mstore:
-                let offset = r.pop()
-                if !r.holds(offset, 32), !reach(offset, 32, &r, frame) { return .halted(.outOfGas) }
-                r.storeWord(r.pop(), at: Int(truncatingIfNeeded: offset.limb0))
+                if !reach(r.top, 32, &r, frame) { return .halted(.outOfGas) }
+                r.storeWord()
             case .mstore8:
                 let offset = r.pop()
                 if !r.holds(offset, 1), !reach(offset, 1, &r, frame) { return .halted(.outOfGas) }
@@ -226,15 +187,9 @@ extension CallStack {
                 if r.gas < 0 { return .halted(.outOfGas) }
                 overlay.store(r.word(1), in: cell, environment.block.fork)
                 r.drop(2)
-            case .jump:
-                if !r.jump(to: r.pop()) { return .halted(.invalidJump) }
-            case .jumpi:
-                let target = r.pop()
-                if !r.pop().isZero, !r.jump(to: target) { return .halted(.invalidJump) }
             case .pc: r.push(UInt64(r.position))
             case .msize: r.push(UInt64(r.memoryCount))
             case .gas: r.push(UInt64(r.gas))
-            case .jumpdest: break
             case .tload: r.top = overlay.transient(r.top, in: frame.account)
             case .tstore:
                 if frame.isStatic { return .halted(.staticViolation) }
@@ -242,23 +197,6 @@ extension CallStack {
                 overlay.setTransient(slot, in: frame.account, to: r.pop())
             case .mcopy:
                 if !move(&r, frame) { return .halted(.outOfGas) }
-
-            case .push0: r.push(UInt64(0))
-            case .push1:
-                r.push(UInt64(unsafe r.next.pointee))
-                unsafe r.next += 1
-            case .push2, .push3, .push4, .push5, .push6, .push7, .push8: r.pushOperand(upToEight: Int(opcode) &- 0x5f)
-            case .push9, .push10, .push11, .push12, .push13, .push14, .push15, .push16, .push17, .push18, .push19,
-                .push20, .push21, .push22, .push23, .push24, .push25, .push26, .push27, .push28, .push29, .push30,
-                .push31:
-                r.pushOperand(Int(opcode) &- 0x5f)
-            case .push32: r.pushOperand(32)
-            case .dup1, .dup2, .dup3, .dup4, .dup5, .dup6, .dup7, .dup8, .dup9, .dup10, .dup11, .dup12, .dup13, .dup14,
-                .dup15, .dup16:
-                r.duplicate(Int(opcode) &- 0x80)
-            case .swap1, .swap2, .swap3, .swap4, .swap5, .swap6, .swap7, .swap8, .swap9, .swap10, .swap11, .swap12,
-                .swap13, .swap14, .swap15, .swap16:
-                r.swapTop(with: Int(opcode) &- 0x8f)
 
             case .log0, .log1, .log2, .log3, .log4:
                 if frame.isStatic { return .halted(.staticViolation) }
@@ -304,8 +242,11 @@ extension CallStack {
                 if frame.isStatic { return .halted(.staticViolation) }
                 r.save(to: &frames[level])
                 return .pending(.selfDestruct)
-            // Every other byte: no stack satisfies its table entry.
-            default: return .halted(.undefinedOpcode)
+            default:
+                // The inner loop's: no stack satisfies the entry of an undefined opcode. With gas and stack as they should
+                // be, only a jump can fail.
+                r.stepBack(rule)
+                if !r.stepInnerLoop() { return .halted(.invalidJump) }
             }
         }
     }

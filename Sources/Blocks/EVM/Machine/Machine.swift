@@ -55,7 +55,7 @@ extension Journal {
             if let outcome = stack.outcome { return outcome }
             // Spelled out, so that the loop without a tracer is compiled for itself wherever this is called from.
             step =
-                tracer is NoTracer
+                type(of: tracer) == NoTracer.self
                 ? stack.advance(&overlay, in: environment)
                 : stack.advance(&overlay, in: environment, tracer: &tracer)
         }
@@ -172,7 +172,7 @@ extension Journal {
     private mutating func run<Watcher: Tracer>(
         _ contract: any NativeContract, _ call: NativeCall, gas: inout GasMeter, depth: Int, tracer: inout Watcher
     ) throws(NativeFailure<State.Failure>) -> Bytes {
-        guard !(tracer is NoTracer) else { return try contract.run(call, in: &self, gas: &gas) }
+        guard Watcher.self != NoTracer.self else { return try contract.run(call, in: &self, gas: &gas) }
         let (outer, inner) = (innerTracer, InnerTracer(tracer, depth: depth))
         innerTracer = inner
         defer {

@@ -1,7 +1,6 @@
 import Primitives
 
-// What opcodes share that take ranges of memory. The parts that are called from the loop are inlined, and hand only
-// values to the parts that are not: a register whose address is taken would live in memory.
+// What opcodes share that take ranges of memory.
 
 extension CallStack {
     /// A range of the running call's memory. It starts at 0 where it is empty.

@@ -1,6 +1,6 @@
 import Primitives
 
-/// The registers of the call that runs. A local variable of the loop, so that all of it lives in the processor's own.
+/// The registers of the call that runs.
 ///
 /// It vouches for the memory it points to: the loop checks the stack before each opcode, code is padded, and `reach`
 /// comes before each access to memory.
@@ -9,7 +9,9 @@ struct Registers {
     /// The next opcode.
     var next: UnsafeMutablePointer<UInt8>
     /// The word on top of the stack.
-    private var stack: UnsafeMutablePointer<UInt256>
+    ///
+    /// Raw, since Swift 6.3 takes a constant negative index of a typed pointer for index 0, and drops a store to it.
+    private var stack: UnsafeMutableRawPointer
     var gas: Int64
     private var memory: UnsafeMutableRawPointer
     private(set) var memoryCount: Int
@@ -19,10 +21,9 @@ struct Registers {
     let codeCount: Int
     private let destinations: UnsafeMutablePointer<UInt64>
     /// One word below the bottom of the stack.
-    private let floor: UnsafeMutablePointer<UInt256>
-    /// Zero, which the compiler does not know: else it writes the upper limbs of a small word as vectors, and reading
-    /// them one by one right after that waits until the cache has them.
-    private let zero: UInt64
+    private let floor: UnsafeMutableRawPointer
+    /// The top of a full stack.
+    private let ceiling: UnsafeMutableRawPointer
 
     @inline(__always)
     init(
@@ -33,9 +34,9 @@ struct Registers {
         codeCount = code.count
         unsafe destinations = code.destinations
         unsafe next = code.bytes + frame.position
-        unsafe floor = words + frame.stackBase - 1
-        zero = Self.opaqueZero()
-        unsafe stack = floor + frame.stackCount
+        unsafe floor = UnsafeMutableRawPointer(words) + 32 * (frame.stackBase - 1)
+        unsafe ceiling = floor + 32 * OpcodeRule.stackWordsMax
+        unsafe stack = floor + 32 * frame.stackCount
         gas = frame.gas
         unsafe memory = shared + frame.memoryBase
         memoryCount = frame.memoryCount
@@ -53,64 +54,67 @@ struct Registers {
     @inline(__always)
     func save(to frame: inout Frame) {
         frame.position = unsafe next - code
-        frame.stackCount = unsafe stack - floor
+        frame.stackCount = stackBytes / 32
         frame.gas = gas
         frame.memoryCount = memoryCount
     }
 
+    /// Takes over what the inner loop changes.
+    @inline(__always)
+    mutating func follow(_ other: Registers) { unsafe (next, stack, gas) = (other.next, other.stack, other.gas) }
+
     // MARK: Stack
+
+    /// Whether there are so many words, one or more.
+    @inline(__always)
+    func has(_ count: Int) -> Bool { unsafe place(count &- 1) > floor }
+
+    @inline(__always)
+    var hasRoom: Bool { unsafe stack != ceiling }
 
     /// How many bytes of words are on the stack.
     @inline(__always)
     var stackBytes: Int { unsafe Int(bitPattern: stack) &- Int(bitPattern: floor) }
 
     var top: UInt256 {
-        @inline(__always) get { unsafe stack.pointee }
-        @inline(__always) nonmutating set { unsafe stack.pointee = newValue }
+        @inline(__always) get { word(0) }
+        @inline(__always) nonmutating set { unsafe stack.storeBytes(of: newValue, as: UInt256.self) }
     }
 
     /// The word `depth` places below the top.
     @inline(__always)
-    func word(_ depth: Int) -> UInt256 { unsafe stack[0 &- depth] }
+    func word(_ depth: Int) -> UInt256 { unsafe place(depth).loadUnaligned(as: UInt256.self) }
+
+    @inline(__always)
+    private func place(_ depth: Int) -> UnsafeMutableRawPointer { unsafe stack + depth &* -32 }
 
     @inline(__always)
     mutating func pop() -> UInt256 {
-        let word = unsafe stack.pointee
-        unsafe stack -= 1
-        return word
+        defer { drop(1) }
+        return top
     }
 
     @inline(__always)
     mutating func drop(_ count: Int) {
-        unsafe stack -= count
+        unsafe stack = place(count)
     }
 
     @inline(__always)
     mutating func push(_ word: UInt256) {
-        unsafe stack += 1
-        unsafe stack.pointee = word
+        unsafe stack += 32
+        top = word
     }
 
     @inline(__always)
     mutating func push(_ word: UInt64) {
-        push(UInt256(limbs: word, zero, zero, zero))
-    }
-
-    @inline(never)
-    @_optimize(none)
-    private static func opaqueZero() -> UInt64 { 0 }
-
-    @inline(__always)
-    mutating func duplicate(_ depth: Int) {
-        let word = unsafe stack[0 &- depth]
-        push(word)
+        push(UInt256(word))
     }
 
     @inline(__always)
     func swapTop(with depth: Int) {
-        let word = unsafe stack[0 &- depth]
-        unsafe stack[0 &- depth] = stack[0]
-        unsafe stack[0] = word
+        let word = word(depth)
+        unsafe place(depth).storeBytes(of: top, as: UInt256.self)
+        top = word
     }
 
     /// Topic `position` of a LOG whose offset and size have been popped; zero beyond `count`.
@@ -125,7 +129,7 @@ struct Registers {
     @inline(__always)
     mutating func pushOperand(upToEight count: Int) {
         let bytes = unsafe UnsafeRawPointer(next).loadUnaligned(as: UInt64.self).bigEndian
-        push(bytes &>> UInt64(64 &- 8 &* count))
+        push(bytes &>> UInt64(truncatingIfNeeded: 64 &- 8 &* count))
         unsafe next += count
     }
 
@@ -137,14 +141,11 @@ struct Registers {
         unsafe next += count
     }
 
-    /// Goes to `target`, or says that no jump may lead there.
+    /// Whether a jump may lead there.
     @inline(__always)
-    mutating func jump(to target: UInt256) -> Bool {
-        guard target.limb1 | target.limb2 | target.limb3 == 0, target.limb0 < UInt64(codeCount) else { return false }
-        let position = Int(target.limb0)
-        guard unsafe destinations[position &>> 6] &>> UInt64(position & 63) & 1 == 1 else { return false }
-        unsafe next = code + position
-        return true
+    func isDestination(_ target: UInt256) -> Bool {
+        guard let position = target.asUInt64, position < UInt64(truncatingIfNeeded: codeCount) else { return false }
+        return unsafe destinations[Int(position &>> 6)] &>> position & 1 == 1
     }
 
     /// The position of the opcode that was fetched last.
@@ -174,14 +175,17 @@ struct Registers {
             && Int(truncatingIfNeeded: offset.limb0) &+ count <= memoryCount
     }
 
+    /// MLOAD, where the memory holds the word.
     @inline(__always)
-    func loadWord(_ offset: Int) -> UInt256 {
-        unsafe UInt256(bigEndianAt: UnsafeRawPointer(memory + offset))
+    func loadWord() {
+        top = unsafe UInt256(bigEndianAt: UnsafeRawPointer(memory + Int(truncatingIfNeeded: top.limb0)))
     }
 
+    /// MSTORE, where the memory holds the word.
     @inline(__always)
-    func storeWord(_ word: UInt256, at offset: Int) {
-        unsafe word.storeBigEndian(to: memory + offset)
+    mutating func storeWord() {
+        unsafe word(1).storeBigEndian(to: memory + Int(truncatingIfNeeded: top.limb0))
+        drop(2)
     }
 
     @inline(__always)
@@ -233,7 +237,7 @@ struct Registers {
 
     @unsafe
     var stackWords: UnsafeBufferPointer<UInt256> {
-        unsafe UnsafeBufferPointer(start: floor + 1, count: stack - floor)
+        unsafe UnsafeBufferPointer(start: (floor + 32).assumingMemoryBound(to: UInt256.self), count: stackBytes / 32)
     }
 }
 

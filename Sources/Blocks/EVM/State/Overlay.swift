@@ -312,6 +312,7 @@ struct Overlay: ~Copyable {
     mutating func closeTransaction() -> TransactionEffects {
         var effects = TransactionEffects()
         effects.logs = logs.records
+        effects.accounts.reserveCapacity(listedAccounts.count)
         closeCells(&effects)
         closeAccounts(&effects)
         forgetSpan()
