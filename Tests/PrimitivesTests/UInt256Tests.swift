@@ -134,6 +134,8 @@ struct `Numbers of 256 bits` {
         #expect(UInt256.one.arithmeticShiftRight(300) == 0)
         #expect(UInt256.max << 256 == 0 && UInt256.max >> 256 == 0)
         #expect(UInt256.zero.exp(0) == 1 && UInt256(2).exp(256) == 0)
+        // Limbs of the exponent that are zero count too.
+        #expect(UInt256(3).exp(1 << 192) == (0..<192).reduce(UInt256(3)) { power, _ in power &* power })
         #expect(UInt256.zero.leadingZeroBitCount == 256)
     }
 

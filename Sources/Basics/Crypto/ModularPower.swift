@@ -9,7 +9,7 @@ public func modularPower(_ base: Bytes, _ exponent: Bytes, modulo modulus: Bytes
     let digits = modulus.drop { $0 == 0 }
     guard !digits.isEmpty else { return Bytes(repeating: 0, count: modulus.count) }
     let exponent = Bytes(exponent.drop { $0 == 0 })
-    if digits.count <= 32, exponent.count <= shortExponentBytesMax {
+    if digits.count <= 32, exponent.count <= shortExponentBytesMax || digits.last?.isMultiple(of: 2) == true {
         let power = shortPower(base, exponent, modulo: UInt256(bigEndian: digits))
         return Bytes(repeating: 0, count: modulus.count - digits.count) + power.bigEndianBytes.suffix(digits.count)
     }
@@ -23,8 +23,8 @@ public func modularPower(_ base: Bytes, _ exponent: Bytes, modulo modulus: Bytes
     }
 }
 
-/// Up to here OpenSSL would spend most of its time on getting ready: 5 µs, or some sixty products of 256 bits.
-private let shortExponentBytesMax = 4
+/// Up to here OpenSSL would spend most of its time on getting ready. With an even modulus it never makes up for that.
+private let shortExponentBytesMax = 8
 
 /// The power modulo a number of at most 256 bits.
 ///

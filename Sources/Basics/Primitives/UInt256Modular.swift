@@ -26,12 +26,27 @@ extension UInt256 {
 
     /// `self` to the power `exponent` modulo 2^256; anything to the power 0 is 1.
     public func exp(_ exponent: UInt256) -> UInt256 {
-        var result = UInt256(1)
-        for bit in stride(from: 255 - exponent.leadingZeroBitCount, through: 0, by: -1) {
-            result = result &* result
-            if exponent.byte(31 - bit / 8) >> UInt8(bit & 7) & 1 == 1 { result = result &* self }
+        // From the lowest bit, so that the processor can work on the next square and this product at once.
+        var (result, square, rest) = (UInt256(1), self, exponent)
+        while !rest.isZero {
+            var bits = rest.limb0
+            rest = rest >> 64
+            for _ in 0..<(rest.isZero ? 64 - bits.leadingZeroBitCount : 64) {
+                if bits & 1 == 1 { result = result &* square }
+                (square, bits) = (square.wrappingSquare, bits >> 1)
+            }
         }
         return result
+    }
+
+    /// `self &* self` in six products instead of ten: those of different limbs come twice.
+    @inline(__always)
+    private var wrappingSquare: UInt256 {
+        let (carry1, mixed1) = Self.multiply(limb0, limb1, adding: 0, 0)
+        let (carry2, mixed2) = Self.multiply(limb0, limb2, adding: carry1, 0)
+        let mixed = UInt256(limbs: 0, mixed1, mixed2, carry2 &+ limb0 &* limb3 &+ limb1 &* limb2)
+        let (first, second) = (limb0.multipliedFullWidth(by: limb0), limb1.multipliedFullWidth(by: limb1))
+        return UInt256(limbs: first.low, first.high, second.low, second.high) &+ mixed &+ mixed
     }
 
     /// Two's complement quotient, truncated towards zero; 0 if `divisor` is 0.
