@@ -11,16 +11,17 @@ struct Fp2<Curve: PairingCurve>: SquareRootField {
     @inline(__always) static var one: Fp2 { Fp2(.one, .zero) }
     @inline(__always) var isZero: Bool { c0.isZero && c1.isZero }
 
-    @inline(__always)
+    // Called rather than inlined: a product of Fp12 has a hundred sums, which would not fit the instruction cache.
+    @inline(never)
     static func + (left: Fp2, right: Fp2) -> Fp2 { Fp2(left.c0 + right.c0, left.c1 + right.c1) }
 
-    @inline(__always)
+    @inline(never)
     static func - (left: Fp2, right: Fp2) -> Fp2 { Fp2(left.c0 - right.c0, left.c1 - right.c1) }
 
     @inline(__always)
-    static prefix func - (value: Fp2) -> Fp2 { Fp2(-value.c0, -value.c1) }
+    static prefix func - (value: Fp2) -> Fp2 { zero - value }
 
-    @inline(__always) var doubled: Fp2 { Fp2(c0.doubled, c1.doubled) }
+    @inline(__always) var doubled: Fp2 { self + self }
     @inline(__always) var tripled: Fp2 { doubled + self }
     @inline(__always) var halved: Fp2 { Fp2(c0.halved, c1.halved) }
 
@@ -36,7 +37,7 @@ struct Fp2<Curve: PairingCurve>: SquareRootField {
     @inline(__always)
     static func * (left: Fp2, right: Fp<Curve>) -> Fp2 { Fp2(left.c0 * right, left.c1 * right) }
 
-    @inline(__always) var squared: Fp2 { Fp2((c0 + c1) * (c0 - c1), (c0 * c1).doubled) }
+    @inline(never) var squared: Fp2 { Fp2((c0 + c1) * (c0 - c1), (c0 * c1).doubled) }
 
     /// The conjugate, which is also the power p.
     @inline(__always) var conjugate: Fp2 { Fp2(c0, -c1) }
@@ -45,7 +46,7 @@ struct Fp2<Curve: PairingCurve>: SquareRootField {
     @inline(__always) var norm: Fp<Curve> { c0.squared + c1.squared }
 
     /// The product with ξ, of which the tower takes the cube root.
-    @inline(__always) var timesXi: Fp2 { Curve.timesXi(self) }
+    @inline(never) var timesXi: Fp2 { Curve.timesXi(self) }
 
     var inverse: Fp2 { conjugate * norm.inverse }
 
