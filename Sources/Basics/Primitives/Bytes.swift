@@ -26,22 +26,20 @@ public enum HexError: Error, Equatable, Sendable, CustomStringConvertible {
 
 extension Sequence<UInt8> {
     /// Lower-case hex with the prefix 0x, two digits a byte.
-    public var hex: String {
-        var text = Bytes("0x".utf8)
-        text.reserveCapacity(2 + 2 * underestimatedCount)
-        for byte in self {
-            text.append(Self.digit(byte >> 4))
-            text.append(Self.digit(byte & 15))
+    public var hex: String { Bytes(self).hexText }
+}
+
+extension Array<UInt8> {
+    fileprivate var hexText: String {
+        func digit(_ value: UInt8) -> UInt8 { value &+ (value < 10 ? 48 : 87) }
+        var text = Bytes(repeating: UInt8(ascii: "0"), count: 2 + 2 * count)
+        text[1] = UInt8(ascii: "x")
+        for index in indices {
+            (text[2 * index + 2], text[2 * index + 3]) = (digit(self[index] >> 4), digit(self[index] & 15))
         }
         return String(decoding: text, as: UTF8.self)
     }
 
-    private static func digit(_ value: UInt8) -> UInt8 {
-        value < 10 ? 48 + value : 87 + value
-    }
-}
-
-extension Array<UInt8> {
     /// Reads `text` as hex data: prefix 0x, then an even number of digits of either case.
     public init(hex text: String) throws(HexError) {
         let digits = Array(text.utf8)
@@ -61,10 +59,7 @@ extension Array<UInt8> {
 
 /// The value of one hex digit in ASCII, or nil.
 public func hexValue(_ digit: UInt8) -> UInt8? {
-    switch digit {
-    case 48...57: digit - 48
-    case 97...102: digit - 87
-    case 65...70: digit - 55
-    default: nil
-    }
+    // Without branches: in a hash nobody can foresee whether a figure or a letter comes.
+    let (figure, letter) = (digit &- 48, (digit | 32) &- 97)
+    return min(figure / 10, letter / 6) == 0 ? (digit & 15) &+ 9 &* (digit >> 6) : nil
 }

@@ -80,15 +80,14 @@ public struct RLPDecoder: Sendable {
 
     /// An integer below 2^64 without leading zeros.
     public mutating func uint64() throws(RLPError) -> UInt64 {
-        let payload = try integer(maxBytes: 8)
-        var value = UInt64(0)
-        for index in payload { value = value << 8 | UInt64(input[index]) }
-        return value
+        number(in: try integer(maxBytes: 8))
     }
 
     /// An integer below 2^256 without leading zeros.
     public mutating func uint256() throws(RLPError) -> UInt256 {
-        UInt256(bigEndian: input[try integer(maxBytes: 32)])
+        let payload = try integer(maxBytes: 32)
+        if payload.count == 32 { return UInt256(Hash32(input[payload])) }
+        return payload.count <= 8 ? UInt256(number(in: payload)) : UInt256(bigEndian: input[payload])
     }
 
     /// The integer 0 or 1.
@@ -166,6 +165,9 @@ public struct RLPDecoder: Sendable {
 }
 
 extension RLPDecoder {
+    /// Of at most eight bytes.
+    private func number(in range: Range<Int>) -> UInt64 { range.reduce(0) { $0 << 8 | UInt64(input[$1]) } }
+
     private mutating func string(max: Int) throws(RLPError) -> Range<Int> {
         let start = position
         let header = try header()
@@ -218,8 +220,7 @@ extension RLPDecoder {
     private func longPayload(lengthBytes: Int) throws(RLPError) -> Range<Int> {
         let lengthRange = try payload(from: position + 1, count: UInt64(lengthBytes))
         guard input[lengthRange.lowerBound] != 0 else { throw .nonCanonicalLength(at: position) }
-        var length = UInt64(0)
-        for index in lengthRange { length = length << 8 | UInt64(input[index]) }
+        let length = number(in: lengthRange)
         guard length >= 56 else { throw .nonCanonicalLength(at: position) }
         return try payload(from: lengthRange.upperBound, count: length)
     }

@@ -6,8 +6,8 @@ import Trie
 /// A block as it is proposed, sealed and synced: what its hash commits to.
 ///
 /// Immutable, so that whatever follows from it is worked out once, and that its encoding can go with it from the wire
-/// to the disk.
-public struct Block: Hashable, Sendable {
+/// to the disk. A class, so that messages and votes that carry one stay small.
+public final class Block: Hashable, Sendable {
     public let header: Header
     public let transactions: [Transaction]
     public let `extension`: BlockExtension
@@ -15,14 +15,14 @@ public struct Block: Hashable, Sendable {
     public let hash: Hash32
     /// As it came, or was made.
     public let encoding: Encoding
-    private let root = LateHash()
+    private let root: Mutex<Hash32?> = Mutex(nil)
 
     /// The longest encoding of a valid block: 8 MiB (EIP-7934).
     public static let encodedBytesMax = 8 << 20
     /// More transactions than this do not fit: a signature alone takes 64 bytes.
     public static let transactionsMax = encodedBytesMax / 64
 
-    public init(header: Header, transactions: [Transaction], extension: BlockExtension) {
+    public convenience init(header: Header, transactions: [Transaction], extension: BlockExtension) {
         var list = RLPEncoder(capacity: 16 + 128 * transactions.count)
         list.append(list: transactions)
         self.init(
@@ -42,7 +42,13 @@ public struct Block: Hashable, Sendable {
 
     /// The root over the envelopes of `transactions` by position, as the header must name it. Worked out when it is
     /// first asked for.
-    public var transactionsRoot: Hash32 { root.value { Self.transactionsRoot(of: transactions) } }
+    public var transactionsRoot: Hash32 {
+        root.withLock { known in
+            let root = known ?? Self.transactionsRoot(of: transactions)
+            known = root
+            return root
+        }
+    }
 
     public static func transactionsRoot(of transactions: [Transaction]) -> Hash32 {
         MerkleTrie.orderedRoot(count: transactions.count) { $1.appendRaw(transactions[$0].envelope) }
@@ -65,7 +71,7 @@ extension Block: RLPEncodable, RLPDecodable {
     }
 
     /// Refuses ommers and withdrawals; does not check that the parts fit together.
-    public init(from decoder: inout RLPDecoder) throws(RLPError) {
+    public convenience init(from decoder: inout RLPDecoder) throws(RLPError) {
         var list = try decoder.list()
         var start = list
         let header = try Header(from: &list)
@@ -85,7 +91,7 @@ extension Block: RLPEncodable, RLPDecodable {
     }
 
     /// Decodes a block whose parts lie apart, as on a disk.
-    public init(_ encoding: Encoding) throws(RLPError) {
+    public convenience init(_ encoding: Encoding) throws(RLPError) {
         let header = try Header(rlp: encoding.header)
         var decoder = RLPDecoder(encoding.transactions)
         let transactions = try decoder.array(of: Transaction.self, max: Block.transactionsMax)
@@ -118,20 +124,6 @@ extension Block: RLPEncodable, RLPDecodable {
                 list.list { _ in }
                 list.appendRaw(`extension`)
             }
-        }
-    }
-}
-
-/// A hash that is worked out once, when somebody first asks.
-private final class LateHash: Sendable {
-    private let known = Mutex<Hash32?>(nil)
-
-    func value(_ compute: () -> Hash32) -> Hash32 {
-        known.withLock { known in
-            if let known { return known }
-            let new = compute()
-            known = new
-            return new
         }
     }
 }

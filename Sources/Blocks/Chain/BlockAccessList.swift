@@ -39,16 +39,13 @@ public struct BlockAccessList: Hashable, Sendable {
     /// What says nothing new is left out: repetitions, reads of slots that are written, touches of accounts that
     /// have other entries.
     public init(_ entries: [BlockAccess]) throws(BlockAccessListError) {
-        // Positions are sorted instead of entries, which are large: 120 ns an entry, not 730.
-        let keys = entries.map(\.key)
-        let order = entries.indices.sorted { keys[$0] < keys[$1] }
         var writtenSlots: [UInt256] = []
         var canonical: [BlockAccess] = []
         canonical.reserveCapacity(entries.count)
         var account: Address?
         var previous: BlockAccess.Key?
-        for position in order {
-            let key = keys[position]
+        for position in Self.order(of: entries) {
+            let key = entries[position].key
             if key.address != account {
                 account = key.address
                 writtenSlots = []
@@ -67,6 +64,30 @@ public struct BlockAccessList: Hashable, Sendable {
             canonical.append(entries[position])
         }
         self.init(canonical: canonical)
+    }
+
+    /// The positions of `entries` by ascending key. Execution writes each field in the order of the indices, so once the
+    /// entries lie by field there is little left to sort.
+    private static func order(of entries: [BlockAccess]) -> [Int] {
+        var places: [BlockAccess.Key: Int] = [:]
+        var fields: [(key: BlockAccess.Key, writes: [(index: BlockAccessIndex, position: Int)])] = []
+        for (position, entry) in entries.enumerated() {
+            let key = entry.key
+            let field = BlockAccess.Key(address: key.address, field: key.field, slot: key.slot, index: 0)
+            let place = places[field] ?? fields.count
+            if place == fields.count {
+                places[field] = place
+                fields.append((field, []))
+            }
+            fields[place].writes.append((key.index, position))
+        }
+        var order: [Int] = []
+        order.reserveCapacity(entries.count)
+        for place in fields.indices.sorted(by: { fields[$0].key < fields[$1].key }) {
+            fields[place].writes.sort { $0.index < $1.index }
+            for write in fields[place].writes { order.append(write.position) }
+        }
+        return order
     }
 
     /// The Merkle root over the entries' RLP by position.

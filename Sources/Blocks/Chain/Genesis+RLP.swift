@@ -20,7 +20,7 @@ extension Genesis: RLPEncodable, RLPDecodable {
         }
     }
 
-    public init(from decoder: inout RLPDecoder) throws(RLPError) {
+    public convenience init(from decoder: inout RLPDecoder) throws(RLPError) {
         let start = decoder.position
         var list = try decoder.list()
         let rules = try ChainRules(from: &list)

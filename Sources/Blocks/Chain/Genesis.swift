@@ -88,7 +88,9 @@ public enum GenesisError: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 /// Where a chain starts: its rules, its first council, its first accounts. The hash of block 0 binds all three.
-public struct Genesis: Sendable {
+///
+/// A class, since it is large, never changes, and is part of much that is copied.
+public final class Genesis: Sendable {
     public let rules: ChainRules
     public let council: Council
     public let timestampMilliseconds: UInt64

@@ -39,8 +39,7 @@ public struct LogsBloom: Hashable, Sendable {
     }
 
     public mutating func formUnion(_ other: LogsBloom) {
-        guard other != .empty else { return }
-        for index in bytes.indices { bytes[index] |= other.bytes[index] }
+        for (index, byte) in other.bytes.enumerated() where byte != 0 { bytes[index] |= byte }
     }
 
     public func mayContain(_ address: Address) -> Bool {

@@ -19,7 +19,8 @@ public struct EthereumBlock: Sendable {
         header: EthereumHeader, transactions: [Transaction], ommers: [EthereumHeader] = [],
         withdrawals: [Withdrawal]? = []
     ) {
-        self.init(counting: header, transactions, ommers, withdrawals, hash: header.hash)
+        (self.header, self.transactions, self.ommers, self.withdrawals) = (header, transactions, ommers, withdrawals)
+        (hash, countedBytes) = (header.hash, EthereumBlock.encode(header, transactions, ommers, withdrawals).count)
     }
 
     /// A block of a network that hashes its headers in its own way, as those with QBFT and IBFT do.
@@ -33,17 +34,12 @@ public struct EthereumBlock: Sendable {
         (self.hash, countedBytes) = (hash, nil)
     }
 
-    private init(
-        counting header: EthereumHeader, _ transactions: [Transaction], _ ommers: [EthereumHeader],
-        _ withdrawals: [Withdrawal]?, hash: Hash32
-    ) {
-        (self.header, self.transactions, self.ommers, self.withdrawals) = (header, transactions, ommers, withdrawals)
-        (self.hash, countedBytes) = (hash, EthereumBlock.encode(header, transactions, ommers, withdrawals).count)
-    }
-
     /// A block of this project's chain as Ethereum has it: without the extension, which the header's extra data names.
     public init(_ block: Block) {
-        self.init(counting: EthereumHeader(block.header), block.transactions, [], [], hash: block.hash)
+        (header, transactions, ommers, withdrawals) = (EthereumHeader(block.header), block.transactions, [], [])
+        let bare = Block.Encoding(
+            header: block.encoding.header, transactions: block.encoding.transactions, extension: [])
+        (hash, countedBytes) = (block.hash, bare.byteCount)
     }
 
     /// The same block by the hash that its network has for it.

@@ -26,10 +26,8 @@ public struct Ancestry: Hashable, Sendable {
     }
 
     public init(after parent: Header, _ parentExtension: BlockExtension, council: Council, under rules: ChainRules) {
-        let (height, _) = parent.number.addingReportingOverflow(1)
-        self.init(
-            parent: parent, parentExtension: parentExtension, council: council,
-            committee: council.committee(at: height, parent: parent.hash, sizeMax: rules.committeeSizeMax))
+        (self.parent, self.parentExtension, self.council, parentHash) = (parent, parentExtension, council, parent.hash)
+        committee = council.committee(at: parent.number &+ 1, parent: parentHash, sizeMax: rules.committeeSizeMax)
     }
 
     /// The height of the block that comes next.

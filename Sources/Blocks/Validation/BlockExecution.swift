@@ -38,6 +38,13 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
         journal = Journal(state)
     }
 
+    /// Makes room for so many transfers at once: megabytes that grow step by step are copied into fresh pages each time.
+    mutating func reserve(transactions count: Int) {
+        receipts.reserveCapacity(count)
+        senders.reserveCapacity(count)
+        accesses.reserveCapacity(5 * count)
+    }
+
     /// Gas that is left for transactions.
     public var gasLeft: Gas { block.gasLimit > gasUsed ? block.gasLimit - gasUsed : 0 }
 

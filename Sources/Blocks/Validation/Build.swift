@@ -80,6 +80,7 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
             prevRandao: prevRandao(parentHash: request.ancestry.parentHash, number: request.ancestry.height),
             baseFeePerGas: chain.baseFee(after: parent))
         execution = try BlockExecution(header, on: chain, reading: ledger)
+        execution.reserve(transactions: request.candidates.count)
         encodedBytes = Self.frameBytesMax
     }
 

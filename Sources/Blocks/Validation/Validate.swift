@@ -182,6 +182,7 @@ private func run<Ledger: LedgerReader>(
     } catch {
         throw .unreadable(error)
     }
+    execution.reserve(transactions: senders.count)
     for (transaction, sender) in zip(block.transactions, senders) {
         try execution.apply(transaction, from: sender)
     }

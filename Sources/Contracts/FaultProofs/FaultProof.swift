@@ -20,7 +20,7 @@ public struct FaultProof: Sendable {
     public let id: Hash32
 
     /// What shows the fault, as plain data.
-    public enum Evidence: Hashable, Sendable {
+    public indirect enum Evidence: Hashable, Sendable {
         /// PAIR: two votes by one validator that no honest one casts both of. In ascending order.
         case pair(SignedVote, SignedVote)
         /// HEADER: a header that breaks a rule by itself or against its parent.

@@ -81,7 +81,7 @@ public enum ValidationPurpose: Sendable, Hashable {
     case suspect(SignedVote)
 }
 
-public enum ValidationOutcome: Sendable {
+public indirect enum ValidationOutcome: Sendable {
     case valid(ValidatedBlock)
     /// Provably wrong; with the proof where one was asked for.
     case invalid(BlockFault, FaultProof?)

@@ -52,6 +52,8 @@ struct PoolSender: Sendable {
 
     /// The position of the first transaction with this nonce or a higher one.
     private func place(of nonce: UInt64) -> Int {
+        // Nearly all come in their order.
+        guard let last = waiting.last, nonce <= last.nonce else { return waiting.count }
         var (low, high) = (0, waiting.count)
         while low < high {
             let middle = (low + high) / 2

@@ -4,6 +4,7 @@ import Primitives
 /// A transaction in the pool, with what is asked of it again and again.
 public final class PooledTransaction: Sendable {
     public let sent: SentTransaction
+    let nonce: UInt64
     /// Whether a client handed it to this very node.
     public let isLocal: Bool
     /// Time since the node's start when it came.
@@ -26,7 +27,7 @@ public final class PooledTransaction: Sendable {
         _ entry: OfferedTransaction, in conditions: PoolConditions, order: UInt64, cost: UInt256, slots: Int,
         replacing old: PooledTransaction?
     ) {
-        sent = entry.sent
+        (sent, nonce) = (entry.sent, entry.sent.transaction.nonce)
         isLocal = conditions.isLocal
         (arrival, isRecalled) = (conditions.now, conditions.isRecalled)
         (self.order, self.cost, self.slots) = (order, cost, slots)
@@ -43,12 +44,11 @@ public final class PooledTransaction: Sendable {
         isLocal = true
         (sent, arrival, isRecalled, order) = (known.sent, known.arrival, known.isRecalled, known.order)
         (cost, slots, authorities) = (known.cost, known.slots, known.authorities)
-        (created, bid) = (known.created, known.bid)
+        (created, bid, nonce) = (known.created, known.bid, known.nonce)
     }
 
     public var transaction: Transaction { sent.transaction }
     var sender: Address { sent.sender }
-    var nonce: UInt64 { sent.transaction.nonce }
     var purpose: KlaytnType.Purpose? { sent.transaction.klaytn?.fields.type.purpose }
 
     /// Whether later ones of its sender may be valid by it alone: by the key that it installs, or the code.

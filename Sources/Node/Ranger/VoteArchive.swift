@@ -152,7 +152,7 @@ public struct VoteArchive: Sendable {
     private mutating func forget(head: Height) {
         guard head > newest else { return }
         newest = head
-        for height in heights.keys.sorted() where height < head && head - height >= Self.heightsMax {
+        for height in heights.keys.filter({ $0 < head && head - $0 >= Self.heightsMax }).sorted() {
             for (validator, shelf) in (heights.removeValue(forKey: height) ?? [:]).sorted(by: { $0.key < $1.key }) {
                 take(shelf.votes.count, from: validator)
             }
