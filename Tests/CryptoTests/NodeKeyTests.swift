@@ -100,16 +100,14 @@ struct `Node signatures` {
     }
 
     @Test
-    func `the cache of loaded keys stays within two generations and forgets no answer`() throws {
-        let cache = VerifierCache(generationKeysMax: 4)
-        let keys = try (0..<20).map { try NodeKey(sampleDigest($0, "node")) }
-        for round in 0..<3 {
-            for (index, key) in keys.enumerated() {
-                let digest = sampleDigest(100 * round + index)
-                let verifier = try #require(cache[key.publicKey])
-                #expect(verifier.verify(key.sign(digest), of: digest))
-                #expect(cache.count <= 8)
-            }
+    func `what is remembered of a signature holds for no other digest, key or signature`() throws {
+        let keys = try (0..<2).map { try NodeKey(sampleDigest($0, "node")) }
+        let signed = (0..<4).map { keys[$0 / 2].sign(sampleDigest($0 % 2)) }
+        let scheme = P256(remembering: 16)
+        for question in Array(0..<16) + Array(0..<16) {
+            let (signature, meant) = question.quotientAndRemainder(dividingBy: 4)
+            let holds = scheme.verify(signed[signature], of: sampleDigest(meant % 2), by: keys[meant / 2].publicKey)
+            #expect(holds == (signature == meant))
         }
     }
 }

@@ -1,5 +1,4 @@
 public import Primitives
-import Synchronization
 
 /// How signatures of nodes are checked. Networks use `P256`; a simulation may plug in a cheaper scheme.
 public protocol SignatureScheme: Sendable {
@@ -9,50 +8,30 @@ public protocol SignatureScheme: Sendable {
 
 /// ECDSA over P-256 on a 32-byte digest, low s only: a signature has exactly one valid form.
 public struct P256: SignatureScheme {
-    public init() {}
+    private struct Question: Hashable {
+        let signature: NodeSignature
+        let digest: Hash32
+        let key: NodePublicKey
+    }
+
+    /// Shared by all copies.
+    private let answers: Memo<Question, Bool>?
+
+    public init() { answers = nil }
+
+    /// Checks none of the latest `count` signatures a second time: a commit comes again as a seal, and other threads can
+    /// work ahead.
+    public init(remembering count: Int) { answers = Memo(generationMax: count) }
 
     public func verify(_ signature: NodeSignature, of digest: Hash32, by key: NodePublicKey) -> Bool {
         guard signature.r > .zero, signature.r < P256Curve.order else { return false }
         guard signature.s > .zero, signature.s <= P256Curve.halfOrder else { return false }
-        return Self.verifiers[key]?.verify(signature, of: digest) ?? false
+        func check() -> Bool {
+            Self.verifiers.value(for: key) { P256Operation(.verifying, key) }?.verify(signature, of: digest) ?? false
+        }
+        return answers?.value(for: Question(signature: signature, digest: digest, key: key), check) ?? check()
     }
 
     /// Loading a key costs OpenSSL a quarter of a verification, and nodes hear the same few keys all day.
-    private static let verifiers = VerifierCache(generationKeysMax: 256)
-}
-
-/// Loaded keys by public key, in two generations: when the young one is full it becomes the old one, and
-/// what was not asked for since is dropped. A stranger with many keys can slow us, never fill our memory.
-final class VerifierCache: Sendable {
-    private struct Generations {
-        var young: [NodePublicKey: P256Operation] = [:]
-        var old: [NodePublicKey: P256Operation] = [:]
-    }
-
-    private let generationKeysMax: Int
-    private let generations = Mutex(Generations())
-
-    init(generationKeysMax: Int) {
-        precondition(generationKeysMax > 0, "a cache holds something")
-        self.generationKeysMax = generationKeysMax
-    }
-
-    /// The loaded form of `key`; nil only if OpenSSL will not load it.
-    subscript(_ key: NodePublicKey) -> P256Operation? {
-        if let known = generations.withLock({ $0.young[key] }) { return known }
-        guard let verifier = generations.withLock({ $0.old[key] }) ?? P256Operation(.verifying, key) else { return nil }
-        generations.withLock { generations in
-            if generations.young.count >= generationKeysMax {
-                generations.old = generations.young
-                generations.young = [:]
-            }
-            generations.young[key] = verifier
-        }
-        return verifier
-    }
-
-    /// How many loaded keys are held: at most twice `generationKeysMax`.
-    var count: Int {
-        generations.withLock { $0.young.count + $0.old.count }
-    }
+    private static let verifiers: Memo<NodePublicKey, P256Operation?> = Memo(generationMax: 256)
 }

@@ -132,9 +132,11 @@ public struct Transaction: Sendable {
         guard signature.isLowS else { throw .highS }
         if let known = parts.sender.withLock({ $0 }) { return known }
         guard let sender = recoverAddress(signature, digest: signingHash) else { throw .unrecoverable }
-        parts.sender.withLock { $0 = sender }
+        remember(sender)
         return sender
     }
+
+    func remember(_ sender: Address) { parts.sender.withLock { $0 = sender } }
 
     /// The account that the transaction claims to be from without its signature; nil in all that are signed.
     ///
@@ -156,9 +158,10 @@ public struct Transaction: Sendable {
     /// The sender, by what counts on a chain with these rules.
     ///
     /// - Throws: As `recoverSender`.
-    public func sender(under rules: ChainRules) throws(TransactionError) -> Address {
+    public func sender(under rules: ChainRules, knowing memo: SignerMemo? = nil) throws(TransactionError) -> Address {
         if rules.isForDevelopment, let claimedSender { return claimedSender }
-        return try recoverSender()
+        guard let memo else { return try recoverSender() }
+        return try memo.sender(of: self)
     }
 
     /// The order of secp256k1 (SEC 2, section 2.4.1).

@@ -44,6 +44,8 @@ public final class KlaytnPart: Sendable {
 
     fileprivate init(_ fields: KlaytnTransaction) { self.fields = fields }
 
+    func remember(_ signers: KlaytnSigners) { recovered.withLock { $0 = signers } }
+
     /// Recovered when they are first asked for.
     ///
     /// - Throws: `.badSignature`.
@@ -86,6 +88,6 @@ extension Transaction {
     /// Spares this copy the recovery that another copy of the same transaction has behind it.
     public func adoptSigners(of other: Transaction) {
         guard let klaytn, hash == other.hash, let known = other.klaytn?.recovered.withLock({ $0 }) else { return }
-        klaytn.recovered.withLock { $0 = known }
+        klaytn.remember(known)
     }
 }

@@ -24,9 +24,17 @@ struct DeployedContract<Contract: SystemContract>: DescribedContract {
     /// In ascending order of selector, with the function's place.
     private let entries: [(selector: UInt32, position: Int)]
 
+    /// By the type of their state. Every block calls some, and making the list takes longer than the call.
+    private let lists: Memo<ObjectIdentifier, FunctionList> = Memo(generationMax: 32)
+
+    /// `@unchecked`: the functions hold nothing but their contract, which is `Sendable`.
+    private struct FunctionList: @unchecked Sendable {
+        let functions: Any
+    }
+
     init(_ contract: Contract) {
         self.contract = contract
-        let functions = (contract.functions() as [SystemFunction<NoState>]).map { $0.declaration() }
+        let functions = declarations(of: contract)
         interface = ContractInterface(
             name: Contract.name, address: Contract.address, functions: functions, events: Contract.events)
         entries = functions.enumerated().map { (selector: $0.element.selector, position: $0.offset) }
@@ -63,9 +71,16 @@ struct DeployedContract<Contract: SystemContract>: DescribedContract {
         guard let position = position(of: selector) else {
             throw call.reverted("it has no function \(selector.selectorBytes.hex)")
         }
-        let output = try contract.functions()[position].answer(&call, input[4...])
+        let output = try functions()[position].answer(&call, input[4...])
         try call.charge(SystemGas.words(output.count))
         return output
+    }
+
+    private func functions<State: StateReader>() -> [SystemFunction<State>] {
+        if let known = lists[ObjectIdentifier(State.self)]?.functions as? [SystemFunction<State>] { return known }
+        let functions: [SystemFunction<State>] = contract.functions()
+        lists.keep(FunctionList(functions: functions), for: ObjectIdentifier(State.self))
+        return functions
     }
 
     private func position(of selector: UInt32) -> Int? {
@@ -78,6 +93,12 @@ struct DeployedContract<Contract: SystemContract>: DescribedContract {
         }
         return nil
     }
+}
+
+/// Not optimized: the compiler would make a second copy of every contract, for a state that nothing runs on.
+@_optimize(none)
+private func declarations(of contract: any SystemContract) -> [ABIFunction] {
+    (contract.functions() as [SystemFunction<NoState>]).map { $0.declaration() }
 }
 
 /// The state of functions that are only listed. There is none.
