@@ -75,6 +75,20 @@ import Testing
         #expect(told(node.handle(.received(Message.hello(hello).encoded, from: 1), at: .zero)).isEmpty)
     }
 
+    @Test func `a transaction goes on at once after a lull, and with the next batch otherwise`() throws {
+        var node = try node()
+        var waits: [Duration] = []
+        for (nonce, time) in [100, 101, 200].enumerated() {
+            let actions = node.handle(
+                .admitted([entry(UInt64(nonce))], from: .client(ticket: 1)), at: .milliseconds(time))
+            for case .setTimer(.gossip, let wait) in actions {
+                waits.append(wait)
+                _ = node.handle(.timer(.gossip), at: node.now + wait)
+            }
+        }
+        #expect(waits == [.zero, .milliseconds(2), .zero])
+    }
+
     /// Its council may have changed since the last block that it has.
     @Test func `who knows no member among its peers tells all of them`() throws {
         var node = try node()

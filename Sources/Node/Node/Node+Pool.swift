@@ -6,7 +6,7 @@ import Ranger
 import Validation
 
 extension Node {
-    /// Transactions are sent on in batches, this long after the first of a batch came.
+    /// Transactions are sent on in batches, at most one in this time.
     static var gossipDelay: Duration { .milliseconds(3) }
     /// Transactions that wait for the next batch; more are left to whoever else has them.
     static var gossipMax: Int { 16_384 }
@@ -74,13 +74,13 @@ extension Node {
 
     private mutating func spread(_ transaction: Transaction, from origin: PeerNumber?) {
         guard gossip.count < Self.gossipMax else { return }
-        if gossip.isEmpty { out.append(.setTimer(.gossip, after: Self.gossipDelay)) }
+        if gossip.isEmpty { out.append(.setTimer(.gossip, after: max(gossipDue - now, .zero))) }
         gossip.append((transaction.envelope, origin))
     }
 
     mutating func flushGossip() {
         let batch = gossip
-        gossip = []
+        (gossip, gossipDue) = ([], now + Self.gossipDelay)
         for number in table.confidants {
             tell(batch.lazy.filter { $0.from != number }.map(\.envelope), to: number)
         }

@@ -62,6 +62,8 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     var decided: Verified<CommitCertificate>?
     /// Transactions to send on at the next gossip tick, and who sent each.
     var gossip: [(envelope: Bytes, from: PeerNumber?)] = []
+    /// When the next batch of them may go.
+    var gossipDue: Duration = .zero
     /// The decisions by which the chain goes on, while the disk goes back for them.
     var continuing: Eras?
     /// What was to be taken in again meanwhile: it waits for the next era. No more than a journal holds.
