@@ -223,6 +223,19 @@ struct `The vote log` {
         #expect(!scratch.exists("votes.log.new"))
     }
 
+    @Test func `lets go of stored blocks long before the votes for them`() throws {
+        let log = try open().log
+        let block = Bytes(repeating: 0xbb, count: 1 << 20)
+        for height in Height(1)...5 {
+            try log.append([.init(height: height, payload: block), .init(height: height, payload: [1])])
+        }
+        try log.discard(through: 1, bulkyThrough: 4)
+        #expect(
+            try reopen().records.map { [Int($0.height), $0.payload.count] } == [
+                [2, 1], [3, 1], [4, 1], [5, 1 << 20], [5, 1],
+            ])
+    }
+
     @Test func `survives a crash between writing the new file and renaming it`() throws {
         let records = try fill().records
         try scratch.write([1, 2, 3], to: "votes.log.new")

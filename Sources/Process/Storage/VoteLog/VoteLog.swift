@@ -14,6 +14,9 @@ public final class VoteLog {
     /// Discarding rewrites the file only when at least this much of it goes: a rewrite costs three syncs.
     public static let rewriteBytesMin = 4 << 20
 
+    /// A record of so many bytes is no vote: it holds a block.
+    public static let bulkyBytesMin: Int = 8 << 10
+
     public typealias Record = VoteLogFormat.Record
 
     /// What was found where the log should be.
@@ -57,8 +60,8 @@ public final class VoteLog {
     /// Whether a write, a sync or a rename has failed, so that what the medium holds behind `byteCount` is not known.
     private var isInDoubt = false
     private let patience: DiskPatience<VoteLogError>?
-    /// Bytes of records by height, ascending: what discarding would free.
-    private var bytesByHeight: [Height: Int]
+    /// Of each record: what discarding would free.
+    private var sizes: [(height: Height, payloadBytes: Int)] = []
 
     private init(
         path: String, header: VoteLogFormat.Header, lock: File, file: File, contents: VoteLogFormat.Contents,
@@ -70,12 +73,11 @@ public final class VoteLog {
         self.lock = lock
         self.file = file
         self.byteCount = contents.end
-        self.bytesByHeight = [:]
         for record in contents.records { count(record) }
     }
 
     private func count(_ record: Record) {
-        bytesByHeight[record.height, default: 0] += VoteLogFormat.recordHeaderBytes + record.payload.count
+        sizes.append((record.height, record.payload.count))
     }
 
     // MARK: Opening
@@ -179,7 +181,7 @@ public final class VoteLog {
             VoteLogFormat.encode(record, into: &bytes)
         }
         try patience.insist { () throws(VoteLogError) in
-            if isInDoubt { try rewrite(without: nil) }
+            if isInDoubt { try rewrite { _, _ in false } }
             guard byteCount + bytes.count <= Self.fileBytesMax else {
                 throw .full(path: path, bytesMax: Self.fileBytesMax)
             }
@@ -214,22 +216,28 @@ public final class VoteLog {
     /// The file is rewritten only when enough of it can go (`rewriteBytesMin`). After an error all are still there, and
     /// it may be tried again.
     ///
-    /// - Parameter anyway: Rewrites even if little is freed.
-    public func discard(through height: Height, anyway: Bool = false) throws(VoteLogError) {
-        let freed = bytesByHeight.filter { $0.key <= height }.values.reduce(0, +)
+    /// - Parameters:
+    ///   - bulkyThrough: Records of `bulkyBytesMin` go up to this height too, whose block must be on the medium.
+    ///   - anyway: Rewrites even if little is freed.
+    public func discard(through height: Height, bulkyThrough: Height = 0, anyway: Bool = false) throws(VoteLogError) {
+        guard byteCount >= Self.rewriteBytesMin || anyway else { return }
+        func goes(_ own: Height, _ bytes: Int) -> Bool {
+            own <= height || (own <= bulkyThrough && bytes >= Self.bulkyBytesMin)
+        }
+        let freed = sizes.lazy.filter(goes).reduce(0) { $0 + VoteLogFormat.recordHeaderBytes + $1.payloadBytes }
         guard freed >= Self.rewriteBytesMin || (anyway && freed > 0) else { return }
-        try rewrite(without: height)
+        try rewrite(without: goes)
     }
 
-    /// Goes on in a new file that has all records but those up to and with `height`.
-    private func rewrite(without height: Height?) throws(VoteLogError) {
+    /// Goes on in a new file that has all records but those that go.
+    private func rewrite(without goes: (Height, _ payloadBytes: Int) -> Bool) throws(VoteLogError) {
         let bytes: Bytes
         do { bytes = try file.read(count: byteCount, at: 0) } catch { throw VoteLogError(error) }
         let contents = try Self.read(bytes, path: path)
         guard contents.end == byteCount else {
             throw .damaged(path: path, offset: contents.end, reason: "records that were on the medium are gone")
         }
-        try replace(header, contents.records.filter { record in height.map { record.height > $0 } ?? true })
+        try replace(header, contents.records.filter { !goes($0.height, $0.payload.count) })
     }
 
     /// Goes on in a new file with `header` and `kept`.
@@ -249,7 +257,7 @@ public final class VoteLog {
             (self.header, file) = (header, next)
             syncCount += Self.syncsOfReplacing
             byteCount = bytes.count
-            bytesByHeight = [:]
+            sizes = []
             for record in kept { count(record) }
         } catch {
             throw VoteLogError(error)

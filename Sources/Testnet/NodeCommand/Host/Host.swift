@@ -220,7 +220,7 @@ actor Host {
 
     private func persist(_ records: [VoteRecord]) {
         guard let votes else { return handle(.storageFailed("a ranger has no vote log")) }
-        votes.append(records) { failure in
+        votes.append(records, stored: board.head) { failure in
             self.post(failure.map { .storageFailed($0) } ?? .durable(records))
         }
     }

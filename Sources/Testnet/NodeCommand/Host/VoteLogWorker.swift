@@ -15,7 +15,7 @@ actor VoteLogWorker {
 
     private struct Order: Sendable {
         enum Kind: Sendable {
-            case append([VoteRecord])
+            case append([VoteRecord], stored: Height)
             /// The log begins anew with them.
             case restore([VoteRecord])
             case keepSilent(through: Height)
@@ -37,8 +37,11 @@ actor VoteLogWorker {
     }
 
     /// Writes and syncs `records`, in the order of calls; then answers, with the reason if it failed for good.
-    nonisolated func append(_ records: [VoteRecord], then answer: @escaping @Sendable (String?) -> Void) {
-        add(Order(kind: .append(records), answer: answer))
+    ///
+    /// - Parameter stored: The last block that is on the medium.
+    nonisolated func append(_ records: [VoteRecord], stored: Height, then answer: @escaping @Sendable (String?) -> Void)
+    {
+        add(Order(kind: .append(records, stored: stored), answer: answer))
     }
 
     /// Begins the log anew with votes that are known again; then answers, with the reason if it failed for good.
@@ -71,9 +74,9 @@ actor VoteLogWorker {
         }
         do throws(VoteLogError) {
             switch order.kind {
-            case .append(let records):
+            case .append(let records, let stored):
                 try log.append(encoded(records))
-                try discard(below: records.first?.height ?? 0)
+                try discard(below: records.first?.height ?? 0, stored: stored)
             case .restore(let records): try log.restart(with: encoded(records))
             case .keepSilent(let height): try log.keepSilent(through: height)
             case .begin(let identity): try log.begin(era: identity)
@@ -84,10 +87,12 @@ actor VoteLogWorker {
         }
     }
 
-    private func discard(below height: Height) throws(VoteLogError) {
-        guard height > Self.heightsKept else { return }
+    /// A commit is logged with its block. Large ones go once the chain has them: 64 would be copied at every rewrite, and
+    /// could fill the log.
+    private func discard(below height: Height, stored: Height) throws(VoteLogError) {
         do throws(VoteLogError) {
-            try log.discard(through: height - Self.heightsKept)
+            try log.discard(
+                through: height - min(height, Self.heightsKept), bulkyThrough: min(stored, height - min(height, 1)))
         } catch {
             // Tried again with the next votes, which need no room for a second file.
             guard error.mayPass else { throw error }
