@@ -36,6 +36,23 @@ import Trie
         }
     }
 
+    @Test func `an account that was asked for before is as the newest block left it`() async throws {
+        try await TestServer.run { world in
+            for number in 1...3 as ClosedRange<UInt64> {
+                try world.chain.append([]) { $0.accounts[.zero] = Account(nonce: number, balance: UInt256(7 * number)) }
+                for _ in 0..<2 {
+                    #expect(
+                        try await world.result("eth_getBalance", "[\"\(Address.zero)\"]")
+                            == .string((7 * number).quantity))
+                    #expect(
+                        try await world.result("eth_getTransactionCount", "[\"\(Address.zero)\"]")
+                            == .string(number.quantity))
+                }
+                #expect(try await world.result("eth_getBalance", "[\"\(Address.zero)\",\"0x1\"]") == .string("0x7"))
+            }
+        }
+    }
+
     @Test func `the pending nonce counts what waits in the pool`() async throws {
         try await TestServer.run { world in
             try world.growChain()

@@ -6,11 +6,13 @@ struct RPCCall: Sendable {
     /// Echoed as it came; nil for a notification, which gets no answer.
     let id: JSONValue?
     let method: String
+    /// Of the method in the table; nil where there is none of that name.
+    let place: Int?
     /// Positional arguments, or nil where parameters were given by name, which nothing here takes.
     let arguments: [JSONValue]?
 
     /// - Throws: the error to answer with, and the id to answer under.
-    init(_ value: JSONValue) throws(InvalidCall) {
+    init(_ value: JSONValue, among places: [String: Int] = [:]) throws(InvalidCall) {
         guard let members = value.object else { throw InvalidCall(id: .null) }
         let id = members["id"]
         switch id {
@@ -21,7 +23,7 @@ struct RPCCall: Sendable {
             throw InvalidCall(id: id ?? .null)
         }
         self.id = id
-        self.method = method
+        (self.method, place) = (method, places[method])
         switch members["params"] {
         case nil, .null: arguments = []
         case .array(let values): arguments = values
@@ -37,12 +39,11 @@ struct InvalidCall: Error {
 }
 
 /// Finds the method of each call in the table, runs it and writes the answer.
-struct Dispatcher: Sendable {
+final class Dispatcher: Sendable {
     /// The rows in alphabetical order.
     let table: [RPCMethod]
     let limits: RPCLimits
     let metrics: RequestMetrics
-    private let methods: [String: RPCMethod]
     private let places: [String: Int]
     private let rewinds: @Sendable () -> Rewinds
 
@@ -56,8 +57,7 @@ struct Dispatcher: Sendable {
         metrics = RequestMetrics(methodCount: table.count)
         places = Dictionary(
             self.table.enumerated().map { ($0.element.name, $0.offset) }, uniquingKeysWith: { _, later in later })
-        methods = Dictionary(table.map { ($0.name, $0) }, uniquingKeysWith: { _, later in later })
-        precondition(methods.count == table.count, "two rows of the method table have one name")
+        precondition(places.count == table.count, "two rows of the method table have one name")
     }
 
     /// The JSON that a body holds, or the error to answer.
@@ -85,13 +85,13 @@ struct Dispatcher: Sendable {
         var writer = JSONWriter(limit: limits.responseBytesMax)
         let call: RPCCall
         do {
-            call = try RPCCall(request)
+            call = try RPCCall(request, among: places)
         } catch {
             metrics.addInvalid()
             writeError(.invalidRequest, id: error.id, to: &writer)
             return writer.finish()
         }
-        switch methods[call.method]?.body {
+        switch self.body(of: call) {
         case nil: answer(call, to: &writer) { _ throws(RPCError) in throw .methodNotFound(call.method) }
         case .immediate(let body):
             answer(call, to: &writer) { writer throws(RPCError) in
@@ -101,7 +101,11 @@ struct Dispatcher: Sendable {
             answer(call, to: &writer) { writer throws(RPCError) in
                 try body(arguments(of: call), caller.orRefused, &writer)
             }
-        default: return nil
+        default:
+            guard let recall = call.place.flatMap({ table[$0].recall }), let arguments = try? arguments(of: call),
+                let known = recall(arguments)
+            else { return nil }
+            answer(call, to: &writer) { $0.quantity(known) }
         }
         return writer.finish()
     }
@@ -172,7 +176,7 @@ struct Dispatcher: Sendable {
         var calls: [RPCCall] = []
         var body: Together?
         for value in batch[start...] {
-            guard let call = try? RPCCall(value), case .together(let together) = methods[call.method]?.body,
+            guard let call = try? RPCCall(value, among: places), case .together(let together) = self.body(of: call),
                 calls.first.map({ $0.method == call.method }) ?? true
             else { break }
             calls.append(call)
@@ -206,12 +210,12 @@ struct Dispatcher: Sendable {
     private func answer(one value: JSONValue, from caller: Caller?, to writer: inout JSONWriter) async {
         let call: RPCCall
         do {
-            call = try RPCCall(value)
+            call = try RPCCall(value, among: places)
         } catch {
             metrics.addInvalid()
             return writeError(.invalidRequest, id: error.id, to: &writer)
         }
-        switch methods[call.method]?.body {
+        switch self.body(of: call) {
         case nil:
             answer(call, to: &writer) { _ throws(RPCError) in throw .methodNotFound(call.method) }
         case .immediate(let body):
@@ -259,10 +263,12 @@ struct Dispatcher: Sendable {
     private static let rewindPatience = Duration.seconds(5)
     private static let rewindInterval = Duration.milliseconds(1)
 
+    private func body(of call: RPCCall) -> RPCMethod.Body? { call.place.map { table[$0].body } }
+
     private func arguments(of call: RPCCall, from caller: Caller? = nil) throws(RPCError) -> Arguments {
-        guard let method = methods[call.method] else { throw .methodNotFound(call.method) }
+        guard let place = call.place else { throw .methodNotFound(call.method) }
         guard let values = call.arguments else { throw .nonArrayArguments }
-        var arguments = try method.arguments(values)
+        var arguments = try table[place].arguments(values)
         arguments.caller = caller?.connection
         return arguments
     }
@@ -307,7 +313,7 @@ struct Dispatcher: Sendable {
     }
 
     private func count(_ call: RPCCall, since began: ContinuousClock.Instant, failed: Bool) {
-        metrics.add(places[call.method], took: ContinuousClock.now - began, failed: failed)
+        metrics.add(call.place, took: ContinuousClock.now - began, failed: failed)
     }
 
     private func begin(_ call: RPCCall, _ writer: inout JSONWriter) {

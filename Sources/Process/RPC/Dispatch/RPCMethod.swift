@@ -18,6 +18,8 @@ struct RPCMethod: Sendable {
 
     let description: MethodDescription
     let body: Body
+    /// The quantity that `body` would answer, where memory has it: then no worker is woken.
+    private(set) var recall: (@Sendable (Arguments) -> UInt256?)?
 
     var name: String { description.name }
     var summary: String { description.summary }
@@ -33,6 +35,12 @@ struct RPCMethod: Sendable {
 
     init(_ description: MethodDescription, _ body: Body) {
         (self.description, self.body) = (description, body)
+    }
+
+    func recalling(_ recall: @escaping @Sendable (Arguments) -> UInt256?) -> RPCMethod {
+        var method = self
+        method.recall = recall
+        return method
     }
 
     /// The arguments of a call, if they fit the table.

@@ -85,6 +85,8 @@ public struct JSONObject: Equatable, Sendable {
     }
 
     mutating func append(_ name: String, _ value: JSONValue) {
+        // As many as a call has.
+        members.reserveCapacity(4)
         members.append(Member(name, value))
     }
 }

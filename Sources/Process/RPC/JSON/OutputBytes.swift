@@ -7,7 +7,8 @@ import Primitives
 /// transactions is 40,000 small writes, and that was 90 % of the time they took. All that is unsafe
 /// about writing JSON is in here.
 @safe struct OutputBytes: ~Copyable {
-    private static let pieceBytes = 4_096
+    /// Small enough for the allocator to keep at hand.
+    private static let pieceBytes = 1_024
 
     private let piece: UnsafeMutablePointer<UInt8>
     /// Bytes of the piece that are written.

@@ -69,7 +69,7 @@ extension RPCContext {
     ) -> RPCMethod.Body {
         .asking { arguments, writer throws(RPCError) in
             let reference = try arguments.blockOrHash(index)
-            let state = try await at(reference)
+            let state = try await self.at(reference)
             try body(state, state.stateHeight(reference), arguments, &writer)
         }
     }

@@ -12,7 +12,8 @@ func ethStateMethods(_ context: RPCContext) -> [RPCMethod] {
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(arguments.blockOrHash(1))
                 writer.quantity(try context.account(arguments)?.balance ?? .zero)
-            }),
+            }
+        ).recalling { context.knownAccount($0)?.balance },
         RPCMethod(
             "eth_getTransactionCount", "The nonce of an account; with pending, after what waits in the pool.",
             [.required("address", .address), .optional("block", .blockOrHash)], result: "quantity",
@@ -21,7 +22,8 @@ func ethStateMethods(_ context: RPCContext) -> [RPCMethod] {
                     return writer.quantity(try context.account(arguments)?.nonce ?? 0)
                 }
                 writer.quantity(try await context.nextNonce(of: arguments.address(0)))
-            }),
+            }
+        ).recalling { context.knownAccount($0).map { UInt256($0.nonce) } },
         RPCMethod(
             "eth_getCode", "The code of an account.",
             [.required("address", .address), .optional("block", .blockOrHash)], result: "bytes",
@@ -74,8 +76,15 @@ extension Arguments {
 extension RPCContext {
     /// The account of argument 0 in the state of argument 1.
     fileprivate func account(_ arguments: Arguments) throws(RPCError) -> Account? {
-        let address = try arguments.address(0)
-        return try account(address, at: stateHeight(arguments.blockOrHash(1)))
+        let (address, block) = try (arguments.address(0), arguments.blockOrHash(1))
+        guard block == .latest else { return try account(address, at: stateHeight(block)) }
+        return try reading { () throws(ChainReadError) in try latestAccounts.read(address) }
+    }
+
+    /// The same where memory has it. What is wrong with the arguments, `account` says.
+    fileprivate func knownAccount(_ arguments: Arguments) -> Account? {
+        guard let address = try? arguments.address(0), (try? arguments.blockOrHash(1)) == .latest else { return nil }
+        return latestAccounts.known(address)
     }
 
     func account(_ address: Address, at height: Height) throws(RPCError) -> Account? {

@@ -58,8 +58,8 @@ private func millisecondsArgument(_ value: JSONValue) throws(ArgumentError) -> D
 }
 
 extension RPCContext {
-    /// How long a sealed block may go unnoticed by those who wait for it.
-    private static let headGlance = Duration.milliseconds(10)
+    /// How long a sealed block may go unnoticed by those who wait for it: a tenth of their wait, within these.
+    private static let headGlances: ClosedRange<Duration> = .milliseconds(1) ... .milliseconds(10)
 
     fileprivate func awaitReceipt(
         of hash: Hash32, for timeout: Duration, _ writer: inout JSONWriter
@@ -72,7 +72,9 @@ extension RPCContext {
             if head != seen, try receipt(of: hash, to: &writer) { return }
             seen = head
             do {
-                try await Task.sleep(for: Self.headGlance)
+                let waited = timeout - (deadline - ContinuousClock.now)
+                try await Task.sleep(
+                    for: min(max(waited / 10, Self.headGlances.lowerBound), Self.headGlances.upperBound))
             } catch {
                 throw .timeout
             }

@@ -152,7 +152,7 @@ extension RPCContext {
             let starts = Array(stride(from: 0, to: calls.count, by: submissionChunk))
             for (place, start) in starts.enumerated() {
                 let chunk = calls[start..<min(start + submissionChunk, calls.count)]
-                group.addTask { (place, chunk.map(decodeTransaction)) }
+                group.addTask { (place, chunk.map(self.decodeTransaction)) }
             }
             var chunks = [[Result<SentTransaction, RPCError>]](repeating: [], count: starts.count)
             for await (place, results) in group { chunks[place] = results }
@@ -165,7 +165,7 @@ extension RPCContext {
     /// Who signed it, or is said to have sent it where that is enough.
     private func sender(of transaction: Transaction) throws(TransactionError) -> Address {
         guard case .own(let chain) = profile.rules else { return try transaction.recoverSender() }
-        return try transaction.sender(under: chain.rules)
+        return try transaction.sender(under: chain.rules, knowing: signers)
     }
 
     /// Decodes a transaction, checks all that needs no state and recovers who signed it.

@@ -4,15 +4,15 @@ import EthereumChain
 import Primitives
 import Validation
 
-/// What method bodies work with.
-struct RPCContext: Sendable {
+/// What method bodies work with. A class, since each of some hundred holds on to it.
+final class RPCContext: Sendable {
     let clientVersion: String
     /// What blocks of the chain mean that go by the rules of its genesis.
     let profile: ChainProfile
-    private(set) var chain: any ChainReader
+    let chain: any ChainReader
     let node: any NodeService
     let events: EventHub
-    private(set) var blocks: BlockCache
+    let blocks: BlockCache
     let limits: RPCLimits
     let tips: TipOracle
     let filters: Filters
@@ -22,33 +22,40 @@ struct RPCContext: Sendable {
     let rhythm: BlockRhythm?
     let eras: (any EraService)?
     let parent: (any ParentService)?
-    let impersonation = Impersonation()
-    private let demand = BlocksOnDemand()
+    let impersonation: Impersonation
+    private let demand: BlocksOnDemand
+    private let configuration: RPCConfiguration
+    let latestAccounts: LatestAccounts
+    var signers: SignerMemo { configuration.signers }
     let pending: PendingBlocks
     let largeAnswers: LargeAnswers
     /// Whether there are verdicts about blocks of a network that others run.
     let checksOthers: Bool
 
-    init(configuration: RPCConfiguration, chain: any ChainReader, node: any NodeService, events: EventHub) {
+    /// - Parameter base: Shares all that does not depend on the chain.
+    init(
+        configuration: RPCConfiguration, chain: any ChainReader, node: any NodeService, events: EventHub,
+        base: RPCContext? = nil
+    ) {
+        (self.configuration, latestAccounts) = (configuration, LatestAccounts(chain))
+        (impersonation, demand) = (base?.impersonation ?? Impersonation(), base?.demand ?? BlocksOnDemand())
         (clientVersion, profile, limits) = (configuration.clientVersion, configuration.profile, configuration.limits)
         (self.chain, self.node, self.events) = (chain, node, events)
         blocks = BlockCache(chain: chain, profile: configuration.profile, limits: configuration.limits)
-        tips = TipOracle(usualTip: configuration.limits.usualTip)
-        filters = Filters(limits: configuration.limits, events: events) { chain.rewinds }
-        accounts = DevelopmentAccounts(configuration.developmentAccounts, rewardKey: configuration.rewardKey)
+        tips = base?.tips ?? TipOracle(usualTip: configuration.limits.usualTip)
+        filters = base?.filters ?? Filters(limits: configuration.limits, events: events) { chain.rewinds }
+        accounts =
+            base?.accounts ?? DevelopmentAccounts(configuration.developmentAccounts, rewardKey: configuration.rewardKey)
         checksOthers = configuration.checksOthers
         (identity, network, rhythm) = (configuration.identity, configuration.network, configuration.rhythm)
         (eras, parent) = (configuration.eras, configuration.parent)
-        pending = PendingBlocks()
-        largeAnswers = LargeAnswers(limits: configuration.limits)
+        pending = base?.pending ?? PendingBlocks()
+        largeAnswers = base?.largeAnswers ?? LargeAnswers(limits: configuration.limits)
     }
 
     /// The same over another chain.
     func over(_ chain: PendingChain) -> RPCContext {
-        var context = self
-        context.chain = chain
-        context.blocks = BlockCache(chain: chain, profile: profile, limits: limits)
-        return context
+        RPCContext(configuration: configuration, chain: chain, node: node, events: events, base: self)
     }
 }
 

@@ -72,7 +72,8 @@ struct HTTPAccess: Sendable {
             return inside.contains(UInt8(ascii: ":"))
                 && inside.allSatisfy { 48...57 ~= $0 || 97...102 ~= $0 || $0 == 58 || $0 == 46 }
         }
-        let parts = name.split(separator: ".", omittingEmptySubsequences: false)
-        return parts.count == 4 && parts.allSatisfy { UInt8($0) != nil && $0.utf8.allSatisfy { 48...57 ~= $0 } }
+        let parts = Array(name.utf8).split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
+        return parts.count == 4
+            && parts.allSatisfy { $0.allSatisfy { 48...57 ~= $0 } && UInt8(String(decoding: $0, as: UTF8.self)) != nil }
     }
 }

@@ -38,6 +38,8 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
     private var deadline: NIODeadline
     private var reserved = 0
     private var requestCount = 0
+    /// The head of the last call that was let in.
+    private(set) var lastCall: HTTPRequestHead?
     /// Whether the decoder stops behind the request that is being received.
     private var isLastDecoded = false
 
@@ -86,7 +88,7 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         isLastDecoded = HTTPPipeline.isLast(head)
         let length = head.headers.first(name: "content-length").flatMap { Int($0) } ?? 0
         switch demand(head, bodyLength: length) {
-        case .call: break
+        case .call: lastCall = head
         case .report(let report): return state = .asking(head, report)
         case .webSocket: return state = .shakingHands(head)
         case .answered(let answer):
@@ -159,7 +161,7 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
     }
 
     private func answer(_ head: HTTPRequestHead, _ body: ByteBuffer) {
-        let bytes = Bytes(body.readableBytesView)
+        let bytes = Bytes(buffer: body)
         var request: JSONValue?
         if bytes.count <= service.limits.inlineBodyBytesMax {
             switch service.begin(bytes, from: caller) {
@@ -170,6 +172,20 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         work(head) { [service, caller, request] in
             .json(await service.answer(bytes, parsed: request, from: caller))
         }
+    }
+
+    /// Longer calls need a worker anyway, and would be parsed twice.
+    private static let shortBodyBytesMax: Int = 256
+
+    var isIdle: Bool { if case .idle = state { true } else { false } }
+
+    /// The answer to a call that has come with the head of `lastCall`; nil where it has to go the long way.
+    func answerAtOnce(_ body: Bytes) -> ByteBuffer? {
+        guard body.count <= min(Self.shortBodyBytesMax, service.limits.bodyBytesMax),
+            case .answered(let json) = service.begin(body, from: caller)
+        else { return nil }
+        deadline = .now() + service.limits.idleTimeout
+        return json
     }
 
     /// Has a worker make the answer.

@@ -35,12 +35,18 @@ struct HTTPAnswer: Sendable {
 }
 
 /// What all connections share: the dispatcher, who may call it, and the manners of HTTP.
-struct HTTPService: Sendable {
+final class HTTPService: Sendable {
     let dispatcher: Dispatcher
     let access: HTTPAccess
     let limits: RPCLimits
     let workers: Workers
     let reporter: Reporter
+
+    init(dispatcher: Dispatcher, access: HTTPAccess, limits: RPCLimits, workers: Workers, reporter: Reporter) {
+        (self.dispatcher, self.access, self.limits, self.workers, self.reporter) = (
+            dispatcher, access, limits, workers, reporter
+        )
+    }
 
     enum Beginning {
         case answered(ByteBuffer)

@@ -20,8 +20,10 @@ struct Listener {
             guard !connections.value.isOverfull else { throw TooManyConnections() }
             let pipeline = channel.pipeline.syncOperations
             let http = HTTPPipeline(limits: headers, upgrader: upgrader)
+            let handler = HTTPHandler(service: service, connections: connections.value, http: http)
+            try pipeline.addHandler(HTTPShortcut(service: service, to: handler))
             try http.join(pipeline)
-            try pipeline.addHandler(HTTPHandler(service: service, connections: connections.value, http: http))
+            try pipeline.addHandler(handler)
         }
     }
 

@@ -1,4 +1,5 @@
 public import Calls
+public import Chain
 public import Crypto
 import NIOCore
 import NIOPosix
@@ -40,6 +41,8 @@ public struct RPCConfiguration: Sendable {
     /// Web origins that may call beyond those on loopback; "*" for any.
     public var origins: [String] = []
     public var limits = RPCLimits()
+    /// Who has signed what the node has seen lately, from wherever it came.
+    public var signers: SignerMemo = SignerMemo()
 
     public init(port: Int, clientVersion: String, chain: ChainSpec) {
         self.init(port: port, clientVersion: clientVersion, profile: ChainProfile(chain))
