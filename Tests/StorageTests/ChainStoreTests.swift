@@ -52,6 +52,26 @@ struct `A chain on disk` {
         try expectEqual(store, chain.ledger, chain)
     }
 
+    @Test func `shows no block that it holds back, and a crash loses only those`() throws {
+        var chain = try TestChain(seed: 1)
+        do {
+            let store = try open(chain)
+            let reader = try store.reader()
+            for height in 1...70 as ClosedRange<Height> {
+                let block = try chain.grow(transfers: 1)
+                if height == 3 { try store.append(block) } else { try store.hold(block) }
+                if height == 5 { try store.writeHeld() }
+                let written: Height = height < 3 ? 0 : height < 5 ? 3 : height <= 64 ? 5 : 64
+                #expect(store.writtenHeight == written && reader.headHeight == written)
+                #expect(
+                    try reader.read { (view) throws(StorageError) in try view.block(at: view.headHeight)?.number }
+                        == written)
+            }
+            try expectEqual(store, chain.ledger, chain)
+        }
+        #expect(try open(chain).head.height == 64)
+    }
+
     @Test(arguments: 1...8)
     func `says after each block what a ledger in memory says, flushed or not, reopened or not`(seed: UInt64) throws {
         var dice = Dice(seed: seed)

@@ -147,6 +147,13 @@ extension Message {
         return encoder.bytes
     }
 
+    /// Whether `frame` begins as `.blocks` does.
+    public static func holdsBlocks(_ frame: Bytes) -> Bool {
+        var decoder = RLPDecoder(frame)
+        guard var list = try? decoder.list() else { return false }
+        return (try? list.uint64()) == Message.blocks([]).kind
+    }
+
     public init(decoding frame: Bytes) throws(MessageError) {
         do {
             var decoder = RLPDecoder(frame)

@@ -209,7 +209,9 @@ extension Node {
         settlePool(after: validated.changes)
         let wasFull = sync.isFull
         sync.headMoved(to: tail.height)
-        send(.sealed(certificate), to: table.numbers)
+        // Peers that are ahead hear of the last block that was fetched, and not of each.
+        let listeners = table.numbers.filter { sync.next == nil || table[$0]?.head ?? 0 <= tail.height }
+        send(.sealed(certificate), to: listeners)
         // The next blocks travel while those that wait are executed.
         if wasFull { requestBlocks() }
         tellFinds()

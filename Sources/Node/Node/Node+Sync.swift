@@ -32,6 +32,15 @@ extension Node {
         send(.getBlocks(from: from, count: count), to: [peer.number])
     }
 
+    /// Whether sealed blocks wait to be executed.
+    public var isCatchingUp: Bool { sync.next != nil }
+
+    /// Whether this peer was asked for blocks, and has several to give.
+    public func awaitsBlocks(from number: PeerNumber) -> Bool {
+        guard let request = sync.request, request.peer == number else { return false }
+        return table[number]?.head ?? 0 > request.from
+    }
+
     private var nextWanted: Height {
         max(sync.wanted(after: tail.height), isFrozen ? followedHeight + 1 : 0)
     }

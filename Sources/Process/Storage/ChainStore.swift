@@ -22,6 +22,8 @@ public final class ChainStore {
     public static let cachedAccountsMax = 16_384
     /// Words of storage kept in memory because they were read or written lately.
     public static let cachedSlotsMax = 16_384
+    /// Code kept in memory because it was read lately, in bytes.
+    public static let cachedCodeBytesMax: Int = 2 << 20
     /// The most fault proofs that are kept. Every one is checked before it comes here, so this is far away.
     public static let faultsMax = 65_536
     /// The largest fault proof: a block with the trie nodes it reads.
@@ -30,6 +32,8 @@ public final class ChainStore {
     public let path: String
     /// The last block.
     public private(set) var head: ChainHead
+    /// The last block that is on the medium: `head`, unless some are held.
+    public var writtenHeight: Height { head.height - Height(held.count) }
     /// The block whose state is at hand: `head`, except between opening after a crash and the last `reapply`.
     public var stateHeight: Height { state.height }
     /// The block whose state is in the file. Everything up to it survives without being executed again.
@@ -43,6 +47,8 @@ public final class ChainStore {
     let database: Database
     let tables: Tables
     private let state: StateStore
+    /// At most `pendingBlocksMax`, since they are written with the state.
+    private var held: [SealedBlock] = []
     /// Whether certified blocks above the head may be stored.
     private var mayFollow: Bool
     /// The decisions that stand in the file, once somebody has asked for them.
@@ -68,7 +74,7 @@ public final class ChainStore {
     public var ledger: StoredLedger { state.ledger }
 
     /// The chain as the owner sees it, at this moment. Good until the store changes.
-    public var view: StoreView { state.view(upTo: head.height) }
+    public var view: StoreView { state.view(upTo: writtenHeight) }
 
     /// A reader for another thread, with its own connection to the file.
     public func reader() throws(StorageError) -> StoreReader {
@@ -82,6 +88,26 @@ public final class ChainStore {
     /// Either all of it happens or, after an error, nothing, and it may be tried again: so it is with everything that
     /// writes here. If much state waits to be written, that comes first: call `flushIfDue` when nobody waits.
     public func append(_ block: SealedBlock) throws(StorageError) {
+        try prepare(for: block)
+        try write(held + [block])
+        adopt(block)
+    }
+
+    /// Takes over the next block, and leaves writing it to the next `append`, `writeHeld` or `flush`: a node that catches up
+    /// then waits for the medium once for many. Until then no reader sees it, and a crash loses it.
+    public func hold(_ block: SealedBlock) throws(StorageError) {
+        try prepare(for: block)
+        state.recent.hide(above: writtenHeight)
+        held.append(block)
+        adopt(block)
+    }
+
+    /// Puts the blocks that are held on the medium.
+    public func writeHeld() throws(StorageError) {
+        if !held.isEmpty { try write(held) }
+    }
+
+    private func prepare(for block: SealedBlock) throws(StorageError) {
         guard stateHeight == head.height else {
             throw .behind(stateHeight: stateHeight, headHeight: head.height)
         }
@@ -92,15 +118,25 @@ public final class ChainStore {
                 foundParent: header.parentHash)
         }
         if isFlushDue { try flush() }
+    }
+
+    private func write(_ blocks: [SealedBlock]) throws(StorageError) {
         try database.transaction { () throws(StorageError) in
-            try tables.blocks.insert(
-                block.block, certificate: block.certificate, receipts: block.validated.receipts,
-                senders: block.validated.senders)
-            if let council = block.block.extension.nextCouncil {
-                try tables.councils.insert(council, after: header.number)
+            for block in blocks {
+                try tables.blocks.insert(
+                    block.block, certificate: block.certificate, receipts: block.validated.receipts,
+                    senders: block.validated.senders)
+                if let council = block.block.extension.nextCouncil {
+                    try tables.councils.insert(council, after: block.block.number)
+                }
+                if mayFollow { try tables.reports.forgetFollowed(through: block.block.number) }
             }
-            if mayFollow { try tables.reports.forgetFollowed(through: header.number) }
         }
+        held = []
+        state.recent.hide(above: .max)
+    }
+
+    private func adopt(_ block: SealedBlock) {
         head = ChainHead(block.block, certificate: block.certificate)
         state.adopt(RecentBlock(block.validated))
     }
@@ -146,10 +182,15 @@ public final class ChainStore {
     }
 
     /// Writes all state that waits in memory, and folds the write-ahead log into the file.
-    public func flush() throws(StorageError) { try state.flush() }
+    public func flush() throws(StorageError) {
+        let isCatchingUp = !held.isEmpty
+        try writeHeld()
+        try state.flush(isMoreComing: isCatchingUp)
+    }
 
     /// Writes what waits, and ends. Without it nothing is lost: the last blocks are executed again.
     public func close() throws(StorageError) {
+        try writeHeld()
         try flush()
     }
 

@@ -95,6 +95,8 @@ final class RecentBlocks: Sendable {
         var stateHeight: Height
         /// How often the chain has gone back.
         var rewindCount = 0
+        /// Blocks above it are not in the file yet.
+        var shownMax: Height = .max
     }
 
     private let content: Mutex<Content>
@@ -105,7 +107,16 @@ final class RecentBlocks: Sendable {
 
     var all: [RecentBlock] { content.withLock { $0.blocks } }
 
-    var stateHeight: Height { content.withLock { $0.stateHeight } }
+    /// Those that readers may know of.
+    var shown: [RecentBlock] {
+        let (blocks, last) = content.withLock { ($0.blocks, $0.shownMax) }
+        return last == .max ? blocks : blocks.filter { $0.height <= last }
+    }
+
+    /// As readers may know it.
+    var stateHeight: Height { content.withLock { min($0.stateHeight, $0.shownMax) } }
+
+    func hide(above height: Height) { content.withLock { $0.shownMax = height } }
 
     /// How often the chain has gone back: a list from before says nothing of a file from after.
     var rewindCount: Int { content.withLock { $0.rewindCount } }

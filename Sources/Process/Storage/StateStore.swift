@@ -19,6 +19,9 @@ final class StateStore {
     private var accounts: WriteBehind<Address, Account?>
     private var slots: WriteBehind<StorageKey, UInt256>
     private var nodes: WriteBehind<TrieKey, Bytes?>
+    private var codes: WriteBehind<Hash32, Bytes> = WriteBehind(cleanCostMax: ChainStore.cachedCodeBytesMax) {
+        StateStore.entryBytes + $0.count
+    }
     /// The memory that `recent` takes.
     private var recentBytes = 0
     /// What a changed account or word takes in `accounts` or `slots`.
@@ -85,7 +88,10 @@ final class StateStore {
     }
 
     func code(_ hash: Hash32) throws(StorageError) -> Bytes {
-        try database.reading { () throws(StorageError) in try view(upTo: height).code(hash) }
+        if let known = codes.value(hash) { return known }
+        let code = try database.reading { () throws(StorageError) in try view(upTo: height).code(hash) }
+        codes.remember(code, for: hash)
+        return code
     }
 
     // MARK: Going on
@@ -119,8 +125,10 @@ final class StateStore {
 
     /// Writes all state that waits in memory, and folds the write-ahead log into the file.
     ///
-    /// - Parameter writeMore: Writes what must be there with it or not at all.
-    func flush(with writeMore: () throws(StorageError) -> Void = {}) throws(StorageError) {
+    /// - Parameters:
+    ///   - isMoreComing: Leaves the log until it is full: the same pages are written again in a moment.
+    ///   - writeMore: Writes what must be there with it or not at all.
+    func flush(isMoreComing: Bool = false, with writeMore: () throws(StorageError) -> Void = {}) throws(StorageError) {
         guard flushedHeight < height else { return }
         let blocks = recent.all
         try database.transaction { () throws(StorageError) in
@@ -137,7 +145,7 @@ final class StateStore {
         nodes.settle()
         recent.remove(through: flushedHeight)
         recentBytes = 0
-        try database.checkpoint()
+        if !isMoreComing { try database.checkpoint() }
     }
 
     /// Keys ascend, so that rows that lie together are written together: ten times faster than as they come.

@@ -154,20 +154,25 @@ public struct StoreView {
     }
 
     /// Where the transaction with this hash, or this sender's hash, stands, or nil if it is in no block.
-    public func place(ofTransaction hash: Hash32) throws(StorageError) -> TransactionPlace? {
-        try transaction(hash)?.place
+    ///
+    /// - Parameter atHand: Blocks of this chain that need not be read.
+    public func place(ofTransaction hash: Hash32, atHand: [Block] = []) throws(StorageError) -> TransactionPlace? {
+        try transaction(hash, atHand: atHand)?.place
     }
 
     /// The transaction with this hash, or this sender's hash, and where it stands, or nil if it is in no block.
     public func transaction(
-        _ hash: Hash32
+        _ hash: Hash32, atHand: [Block] = []
     ) throws(StorageError) -> (transaction: Transaction, place: TransactionPlace)? {
         var candidates = try tables.state.candidates(for: hash)
         for block in recent {
             candidates += block.positions(of: hash).map { (height: block.height, position: $0) }
         }
         for candidate in candidates where candidate.height <= headHeight {
-            let found = try tables.blocks.transaction(at: candidate.height, position: candidate.position)
+            var found = atHand.first { $0.number == candidate.height }?.transactions.dropFirst(candidate.position).first
+            if found == nil {
+                found = try tables.blocks.transaction(at: candidate.height, position: candidate.position)
+            }
             guard let transaction = found else { throw missing("body of block \(candidate.height)") }
             guard transaction.hash == hash || transaction.senderHash == hash else { continue }
             return (transaction, TransactionPlace(height: candidate.height, position: candidate.position))

@@ -14,6 +14,8 @@ final class Database {
 
     let path: String
     private let handle: OpaquePointer
+    /// What begins and ends transactions: compiling it takes as long as reading a row.
+    private var frequent: [String: Statement] = [:]
     /// Tries again what the disk refuses for now; without it that fails at once.
     var patience: DiskPatience<StorageError>? {
         didSet { unsafe sqlite3_busy_timeout(handle, Self.busyMillisecondsMaxOfPatient) }
@@ -54,6 +56,11 @@ final class Database {
         guard code == SQLITE_OK else { throw failure(code, during: sql) }
     }
 
+    private func run(often sql: String) throws(StorageError) {
+        if frequent[sql] == nil { frequent[sql] = try prepare(sql) }
+        try frequent[sql]?.run()
+    }
+
     /// Compiles `sql` once, to be run many times.
     func prepare(_ sql: String) throws(StorageError) -> Statement {
         var compiled: OpaquePointer?
@@ -74,7 +81,7 @@ final class Database {
     /// only one that writes: without it every read takes and gives back two file locks, which costs more than the read.
     func reading<Result>(_ body: () throws(StorageError) -> Result) throws(StorageError) -> Result {
         try patience.insist { () throws(StorageError) in
-            if !isInTransaction { try execute("BEGIN") }
+            if !isInTransaction { try run(often: "BEGIN") }
             do throws(StorageError) {
                 return try body()
             } catch {
@@ -89,10 +96,10 @@ final class Database {
     func transaction<Result>(_ body: () throws(StorageError) -> Result) throws(StorageError) -> Result {
         try patience.insist { () throws(StorageError) in
             try letGo()
-            try execute("BEGIN IMMEDIATE")
+            try run(often: "BEGIN IMMEDIATE")
             do throws(StorageError) {
                 let result = try body()
-                try execute("COMMIT")
+                try run(often: "COMMIT")
                 return result
             } catch {
                 // Where this fails too, the next transaction begins with it.
@@ -105,7 +112,7 @@ final class Database {
     /// Runs `body` while the file holds still: every read in it sees the same moment.
     func snapshot<Result>(_ body: () throws(StorageError) -> Result) throws(StorageError) -> Result {
         try letGo()
-        try execute("BEGIN")
+        try run(often: "BEGIN")
         defer { try? letGo() }
         return try body()
     }
@@ -135,7 +142,7 @@ final class Database {
 
     /// Ends the transaction that is open, if one is. Nothing in it was promised to anybody.
     private func letGo() throws(StorageError) {
-        if isInTransaction { try execute("ROLLBACK") }
+        if isInTransaction { try run(often: "ROLLBACK") }
     }
 
     private func failure(_ code: Int32, during sql: String) -> StorageError {

@@ -53,7 +53,11 @@ final class VoteTable {
     /// Keeps votes, and forgets what is beyond the bounds.
     func insert(_ votes: [SignedVote]) throws(StorageError) {
         var total = if let count { count } else { try counted() }
-        for signed in votes { if try insert(signed) { total += 1 } }
+        // A node that catches up brings the seals of hundreds of heights, most of which would go again at once.
+        let highest = votes.map(\.vote.height).max() ?? 0
+        for signed in votes where highest - signed.vote.height < Self.heightsMax {
+            if try insert(signed) { total += 1 }
+        }
         // Counted again only where that may matter: it takes a look at every row.
         count = total
         try forget.run()

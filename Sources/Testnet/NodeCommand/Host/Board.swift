@@ -13,11 +13,13 @@ final class Board: Sendable {
     var chain: ChainSpec { state.withLock { $0.chain } }
     /// Where clients hear of what happens.
     let events = EventHub()
+    let signers: SignerMemo = SignerMemo()
 
     private struct State {
         var chain: ChainSpec
         var head: Height
         var rewinds = Rewinds()
+        var atHand: [BlockAtHand] = []
         var faults: [FaultRecord] = []
         var penalisedPeers = 0
         /// The last block below a fork; nil where there is none.
@@ -48,12 +50,26 @@ final class Board: Sendable {
         if isNew { events.publish(.head(head)) }
     }
 
+    /// The latest blocks on disk, which all clients ask for at once.
+    var atHand: [BlockAtHand] { state.withLock { $0.atHand } }
+    private static let atHandMax: Int = 2
+
+    func keepAtHand(_ block: ValidatedBlock) {
+        let new = BlockAtHand(block: block.block, receipts: block.receipts, senders: block.senders)
+        // Outside of the lock: freeing a block takes milliseconds.
+        let old = atHand
+        withExtendedLifetime(old) { state.withLock { $0.atHand = old.suffix(Self.atHandMax - 1) + [new] } }
+    }
+
     /// How often the chain has gone back since this node started.
     var rewinds: Rewinds { state.withLock { $0.rewinds } }
 
     /// Does what takes blocks from the disk, so that whoever reads meanwhile reads again.
     func goingBack<Left, Failure>(_ work: () throws(Failure) -> Left) throws(Failure) -> Left {
-        state.withLock { $0.rewinds.begin() }
+        state.withLock {
+            $0.rewinds.begin()
+            $0.atHand = []
+        }
         defer { state.withLock { $0.rewinds.callOff() } }
         return try work()
     }

@@ -7,15 +7,26 @@ import RPC
 import Storage
 import Validation
 
+/// A block of the store as it was before it was written.
+struct BlockAtHand: Sendable {
+    let block: Block
+    let receipts: [Receipt]
+    let senders: [Address]
+}
+
 /// A chain in a store's tables, this project's or another's: what both are asked in the same way.
 protocol FiledChain: ChainReader {
     var readers: StoreReaderPool { get }
+    /// What need not be read.
+    var atHand: [BlockAtHand] { get }
 
     /// - Throws: `.notRetained` where the state after that block is not there.
     func checkState(at height: Height) throws(ChainReadError)
 }
 
 extension FiledChain {
+    var atHand: [BlockAtHand] { [] }
+
     func checkState(at height: Height) throws(ChainReadError) {}
 
     func read<Answer: Sendable>(
@@ -50,6 +61,7 @@ extension FiledChain {
     }
 
     func receipts(at height: Height) throws(ChainReadError) -> [Receipt]? {
+        if let known = atHand.first(where: { $0.block.number == height }) { return known.receipts }
         do throws(ChainReadError) {
             // They come of executing the block.
             try checkState(at: max(height, 1) - 1)
@@ -61,6 +73,7 @@ extension FiledChain {
 
     /// As they were recovered when the block was validated.
     func senders(of block: EthereumBlock) throws(ChainReadError) -> [Address] {
+        if let known = atHand.first(where: { $0.block.hash == block.hash }) { return known.senders }
         guard let senders = try read({ (view) throws(StorageError) in try view.senders(at: block.header.number) })
         else {
             throw .unreadable("the senders of block \(block.header.number) are not there")
@@ -70,7 +83,9 @@ extension FiledChain {
 
     func location(ofTransaction hash: Hash32) throws(ChainReadError) -> TransactionLocation? {
         try read { (view) throws(StorageError) in
-            try view.place(ofTransaction: hash).map { TransactionLocation(height: $0.height, index: $0.position) }
+            try view.place(ofTransaction: hash, atHand: atHand.map(\.block)).map {
+                TransactionLocation(height: $0.height, index: $0.position)
+            }
         }
     }
 

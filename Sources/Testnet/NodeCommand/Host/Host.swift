@@ -23,7 +23,7 @@ actor Host {
     nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe loop.executor.asUnownedSerialExecutor() }
 
     private(set) var byzantine: ByzantineNode<P256>
-    var node: Node<P256> { byzantine.node }
+    var node: Node<P256> { _read { yield byzantine.node } }
     private let key: NodeKey
     let ledger: LedgerWorker
     let votes: VoteLogWorker?
@@ -58,6 +58,8 @@ actor Host {
     var drillSecret: Hash32?
     /// Whether clients were last told that this node is catching up.
     var isSaidToSync = false
+    /// Whether the crew has blocks that a peer has sent.
+    var isLookingAhead: Bool = false
     var stranded = StrandedTransactions()
 
     init(
@@ -248,9 +250,7 @@ actor Host {
     }
 
     private func append(_ block: SealedBlock) {
-        ledger.append(block) { failure in
-            if let failure { self.post(.storageFailed(failure)) }
-        }
+        ledger.append(block, isMoreComing: node.isCatchingUp) { self.post(.storageFailed($0)) }
         if !block.block.transactions.isEmpty { recallStranded() }
         consultSteward()
     }

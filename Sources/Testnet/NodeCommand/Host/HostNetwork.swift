@@ -20,7 +20,7 @@ final class HostNetwork: NetworkEvents {
     }
 
     func received(_ frame: Bytes, from peer: PeerID) {
-        host.assumeIsolated { $0.handle(.received(frame, from: peer.value)) }
+        host.assumeIsolated { $0.receive(frame, from: peer.value) }
     }
 
     func peerDisconnected(_ peer: PeerID, reason: DisconnectReason) {

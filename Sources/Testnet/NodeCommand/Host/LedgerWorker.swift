@@ -26,6 +26,10 @@ actor LedgerWorker {
     /// Blocks to build that wait. One is asked for in each round, and rounds go by while the disk refuses.
     private let builds = Atomic<Int>(0)
     private static let buildsMax = 8
+    /// While the store holds blocks back: when they are written at the latest, and who hears if that fails.
+    private var holding: (timer: Scheduled<Void>, fail: @Sendable (String) -> Void)?
+    private var afterHolding: [@Sendable () -> Void] = []
+    private static let holdingMax: TimeAmount = .milliseconds(50)
 
     init(store: sending ChainStore, board: Board, loop: any EventLoop) {
         self.store = store
@@ -33,14 +37,23 @@ actor LedgerWorker {
         self.loop = loop
     }
 
-    private nonisolated func enqueue(_ work: @escaping @Sendable (isolated LedgerWorker) -> Void) {
-        loop.execute { self.assumeIsolated { work($0) } }
+    /// - Parameter isOfSync: All other work finds the blocks before it on disk.
+    private nonisolated func enqueue(
+        isOfSync: Bool = false, _ work: @escaping @Sendable (isolated LedgerWorker) -> Void
+    ) {
+        loop.execute {
+            self.assumeIsolated { worker in
+                if !isOfSync { worker.writeHeld() }
+                work(worker)
+            }
+        }
     }
 
     nonisolated func validate(
         _ request: ValidationRequest, then answer: @escaping @Sendable (ValidationOutcome) -> Void
     ) {
-        enqueue { answer($0.outcome(of: request)) }
+        let isSealed = if case .sealed = request.purpose { true } else { false }
+        enqueue(isOfSync: isSealed) { answer($0.outcome(of: request)) }
     }
 
     nonisolated func build(
@@ -57,20 +70,37 @@ actor LedgerWorker {
         }
     }
 
-    /// Makes the block the head; `answer` gets the reason if the disk refuses.
-    nonisolated func append(_ block: SealedBlock, then answer: @escaping @Sendable (String?) -> Void) {
-        enqueue { worker in
-            answer(
-                worker.attempt {
-                    try worker.store.append(block)
-                    if worker.unrepeatable.contains(block.hash) { try worker.store.flush() }
-                })
-            worker.board.moved(to: worker.store.head.height)
-            // Behind everything that waits already: state is written while nobody needs the answer.
-            worker.enqueue { worker in
-                if let reason = worker.attempt({ try worker.store.flushIfDue() }) { answer(reason) }
+    /// Makes the block the head; `fail` gets the reason if the disk refuses.
+    ///
+    /// - Parameter isMoreComing: Whether it may be written together with those that follow.
+    nonisolated func append(_ block: SealedBlock, isMoreComing: Bool, orElse fail: @escaping @Sendable (String) -> Void)
+    {
+        enqueue(isOfSync: true) { worker in
+            worker.write(orElse: fail) { store in
+                if isMoreComing { try store.hold(block) } else { try store.append(block) }
+                if worker.unrepeatable.contains(block.hash) { try store.flush() }
+                if !isMoreComing { worker.board.keepAtHand(block.validated) }
             }
+            // Behind everything that waits already: state is written while nobody needs the answer.
+            worker.enqueue(isOfSync: true) { $0.write(orElse: fail) { try $0.flushIfDue() } }
         }
+    }
+
+    /// Changes the store, and shows clients the blocks that are on disk then.
+    private func write(orElse fail: @escaping @Sendable (String) -> Void, _ work: (ChainStore) throws -> Void) {
+        let failure = attempt { try work(store) }
+        if let failure { fail(failure) }
+        board.moved(to: store.writtenHeight)
+        if store.writtenHeight == store.head.height || failure != nil {
+            holding.take()?.timer.cancel()
+            for work in exchange(&afterHolding, with: []) { work() }
+        } else if holding == nil {
+            holding = (loop.scheduleTask(in: Self.holdingMax) { self.assumeIsolated { $0.writeHeld() } }, fail)
+        }
+    }
+
+    private func writeHeld() {
+        if let holding { write(orElse: holding.fail) { try $0.writeHeld() } }
     }
 
     /// Goes back to the last block that the chain shares with `eras`.
@@ -99,7 +129,7 @@ actor LedgerWorker {
 
     /// Runs `work` once every block that was appended before is on disk.
     nonisolated func afterAppends(_ work: @escaping @Sendable () -> Void) {
-        enqueue { _ in work() }
+        enqueue(isOfSync: true) { if $0.holding == nil { work() } else { $0.afterHolding.append(work) } }
     }
 
     nonisolated func follow(_ block: CertifiedBlock, orElse fail: @escaping @Sendable (String) -> Void) {
@@ -132,6 +162,7 @@ actor LedgerWorker {
 
     /// Writes what waits in memory.
     func close() throws {
+        writeHeld()
         try store.close()
     }
 
@@ -154,9 +185,11 @@ actor LedgerWorker {
 
     private func outcome(of request: ValidationRequest) -> ValidationOutcome {
         if !request.executor.isRepeatable { unrepeatable.append(request.block.hash) }
-        // A mere proposal gets no such work before its header is checked.
-        if case .sealed = request.purpose { request.recoverSenders() }
-        return hosted.outcome(of: request)
+        // What a member has proposed to us, or a quorum has sealed. Suspects get no such work before their header is checked.
+        if request.accusation == nil { request.recoverSenders(knowing: board.signers) }
+        let outcome = hosted.outcome(of: request)
+        if case .invalid = outcome { writeHeld() }
+        return outcome
     }
 
     private func built(

@@ -73,7 +73,8 @@ struct RunningNode {
         let board = Board(chain: chain, head: disk.store.head.height, faults: disk.faults)
         func pool() throws -> StoreReaderPool {
             StoreReaderPool(
-                readers: try (0..<Crew.threadCount).map { _ in try disk.store.reader() }, rules: chain.rules
+                readers: try (0..<Crew.threadCount).map { _ in try disk.store.reader() }, rules: chain.rules,
+                signers: board.signers
             ) { log.error("the chain cannot be read: \($0)") }
         }
         let (readers, rpcReaders) = (try pool(), try pool())
@@ -99,7 +100,8 @@ struct RunningNode {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 4)
         let (hostLoop, ledgerLoop, voteLoop) = (group.next(), group.next(), group.next())
         let node = Node(
-            settings: nodeSettings(settings, chain: chain, key: key), scheme: P256(), memory: disk.memory)
+            settings: nodeSettings(settings, chain: chain, key: key),
+            scheme: P256(remembering: Host.rememberedSignatures), memory: disk.memory)
         // Opened on this thread; from here on each belongs to its worker alone.
         nonisolated(unsafe) let (store, voteLog) = (disk.store, disk.voteLog)
         let ledger = unsafe LedgerWorker(store: store, board: board, loop: ledgerLoop)
@@ -231,6 +233,7 @@ struct RunningNode {
             (configuration.webSocketHost, configuration.webSocketPort) = (webSocket.host, webSocket.port)
         }
         configuration.limits = settings.rpcLimits
+        configuration.signers = board.signers
         configuration.rhythm = BlockRhythm(
             blockTime: .milliseconds(settings.blockTimeMilliseconds),
             idlePeriod: .milliseconds(settings.idlePeriodMilliseconds))
@@ -246,7 +249,7 @@ struct RunningNode {
         }
         return try await RPCServer.start(
             configuration,
-            chain: StoredChain(chain: chain, readers: readers, head: { board.head }, rewindsSoFar: { board.rewinds }),
+            chain: StoredChain(chain: chain, readers: readers, board: board) { board.head },
             node: HostService(host: host, board: board, accounts: readers),
             events: board.events, testnet: settings.allowFaultInjection ? HostTestnet(host: host) : nil)
     }

@@ -11,6 +11,7 @@ import Validation
 final class StoreReaderPool: Sendable {
     private let readers: [StoreReader]
     private let rules: ChainRules?
+    private let signers: SignerMemo?
     private let report: @Sendable (StorageError) -> Void
     private let turn = Atomic<Int>(0)
 
@@ -18,9 +19,10 @@ final class StoreReaderPool: Sendable {
     ///   - rules: Say whose word counts for the sender of a transaction; nil: only its signature does.
     ///   - report: Told what went wrong where the answer has no room for it.
     init(
-        readers: [StoreReader], rules: ChainRules? = nil, report: @escaping @Sendable (StorageError) -> Void
+        readers: [StoreReader], rules: ChainRules? = nil, signers: SignerMemo? = nil,
+        report: @escaping @Sendable (StorageError) -> Void
     ) {
-        (self.rules, self.report) = (rules, report)
+        (self.rules, self.signers, self.report) = (rules, signers, report)
         precondition(!readers.isEmpty, "a pool has at least one reader")
         self.readers = readers
     }
@@ -57,7 +59,8 @@ final class StoreReaderPool: Sendable {
     func entries(for envelopes: [Bytes]) -> [OfferedTransaction?] {
         let sent = envelopes.map { envelope -> SentTransaction? in
             guard let transaction = try? Transaction(envelope: envelope),
-                let sender = try? rules.map({ try transaction.sender(under: $0) }) ?? transaction.recoverSender()
+                let sender = try? rules.map({ try transaction.sender(under: $0, knowing: signers) })
+                    ?? transaction.recoverSender()
             else { return nil }
             return SentTransaction(transaction, from: sender)
         }

@@ -11,15 +11,18 @@ import Validation
 struct StoredChain: FiledChain {
     let chain: ChainSpec
     let readers: StoreReaderPool
+    /// Nil where no node of ours writes the chain.
+    var board: Board?
     /// The newest block that this node shows.
     let head: @Sendable () -> Height
-    var rewindsSoFar: @Sendable () -> Rewinds = { Rewinds() }
 
     var headHeight: Height { head() }
-    var rewinds: Rewinds { rewindsSoFar() }
+    var rewinds: Rewinds { board?.rewinds ?? Rewinds() }
+    var atHand: [BlockAtHand] { board?.atHand ?? [] }
 
     func block(at height: Height) throws(ChainReadError) -> EthereumBlock? {
-        try read { (view) throws(StorageError) in try view.block(at: height) }.map { EthereumBlock($0) }
+        if let known = atHand.first(where: { $0.block.number == height }) { return EthereumBlock(known.block) }
+        return try read { (view) throws(StorageError) in try view.block(at: height) }.map { EthereumBlock($0) }
     }
 
     func header(at height: Height) throws(ChainReadError) -> EthereumHeader? {

@@ -7,15 +7,18 @@ import Primitives
 // their senders, and validation asks them as ever: it is there that a signature which gives none is found.
 extension ValidationRequest {
     /// Fewer are not worth waking a thread.
-    private static let signaturesMin: Int = 16
+    static let signaturesMin: Int = 16
 
     /// Uses all cores for this block, and leaves one at work on the next.
-    func recoverSenders() {
+    func recoverSenders(knowing memo: SignerMemo) {
         let unknown = block.transactions.filter { senders[$0.hash] == nil }
-        guard unknown.count >= Self.signaturesMin else { return }
+        guard unknown.count >= Self.signaturesMin else {
+            for transaction in unknown { _ = try? memo.sender(of: transaction) }
+            return
+        }
         // From the end: the thread that was left at work comes from the start.
         DispatchQueue.concurrentPerform(iterations: unknown.count) {
-            _ = try? unknown[unknown.count - 1 - $0].recoverSender()
+            _ = try? memo.sender(of: unknown[unknown.count - 1 - $0])
         }
         DispatchQueue.global().async { [upcoming] in
             for transaction in upcoming { _ = try? transaction.recoverSender() }

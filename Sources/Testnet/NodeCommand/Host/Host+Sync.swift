@@ -1,0 +1,50 @@
+import Chain
+import Crypto
+import NIOCore
+import Node
+import Primitives
+
+// Blocks that were asked for pass by the crew first, which checks their signatures while earlier ones are executed. It decides
+// nothing: the node checks all as ever, and finds the answers remembered.
+extension Host {
+    /// The seals of one answer, by the largest committee.
+    static let rememberedSignatures: Int = 24 * Message.blocksMax
+
+    func receive(_ frame: Bytes, from number: PeerNumber) {
+        guard !isLookingAhead, node.awaitsBlocks(from: number), Message.holdsBlocks(frame) else {
+            return handle(.received(frame, from: number))
+        }
+        isLookingAhead = true
+        let (council, eras, scheme) = (node.council(at: node.tail.height + 1), node.eras, node.scheme)
+        crew.run {
+            let message = try? Message(decoding: frame)
+            if case .blocks(let blocks) = message {
+                _ = blocks.allSatisfy { $0.checkSignatures(by: council, eras, scheme) }
+            }
+            self.loop.execute {
+                self.assumeIsolated { host in
+                    host.isLookingAhead = false
+                    // Blocks that the chain has left meanwhile are no fault of the peer's.
+                    guard host.node.eras.identity == eras.identity else { return }
+                    host.handle(message.map { .heard($0, from: number) } ?? .received(frame, from: number))
+                }
+            }
+        }
+    }
+}
+
+extension CertifiedBlock {
+    /// - Returns: Whether the next block is worth a look: the first forged seal ends the work.
+    fileprivate func checkSignatures(by council: Council, _ eras: Eras, _ scheme: P256) -> Bool {
+        let digest = certificate.commit.digest(chain: eras.identity(at: block.number))
+        for seal in certificate.seals {
+            guard let key = council.member(seal.validator)?.publicKey else { continue }
+            guard scheme.verify(seal.signature, of: digest, by: key) else { return false }
+        }
+        // Larger blocks get all cores when their turn comes.
+        if block.transactions.count < ValidationRequest.signaturesMin {
+            for transaction in block.transactions { _ = try? transaction.recoverSender() }
+        }
+        return true
+    }
+}
