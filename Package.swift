@@ -13,10 +13,12 @@ let basics: [Target] = [
     library("CSecp256k1", "libsecp256k1", apt: "libsecp256k1-dev", brew: "secp256k1"),
     library("CSQLite", "sqlite3", apt: "libsqlite3-dev", brew: "sqlite"),
     library("CZlib", "zlib", apt: "zlib1g-dev", brew: "zlib"),
+    .systemLibrary(name: "CMachine"),
     pure("Primitives"),
     pure("Journals", uses: ["Primitives"]),
     pure("Compression", uses: ["CZlib", "Primitives"]),
-    pure("Crypto", uses: ["COpenSSL", "CSecp256k1", "Primitives"]),
+    pure("Keccak"),
+    pure("Crypto", uses: ["COpenSSL", "CSecp256k1", "CMachine", "Primitives", "Keccak"]),
     pure("Trie", uses: ["Primitives", "Crypto"]),
     pure("Curves", uses: ["Primitives"]),
 ]
@@ -92,11 +94,14 @@ let testnet: [Target] = [
             "Consensus", "Ranger", "Node", "Stewardship", "Lab", "Misconduct",
         ]),
     shell("Configuration", uses: ["Primitives", "Crypto", "Chain", "FaultProofs", "Lab"], plugins: ["EmbedFiles"]),
+    // Asks nodes by JSON-RPC: one call, or thousands a second.
+    shell(
+        "Client", uses: ["Primitives", "Compression", "Network", "RPC", "Configuration", .nio, .nioPosix, .nioHTTP1]),
     shell(
         "Testnet",
         uses: [
-            "Primitives", "Compression", "Crypto", "Chain", "FaultProofs", "Wasm", "SystemContracts", "Advocacy",
-            "Network", "RPC", "Lab", "Configuration", .nio, .nioPosix, .nioHTTP1,
+            "Primitives", "Crypto", "Chain", "FaultProofs", "Wasm", "SystemContracts", "Advocacy",
+            "Network", "Lab", "Configuration", "Client", .nioPosix,
         ]),
     program(
         "NodeCommand",
@@ -104,7 +109,7 @@ let testnet: [Target] = [
             "Primitives", "Journals", "Compression", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain",
             "Seals", "Calls", "FaultProofs", "Wasm", "SystemContracts", "Consensus", "Ranger", "Node", "Stewardship",
             "Network", "Storage", "RPC", "Follower", "Lab", "Misconduct",
-            "Simulator", "Configuration", "Testnet", .nio, .nioPosix, .logging, .arguments,
+            "Simulator", "Configuration", "Client", "Testnet", .nio, .nioPosix, .logging, .arguments,
         ]),
 ]
 
@@ -143,7 +148,7 @@ let trials: [Target] = [
         uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain", "Fixtures", .arguments]),
     program(
         "conversations", in: "Tests/Conversations",
-        uses: ["Primitives", "RPC", "Configuration", "Testnet", "Fixtures", .arguments]),
+        uses: ["Primitives", "RPC", "Configuration", "Client", "Testnet", "Fixtures", .arguments]),
     program(
         "fuzz", in: "Tests/Fuzz",
         uses: ["Primitives", "EVM", "FuzzCases", "CourtCases", "ProofCases", "RPCCases", .arguments],
@@ -163,7 +168,7 @@ let trials: [Target] = [
 
 let tests: [Target] = [
     tests("PrimitivesTests", uses: ["Primitives"]),
-    tests("CryptoTests", uses: ["Primitives", "Crypto"]),
+    tests("CryptoTests", uses: ["Primitives", "Keccak", "Crypto"]),
     tests("TrieTests", uses: ["Primitives", "Crypto", "Trie"]),
     tests("CurvesTests", uses: ["Primitives", "Curves"]),
     tests("EVMTests", uses: ["Primitives", "Crypto", "EVM", "FuzzCases"]),
@@ -241,7 +246,8 @@ let tests: [Target] = [
     tests(
         "TestnetTests",
         uses: [
-            "COpenSSL", "Primitives", "Crypto", "Chain", "Node", "Network", "RPC", "Lab", "Configuration", "Testnet",
+            "COpenSSL", "Primitives", "Crypto", "Chain", "Node", "Network", "RPC", "Lab", "Configuration", "Client",
+            "Testnet",
             .nio,
             .nioPosix, .nioHTTP1,
         ]),
@@ -250,7 +256,7 @@ let tests: [Target] = [
         uses: [
             "Primitives", "Compression", "Crypto", "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs",
             "SystemContracts",
-            "Node", "Storage", "RPC", "Misconduct", "Configuration", "Testnet", "NodeCommand", "SampleChain",
+            "Node", "Storage", "RPC", "Misconduct", "Configuration", "Client", "Testnet", "NodeCommand", "SampleChain",
             "RPCCases", .nio, .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
         ]),
     tests("TidyTests", uses: []),
@@ -290,12 +296,7 @@ func library(_ name: String, _ pkgConfig: String, apt: String, brew: String) -> 
 
 /// Decides in values. Only pure modules and C libraries that compute may stand below it.
 func pure(_ name: String, uses dependencies: [Target.Dependency] = []) -> Target {
-    // Tests spend most of their time in these few, which seldom change. Their assertions stay.
-    let isHot = ["Primitives", "Crypto", "Trie", "Curves", "Wasm"].contains(name)
-    // Its interpreter is generic, and file by file nothing is specialized.
-    let whole = name == "Wasm" ? ["-whole-module-optimization", "-num-threads", "1", "-disable-batch-mode"] : []
-    let optimized = SwiftSetting.unsafeFlags(["-O", "-assert-config", "Debug"] + whole, .when(configuration: .debug))
-    return .target(name: name, dependencies: dependencies, swiftSettings: .strict + (isHot ? [optimized] : []))
+    .target(name: name, dependencies: dependencies, swiftSettings: .strict + .tuning(of: name))
 }
 
 /// Acts on the world: sockets, files, processes, clocks.
@@ -303,13 +304,17 @@ func shell(
     _ name: String, uses dependencies: [Target.Dependency], plugins: [Target.PluginUsage] = [],
     excluding excluded: [String] = []
 ) -> Target {
-    .target(name: name, dependencies: dependencies, exclude: excluded, swiftSettings: .strict, plugins: plugins)
+    .target(
+        name: name, dependencies: dependencies, exclude: excluded, swiftSettings: .strict + .tuning(of: name),
+        plugins: plugins)
 }
 
 func program(
     _ name: String, in path: String? = nil, uses dependencies: [Target.Dependency], exclude: [String] = []
 ) -> Target {
-    .executableTarget(name: name, dependencies: dependencies, path: path, exclude: exclude, swiftSettings: .strict)
+    .executableTarget(
+        name: name, dependencies: dependencies, path: path, exclude: exclude, swiftSettings: .strict + .tuning(of: name)
+    )
 }
 
 /// Tests with their vectors: `Fixtures` comes by itself.
@@ -324,6 +329,34 @@ func folder(_ path: String, _ modules: [Target]) -> [Target] {
 }
 
 extension [SwiftSetting] {
+    /// What a module is compiled with for the sake of speed, its own or the build's.
+    static func tuning(of module: String) -> Self {
+        // Limbs that are written one by one and read as a vector have to wait for the cache, and whether LLVM joins them
+        // depends on the code around. Looking for such chances is also a tenth of the build.
+        var (always, debug, release): ([String], [String], [String]) = ([], [], [])
+        always += ["-Xllvm", "-slp-schedule-budget=0", "-Xllvm", "-slp-threshold=9999"]
+        // Tests spend most of their time in these few, which seldom change. Their assertions stay.
+        if ["Primitives", "Keccak", "Crypto", "Trie", "Curves", "Wasm"].contains(module) {
+            debug += ["-O", "-assert-config", "Debug"]
+        }
+        // Its interpreter is generic, and file by file nothing is specialized.
+        if module == "Wasm" { debug += ["-whole-module-optimization", "-num-threads", "1", "-disable-batch-mode"] }
+        // Each function begins a line of the cache, so its loops lie the same way wherever the linker puts it.
+        if ["Primitives", "Keccak", "EVM"].contains(module) { release += ["-Xllvm", "-align-all-functions=6"] }
+        if module == "EVM" { release += ["-Xllvm", "-combiner-store-merging=false"] }
+        // These wait for others, and optimizing would make their build four times as long.
+        if ["Lab", "Testnet"].contains(module) { release += ["-Onone"] }
+        // Little time is spent in these, and less code is compiled sooner.
+        if ["Configuration", "Follower", "Misconduct", "NodeCommand"].contains(module) { release += ["-Osize"] }
+        #if arch(x86_64)
+            if module == "Keccak" { always += ["-Xcc", "-mbmi", "-Xcc", "-mbmi2"] }
+        #endif
+        return [
+            .unsafeFlags(always + debug, .when(configuration: .debug)),
+            .unsafeFlags(always + release, .when(configuration: .release)),
+        ]
+    }
+
     static var strict: Self {
         [
             .treatAllWarnings(as: .error),

@@ -90,7 +90,8 @@ node_program=.build/release/node
 # products: another one would compile everything anew.
 build_product() {
     # A plan that was kept would link with the libraries of the call before.
-    local options=(-c release --disable-build-manifest-caching)
+    # Line numbers for a debugger would be a fifth of the build; backtraces and profiles name functions without them.
+    local options=(-c release --disable-build-manifest-caching -debug-info-format none)
     [ "$(uname -s)" = Darwin ] || options+=(--static-swift-stdlib)
     swift build "${options[@]}" --product "$@" >&2 || die "the build failed"
 }

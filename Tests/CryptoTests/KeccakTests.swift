@@ -1,7 +1,9 @@
-import Crypto
 import Fixtures
+import Keccak
 import Primitives
 import Testing
+
+@testable import Crypto
 
 @Suite
 struct `Keccak-256` {
@@ -12,6 +14,17 @@ struct `Keccak-256` {
     ])
     func `a text has the digest everybody knows`(text: String, digest: String) {
         #expect(keccak256(Bytes(text.utf8)).hex == digest)
+    }
+
+    @Test
+    func `a processor without instructions for bits comes to the same digest`() {
+        var state = KeccakState()
+        (state.y0.x0, state.y3.x1) = (1, 1 << 63)
+        state.permuteOnAnyProcessor()
+        let row = state.y0
+        #expect(
+            Hash32(row.x0.byteSwapped, row.x1.byteSwapped, row.x2.byteSwapped, row.x3.byteSwapped) == keccak256(Bytes())
+        )
     }
 
     @Test

@@ -1,4 +1,5 @@
 import Chain
+import Client
 import Configuration
 import Crypto
 import Foundation

@@ -4,6 +4,7 @@ import Node
 import Primitives
 import Testing
 
+@testable import Client
 @testable import Testnet
 
 struct `Load` {

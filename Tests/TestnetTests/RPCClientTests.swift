@@ -1,6 +1,7 @@
 import Configuration
 import Testing
 
+@testable import Client
 @testable import Testnet
 
 struct `The RPC client` {
@@ -80,7 +81,11 @@ struct `The RPC client` {
         #expect(silence.description.contains("within 200ms"))
         try await server.stop()
         for client in [client, impatient] { client.close() }
-        let gone = try await #require(throws: RPCClientError.self) { try await client.call("bye") }
-        #expect(gone.description.contains("cannot reach"))
+        // A child that another test is starting shares the listening socket for a moment.
+        var gone = ""
+        for _ in 0..<5 where !gone.contains("cannot reach") {
+            gone = try await #require(throws: RPCClientError.self) { try await client.call("bye") }.description
+        }
+        #expect(gone.contains("cannot reach"))
     }
 }

@@ -6,6 +6,7 @@ import RPC
 import Synchronization
 import Testing
 
+@testable import Client
 @testable import Testnet
 
 /// What other people's nodes, proxies and providers do that our own nodes do not.

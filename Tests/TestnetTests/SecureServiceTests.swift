@@ -5,6 +5,7 @@ import NIOHTTP1
 import Primitives
 import Testing
 
+@testable import Client
 @testable import Testnet
 
 /// https, against a server with a certificate that the test has made.

@@ -17,7 +17,9 @@ struct PackageLayout {
     }
 
     /// The ways in which Package.swift declares a module.
-    private static let declarations = ["pure(", "shell(", "program(", "tests(", "library(", ".target("]
+    private static let declarations = [
+        "pure(", "shell(", "program(", "tests(", "library(", ".systemLibrary(", ".target(",
+    ]
 
     let modules: [Module]
     /// Names of products of other packages, in the order in which Package.swift declares them.
@@ -78,7 +80,7 @@ struct PackageLayout {
     }
 
     /// Libraries of the system that only compute.
-    private static let computingLibraries: Set<String> = ["COpenSSL", "CSecp256k1", "CZlib"]
+    private static let computingLibraries: Set<String> = ["COpenSSL", "CSecp256k1", "CZlib", "CMachine"]
 
     func violation(_ module: Module, _ reason: String) -> Violation {
         Violation(path: "Package.swift", line: module.line, reason: "\(module.name) \(reason)")

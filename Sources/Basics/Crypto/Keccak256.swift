@@ -1,3 +1,5 @@
+import CMachine
+import Keccak
 public import Primitives
 
 /// Keccak-256 as Ethereum uses it: rate 136 bytes and the original padding byte 0x01, not SHA-3's 0x06.
@@ -62,6 +64,16 @@ private let paddingStart: UInt64 = 1
 private let paddingEnd: UInt64 = 1 << 63
 
 extension KeccakState {
+    static let hasBitInstructions: Bool = firetower_has_bit_instructions()
+
+    @inline(__always)
+    fileprivate mutating func permute() {
+        if Self.hasBitInstructions { permuteWithBitInstructions() } else { permuteOnAnyProcessor() }
+    }
+
+    @inline(never)
+    mutating func permuteOnAnyProcessor() { runRounds() }
+
     /// XORs the first `count` lanes of the state with the bytes at `offset`.
     fileprivate mutating func absorb(lanes count: Int, of bytes: UnsafeRawBufferPointer, from offset: Int) {
         unsafe withUnsafeMutableBytes(of: &self) { state in

@@ -34,3 +34,29 @@ extension Duration {
         return milliseconds.isMultiple(of: 1000) ? "\(milliseconds / 1000)s" : "\(milliseconds)ms"
     }
 }
+
+extension Duration {
+    /// Seconds with so many decimal digits, rounded half up.
+    public func seconds(digits: Int) -> String {
+        Self.decimal(inSeconds, digits: digits)
+    }
+
+    public var inSeconds: Double {
+        let (seconds, attoseconds) = components
+        return Double(seconds) + Double(attoseconds) / 1e18
+    }
+
+    public var inMilliseconds: Double { inSeconds * 1000 }
+
+    /// `value` with so many decimal digits.
+    public static func decimal(_ value: Double, digits: Int) -> String {
+        guard value.isFinite else { return "-" }
+        var scale: Int64 = 1
+        for _ in 0..<digits { scale *= 10 }
+        let scaled = Int64((abs(value) * Double(scale)).rounded())
+        let sign = value < 0 && scaled > 0 ? "-" : ""
+        guard digits > 0 else { return "\(sign)\(scaled)" }
+        let fraction = String(scaled % scale)
+        return "\(sign)\(scaled / scale)." + String(repeating: "0", count: digits - fraction.count) + fraction
+    }
+}

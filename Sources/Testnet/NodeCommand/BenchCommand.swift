@@ -1,4 +1,5 @@
 import ArgumentParser
+import Client
 import Configuration
 import Testnet
 
@@ -19,6 +20,8 @@ struct BenchCommand: AsyncParsableCommand {
     var basePort = Bench.basePortDefault
     @Option(name: .customLong("dir"), help: "A folder that does not exist yet, on the disk to measure.")
     var directory = ".bench"
+    @Option(help: "Instead, measure with 10,000 accounts, ten times as many, and so on up to this number.")
+    var accounts: Int?
     @OptionGroup var program: ExecutableOptions
 
     func validate() throws {
@@ -28,15 +31,20 @@ struct BenchCommand: AsyncParsableCommand {
         guard (1...100_000).contains(probes) else {
             throw ValidationError("--probes: expected 1 to 100000, found \(probes)")
         }
+        if let accounts, !(Bench.accountsMin...LoadOptions.transactionsMax).contains(accounts) {
+            throw ValidationError(
+                "--accounts: expected \(Bench.accountsMin) to \(LoadOptions.transactionsMax), found \(accounts)")
+        }
         guard (1024...TestnetManifest.basePortMax).contains(basePort) else {
             throw ValidationError("--base-port: expected 1024 to \(TestnetManifest.basePortMax), found \(basePort)")
         }
     }
 
     func run() async throws {
-        let bench = Bench(
+        var bench = Bench(
             NetworkFolder(directory), executable: try program.path(), basePort: basePort,
             loadDuration: .seconds(seconds), probes: probes)
+        bench.accountsMax = accounts
         try await bench.run { say($0) }
     }
 }

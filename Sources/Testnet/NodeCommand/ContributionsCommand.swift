@@ -1,7 +1,7 @@
 import ArgumentParser
 import Chain
 import Configuration
-import Foundation
+import FoundationEssentials
 import Primitives
 import Stewardship
 import Storage

@@ -1,6 +1,6 @@
 import ArgumentParser
 import Configuration
-import Foundation
+import FoundationEssentials
 import Testnet
 
 struct DemoCommand: AsyncParsableCommand {
@@ -32,7 +32,8 @@ struct DemoCommand: AsyncParsableCommand {
     @OptionGroup var program: ExecutableOptions
 
     func run() async throws {
-        let folder = NetworkFolder("\(NSTemporaryDirectory())/firetower-demo-\(UUID().uuidString.prefix(8))")
+        let folder = NetworkFolder(
+            "\(FileManager.default.temporaryDirectory.path)/firetower-demo-\(UUID().uuidString.prefix(8))")
         let executable = try program.path()
         let (story, port) = (story, basePort)
         do {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Chain
+import Client
 import Configuration
 import FaultProofs
 import Misconduct

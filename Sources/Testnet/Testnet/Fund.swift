@@ -1,4 +1,5 @@
 internal import Chain
+internal import Client
 internal import Configuration
 public import Primitives
 

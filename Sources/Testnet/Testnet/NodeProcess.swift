@@ -1,3 +1,4 @@
+internal import Client
 internal import Configuration
 
 #if canImport(Glibc)
@@ -118,7 +119,7 @@ public struct NodeProcess: Sendable {
         let end = clock.now + deadline
         while identity.state != .stopped {
             guard clock.now < end else { return false }
-            await Testnet.pause(.milliseconds(20))
+            await Client.pause(.milliseconds(20))
         }
         return true
     }

@@ -1,3 +1,4 @@
+internal import Client
 public import Configuration
 internal import Crypto
 public import Primitives

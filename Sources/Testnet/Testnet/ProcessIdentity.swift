@@ -83,6 +83,8 @@ public struct ProcessMemory: Sendable {
     public let resident: UInt64
     /// Proportional bytes: shared pages divided among those who share them; nil where the system does not say.
     public let proportional: UInt64?
+    /// Resident bytes that are in no file: what one process more takes, since all share the program and its libraries.
+    public let own: UInt64
 
     /// nil where the system does not say (it is read from /proc).
     public init?(of id: Int32) {
@@ -90,6 +92,7 @@ public struct ProcessMemory: Sendable {
             let resident = Self.kilobytes("VmRSS:", in: status)
         else { return nil }
         self.resident = resident << 10
+        own = (Self.kilobytes("RssAnon:", in: status) ?? resident) << 10
         let rollup = (try? SettingsFile.read("/proc/\(id)/smaps_rollup")) ?? []
         proportional = Self.kilobytes("Pss:", in: rollup).map { $0 << 10 }
     }

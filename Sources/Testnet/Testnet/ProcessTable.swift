@@ -38,6 +38,17 @@ enum ProcessTable {
         return fields.count > 19 ? fields : nil
     }
 
+    /// How long all its threads have run; nil where the system does not say.
+    static func processorTime(of process: Int32) -> Duration? {
+        #if canImport(Glibc)
+            var (clock, time) = (clockid_t(), timespec())
+            if unsafe clock_getcpuclockid(process, &clock) == 0, unsafe clock_gettime(clock, &time) == 0 {
+                return Duration(time)
+            }
+        #endif
+        return nil
+    }
+
     /// Who has the socket with this inode open. Children inherit what their parent has open: then it is the parent.
     static func owner(ofSocket inode: String) -> Int32? {
         guard inode != "0" else { return nil }

@@ -1,3 +1,4 @@
+internal import Client
 internal import Configuration
 internal import Primitives
 
@@ -79,15 +80,6 @@ extension LocalNetwork {
 }
 
 extension RPCClient {
-    /// The number of the node's latest block.
-    func height() async throws(RPCClientError) -> Height {
-        let answer = try await call("eth_blockNumber")
-        guard let height = answer.unsigned else {
-            throw .malformed(endpoint, reason: "eth_blockNumber gave \(answer.summary)")
-        }
-        return height
-    }
-
     /// The newest sealed block that a node has seen: beyond its head, if it has refused a block.
     func followedHeight() async throws(RPCClientError) -> Height {
         let answer = try await call("ranger_status")

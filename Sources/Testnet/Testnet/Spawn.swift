@@ -1,3 +1,5 @@
+internal import Client
+
 #if canImport(FoundationEssentials)
     internal import FoundationEssentials
 #else

@@ -135,9 +135,3 @@ enum System {
         return (Int(size.ws_col), Int(size.ws_row))
     }
 }
-
-/// Waits. The launcher polls processes and sockets that cannot call back; every caller has a deadline.
-func pause(_ duration: Duration) async {
-    // A cancelled wait ends early, which is what its caller wants then.
-    try? await Task.sleep(for: duration)
-}

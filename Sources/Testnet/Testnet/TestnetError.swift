@@ -1,3 +1,4 @@
+public import Client
 public import Configuration
 
 /// Why a command on a local network failed. The text names the node and shows its last log lines.

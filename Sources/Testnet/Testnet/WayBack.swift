@@ -1,3 +1,4 @@
+internal import Client
 internal import Configuration
 public import Primitives
 

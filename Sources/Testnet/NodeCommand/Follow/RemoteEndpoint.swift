@@ -1,3 +1,4 @@
+import Client
 import Follower
 import Primitives
 import Testnet

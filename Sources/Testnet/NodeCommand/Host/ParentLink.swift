@@ -1,4 +1,5 @@
 import Chain
+import Client
 import Crypto
 import Logging
 import Node

@@ -16,7 +16,7 @@ struct Family: Sendable {
     private(set) var child: World
     private var generator: SeededGenerator
     private let couriers: [Courier]
-    private var clients: [Client]
+    private var clients: [Traveller]
     private var now: Duration = .zero
     private(set) var violation: Oracle.Violation?
     /// What people and couriers did, line by line.
@@ -52,7 +52,7 @@ struct Family: Sendable {
         (parent.keepsTrace, child.keepsTrace) = (keepsTrace, keepsTrace)
         (parent.keepsNotes, child.keepsNotes) = (false, false)
         couriers = (0..<2).map { Courier(key: SimulatedNetwork.rangerAccount(101 + $0), isClumsy: $0 == 1) }
-        clients = (0..<SimulatedNetwork.walletCount).map { Client(wallet: $0) }
+        clients = (0..<SimulatedNetwork.walletCount).map { Traveller(wallet: $0) }
     }
 
     /// Runs until all that was sent has come, and everybody's money was counted.
@@ -226,7 +226,7 @@ struct Family: Sendable {
 }
 
 /// Somebody with money on two chains. What he sends he hands in again until it is in a block.
-private struct Client: Sendable {
+private struct Traveller: Sendable {
     let wallet: Int
     let key: AccountKey
     /// By chain, in the order of nonces.

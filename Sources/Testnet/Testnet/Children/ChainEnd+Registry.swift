@@ -1,4 +1,5 @@
 public import Chain
+public import Client
 internal import Configuration
 internal import Crypto
 internal import FaultProofs

@@ -1,4 +1,5 @@
 internal import Chain
+public import Client
 internal import Configuration
 public import Crypto
 internal import Primitives

@@ -1,4 +1,5 @@
 public import Chain
+internal import Client
 internal import Configuration
 public import Primitives
 internal import Synchronization

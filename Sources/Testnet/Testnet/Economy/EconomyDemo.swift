@@ -1,4 +1,5 @@
 internal import Chain
+internal import Client
 public import Configuration
 internal import Crypto
 internal import Primitives

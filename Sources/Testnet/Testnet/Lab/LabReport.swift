@@ -1,3 +1,4 @@
+internal import Client
 public import Configuration
 public import Lab
 import Primitives

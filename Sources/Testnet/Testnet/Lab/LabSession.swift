@@ -1,3 +1,4 @@
+internal import Configuration
 public import Lab
 internal import Primitives
 internal import Synchronization

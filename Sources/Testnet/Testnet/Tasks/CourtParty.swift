@@ -1,4 +1,5 @@
 internal import Chain
+public import Client
 public import Crypto
 public import Primitives
 

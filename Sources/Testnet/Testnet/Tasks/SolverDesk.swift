@@ -1,5 +1,6 @@
 internal import Advocacy
 internal import Chain
+internal import Configuration
 internal import Dispatch
 internal import Primitives
 internal import SystemContracts

@@ -1,5 +1,6 @@
 internal import Advocacy
 internal import Chain
+public import Client
 internal import Configuration
 internal import Crypto
 public import Primitives

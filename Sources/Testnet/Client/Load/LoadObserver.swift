@@ -1,23 +1,22 @@
 internal import Configuration
-internal import Primitives
-
-#if canImport(FoundationEssentials)
-    internal import FoundationEssentials
-#else
-    internal import Foundation
-#endif
+package import Primitives
+internal import RPC
 
 /// Follows the blocks of one node and notes when transactions that were sent to others appear there.
-struct LoadObserver: Sendable {
-    let client: RPCClient
+package struct LoadObserver: Sendable {
+    package let client: RPCClient
     let ledger: LoadLedger
     /// Between two looks at the node's head: the resolution of the latencies.
     let interval: Duration
     /// Whether this observer is responsible for a transaction.
     let counts: @Sendable (Int) -> Bool
 
+    package init(client: RPCClient, ledger: LoadLedger, interval: Duration, counts: @escaping @Sendable (Int) -> Bool) {
+        (self.client, self.ledger, self.interval, self.counts) = (client, ledger, interval, counts)
+    }
+
     /// Follows from the block after `height` until cancelled. A node that does not answer is asked again.
-    func run(after height: Height) async {
+    package func run(after height: Height) async {
         var seen = height
         while !Task.isCancelled {
             do throws(RPCClientError) {
@@ -43,18 +42,11 @@ struct LoadObserver: Sendable {
 
     private static let blocksReadAgain: Height = 16
 
-    private struct Answer: Decodable {
-        struct Block: Decodable { let transactions: [String] }
-        let result: Block?
-    }
-
     private func transactions(of height: Height) async throws(RPCClientError) -> [Hash32] {
-        let call =
-            "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"eth_getBlockByNumber\",\"params\":[\"\(height.quantity)\",false]}"
-        let bytes = try await client.post(Array(call.utf8))
-        guard let answer = try? JSONDecoder().decode(Answer.self, from: Data(bytes)), let block = answer.result else {
+        let block = try await client.answer(to: RPCRequest("eth_getBlockByNumber", .string(height.quantity), false))
+        guard let hashes = block["transactions"]?.array else {
             throw .malformed(client.endpoint, reason: "block \(height) has no list of transactions")
         }
-        return block.transactions.compactMap { try? Hash32(hex: $0) }
+        return hashes.compactMap { try? Hash32(hex: $0.string ?? "") }
     }
 }

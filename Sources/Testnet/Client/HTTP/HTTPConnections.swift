@@ -4,6 +4,12 @@ internal import NIOPosix
 internal import Network
 internal import Primitives
 
+#if canImport(Glibc)
+    internal import Glibc
+#else
+    internal import Darwin
+#endif
+
 /// The connections of one client to its server, and the exchanges that wait for one. Used on one event loop.
 ///
 /// Exchanges go out in the order in which they came. A connection opens when there is need of one and stays for the
@@ -142,7 +148,7 @@ final class HTTPConnections {
         switch error {
         case let error as NIOConnectionError:
             error.connectionErrors.first.map { reason($0.error) } ?? "the name \(error.host) is not known"
-        case let error as IOError: systemReason(error.errnoCode)
+        case let error as IOError: unsafe String(cString: strerror(error.errnoCode))
         default: "\(error)"
         }
     }

@@ -1,4 +1,3 @@
-internal import Chain
 public import Primitives
 
 /// What traffic to send.
@@ -31,6 +30,10 @@ public struct LoadOptions: Sendable {
 
     /// For `Kind.call`.
     public var call: Call?
+    /// Numbers of made-up accounts that get the coin in turn, so that the state grows; nil: the senders pay each other.
+    public var strangers: Range<Int>?
+    /// The load ends after about so many, whatever time is left.
+    public var countMax: Int = Self.transactionsMax
 
     public init(
         transfersPerSecond: Double? = 500, duration: Duration = .seconds(30), kind: Kind = .transfer,
@@ -52,5 +55,5 @@ public struct LoadOptions: Sendable {
     /// After the last one was sent, blocks have this long to take the rest.
     public static let drainDeadline = Duration.seconds(30)
     /// What a node that has failed may have lost is sent again so often.
-    static let repetitionPeriod = Duration.seconds(2)
+    package static let repetitionPeriod = Duration.seconds(2)
 }

@@ -1,3 +1,5 @@
+internal import Configuration
+
 /// Durations, sorted, to be asked for percentiles.
 public struct Percentiles: Sendable {
     private let sorted: [Duration]

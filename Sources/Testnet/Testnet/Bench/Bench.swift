@@ -1,3 +1,4 @@
+internal import Client
 internal import Configuration
 internal import Primitives
 
@@ -11,6 +12,8 @@ public struct Bench: Sendable {
     public let loadDuration: Duration
     /// Transfers sent one by one for the latency.
     public let probes: Int
+    /// Measures nothing but how a network does with 10,000 accounts, ten times as many, and so on up to this.
+    public var accountsMax: Int?
 
     public init(
         _ folder: NetworkFolder, executable: String, basePort: Int, loadDuration: Duration, probes: Int
@@ -24,8 +27,9 @@ public struct Bench: Sendable {
 
     /// The default of tests would meet a network that runs already.
     public static let basePortDefault = 18_545
-    /// Idle time before memory is read.
-    private static let rest = Duration.seconds(5)
+    public static let accountsMin: Int = 10_000
+    /// Idle time in which the processor's is counted, and after which memory is read.
+    private static let rest = Duration.seconds(10)
     /// The usual 60,000,000 hold 2,857 transfers: that would be measured, and not the nodes.
     private static let gasLimit: Gas = 600_000_000
     private static let syncDeadline = Duration.seconds(600)
@@ -39,8 +43,12 @@ public struct Bench: Sendable {
         let machine = MeasuredMachine(directory: folder.path)
         for line in machine.lines { report(line) }
         do throws(TestnetError) {
-            try await measureThroughput(on: machine, report)
-            try await measureLatency(report)
+            if let accountsMax {
+                try await measureGrowth(to: accountsMax, on: machine, report)
+            } else {
+                try await measureLatency(on: machine, report)
+                try await measureThroughput(on: machine, report)
+            }
         } catch {
             // The logs stay for a look.
             report("left for a look: \(folder.path)")
@@ -98,21 +106,27 @@ public struct Bench: Sendable {
             for line in load.lines { report("  \(line)") }
             return load
         }
-        func share(_ rate: Double, nodes: Int) -> String {
-            let limit = machine.recoveries / Double(nodes)
-            return "\(Int(100 * rate / limit)) % of the \(Int(limit)) that recovering senders alone allows"
-        }
         try await using(network) { () throws(TestnetError) in
-            await pause(Self.rest)
-            for line in Self.memory(network) { report(line) }
+            for line in await Self.atRest(network) { report(line) }
             let before = try await Snapshot(network)
-            let full = try await load("transfers at 4 council nodes and a ranger, block time 1s", .transfer)
-            report("  that is   \(share(full.transfersPerSecond, nodes: network.record.nodes.count))")
+            var (included, rate) = (0, 0.0)
+            let full = try await machine.share(nodes: network.record.nodes.count) { () throws(TestnetError) in
+                let load = try await load("transfers at 4 council nodes and a ranger, block time 1s", .transfer)
+                (included, rate) = (load.included, load.transfersPerSecond)
+                return rate
+            }
+            report("  that is   \(full)")
             for line in try await Snapshot(network).growth(since: before) { report(line) }
-            let rate = try await Double(full.included) / sync(network).seconds
-            report("sync of these blocks, start included: \(Int(rate)) transfers/s, \(share(rate, nodes: 1))")
-            _ = try await load("at 70 % of that load", .transfer, at: 0.7 * full.transfersPerSecond)
-            _ = try await load("transfers of a token", .erc20)
+            let synced = try await machine.share(nodes: 1) { () throws(TestnetError) in
+                try await Double(included) / sync(network).seconds
+            }
+            report("sync of these blocks, start included: \(synced)")
+            _ = try await load("at 70 % of that load", .transfer, at: 0.7 * rate)
+            report("  the least is half a block time at p50, a whole one at p99")
+            let tokens = try await machine.share(nodes: network.record.nodes.count) { () throws(TestnetError) in
+                try await load("transfers of a token", .erc20).transfersPerSecond
+            }
+            report("  that is   \(tokens)")
         }
     }
 
@@ -128,11 +142,18 @@ public struct Bench: Sendable {
         let start = clock.now
         let identity = try network.process(ranger).start(executable: executable)
         try await Readiness(network: network).wait(for: ranger, identity, height: height, within: Self.syncDeadline)
+        // Clients are told of a block once it is on disk.
+        let client = network.client(ranger)
+        while (try? await client.height()) ?? 0 < height, clock.now - start < Self.syncDeadline {
+            await pause(.milliseconds(2))
+        }
         return (height, (clock.now - start).inSeconds)
     }
 
     /// Four council nodes as fast as they go, hardly any load: latency, and sync of small blocks.
-    private func measureLatency(_ report: @Sendable @escaping (String) -> Void) async throws(TestnetError) {
+    private func measureLatency(on machine: MeasuredMachine, _ report: @Sendable @escaping (String) -> Void)
+        async throws(TestnetError)
+    {
         let network = try await up("latency", rangers: 1, blockTime: .zero, report)
         try await using(network) { () throws(TestnetError) in
             _ = try await network.stop(network.record.node("rn1"))
@@ -140,23 +161,75 @@ public struct Bench: Sendable {
                 network: network, from: try network.record.node("cn1"), to: try network.record.node("cn3"))
             let latencies = try await probe.run(count: probes)
             report("send to receipt at another node, block time 0: \(latencies.summary) (\(latencies.count) transfers)")
-            let load = try await Load(network, LoadOptions(transfersPerSecond: 200, duration: loadDuration)).run { _ in
+            // Each of four checks a proposal, four prepares, and the three commits of a quorum.
+            let least =
+                3 * (machine.sync?.value(at: 50)?.inSeconds ?? 0) + 32 / machine.voteChecks + 4 / machine.recoveries
+            report("  three durable votes and the signatures alone take \(Duration.decimal(1e3 * least, digits: 1)) ms")
+            var transfers = probes
+            // Twice, to show whether a longer chain is slower.
+            for _ in 0..<2 {
+                transfers += try await Load(network, LoadOptions(transfersPerSecond: 200, duration: loadDuration)).run {
+                    _ in
+                }.included
+                let (height, seconds) = try await sync(network)
+                let limit = 1 / (3 / machine.voteChecks + Double(transfers) / Double(height) / machine.recoveries)
+                let rate = Double(height) / seconds
+                report(
+                    "sync of \(height) blocks with \(transfers) transfers, start included: \(Int(rate)) blocks/s, "
+                        + "\(Int(100 * rate / limit)) % of the \(Int(limit)) that their signatures alone allow")
+                _ = try await network.stop(network.record.node("rn1"))
             }
-            let (height, seconds) = try await sync(network)
-            report(
-                "sync of \(height) blocks with \(load.included + probes) transfers, start included: "
-                    + "\(Int(Double(height) / seconds)) blocks/s")
         }
     }
 
-    private static func memory(_ network: LocalNetwork) -> [String] {
-        network.record.nodes.map { node in
-            guard let id = network.process(node).identity?.id, let memory = ProcessMemory(of: id) else {
-                return "memory of \(node.name) at rest: not measured"
+    /// Transfers make the accounts, and then go to one after another: the worst for every cache.
+    private func measureGrowth(
+        to accountsMax: Int, on machine: MeasuredMachine, _ report: @Sendable @escaping (String) -> Void
+    ) async throws(TestnetError) {
+        let network = try await up("growth", rangers: 1, blockTime: .seconds(1), report)
+        try await using(network) { () throws(TestnetError) in
+            var made = 0
+            while made < accountsMax {
+                let wanted = min(max(Self.accountsMin, 10 * made), accountsMax)
+                var making = LoadOptions(transfersPerSecond: nil, duration: .settingMax)
+                (making.strangers, making.countMax) = (made..<wanted, wanted - made)
+                let first = try await Load(network, making).run { _ in }
+                guard first.included >= wanted - made else {
+                    throw .operation("cannot make \(wanted) accounts", reason: first.lines.joined(separator: "; "))
+                }
+                made = wanted
+                var options = LoadOptions(transfersPerSecond: nil, duration: loadDuration)
+                options.strangers = 0..<made
+                let share = try await machine.share(nodes: network.record.nodes.count) { () throws(TestnetError) in
+                    try await Load(network, options).run { _ in }.transfersPerSecond
+                }
+                report("\(made) accounts: \(share)")
+                report(
+                    "  memory of cn1: \(Self.memory(of: network.process(try network.record.node("cn1")).identity?.id))")
+                report("  disk of cn1: \(Self.megabytes(try await Snapshot(network).diskBytes))")
             }
-            let proportional = memory.proportional.map { ", proportional \(megabytes($0))" } ?? ""
-            return "memory of \(node.name) at rest: resident \(megabytes(memory.resident))\(proportional)"
         }
+    }
+
+    private static func atRest(_ network: LocalNetwork) async -> [String] {
+        let processes = network.record.nodes.map { network.process($0).identity?.id }
+        // Not while they are still finding each other.
+        await pause(.seconds(2))
+        let before = processes.map { $0.flatMap(ProcessTable.processorTime) }
+        await pause(rest)
+        return processes.indices.map { index in
+            var line = "memory of \(network.record.nodes[index].name) at rest: \(memory(of: processes[index]))"
+            if let start = before[index], let end = processes[index].flatMap(ProcessTable.processorTime) {
+                line += "; \(Duration.decimal(100 * ((end - start) / rest), digits: 2)) % of a core"
+            }
+            return line
+        }
+    }
+
+    private static func memory(of process: Int32?) -> String {
+        guard let memory = process.flatMap(ProcessMemory.init(of:)) else { return "not measured" }
+        let proportional = memory.proportional.map { ", proportional \(megabytes($0))" } ?? ""
+        return "resident \(megabytes(memory.resident))\(proportional), its own \(megabytes(memory.own))"
     }
 
     private static func megabytes(_ bytes: UInt64) -> String {

@@ -1,4 +1,5 @@
 internal import Chain
+public import Client
 internal import Configuration
 internal import Crypto
 internal import Primitives
@@ -45,7 +46,7 @@ public struct Load: Sendable {
         report("signing \(each * senderCount) transfers")
         let plan = LoadPlan(
             chainID: network.record.chainID, token: token, call: options.call, feePayers: payers, receivers: receivers,
-            each: each, feeCap: feeCap, gas: gas)
+            each: each, feeCap: feeCap, gas: gas, strangers: options.strangers)
         let lists = try await signed(senders, plan)
         let head = try await accounts.height()
         var outcome = try await measure(lists, targets, client, report)
@@ -129,7 +130,7 @@ public struct Load: Sendable {
     /// How many to sign ahead.
     private var plannedCount: Int {
         let rate = options.transfersPerSecond ?? Self.highestRate
-        return min(LoadOptions.transactionsMax, Int((rate * options.duration.inSeconds).rounded(.up)))
+        return min(options.countMax, Int((rate * options.duration.inSeconds).rounded(.up)))
     }
 
     /// More than any network on one machine takes: what is signed must not run out before time does.
@@ -139,7 +140,8 @@ public struct Load: Sendable {
         try await together(Array(senders.indices)) { index throws(TestnetError) in
             let sender = senders[index]
             return try (0..<UInt64(plan.each)).map { (step) throws(TestnetError) in
-                let transaction = try plan.transaction(by: sender.key, at: index, nonce: sender.nonce + step)
+                let transaction = try plan.transaction(
+                    by: sender.key, at: index, nonce: sender.nonce + step, step: Int(step))
                 return Signed(envelope: transaction.envelope, hash: transaction.hash)
             }
         }
@@ -181,7 +183,8 @@ public struct Load: Sendable {
         let senders = targets.indices.map { target in
             LoadSender(
                 clients: (targets[target...] + targets[..<target]).map { network.client($0) }, envelopes: envelopes,
-                ledger: ledger, transfersPerSecond: options.transfersPerSecond.map { $0 / Double(targetCount) })
+                ledger: ledger, transfersPerSecond: options.transfersPerSecond.map { $0 / Double(targetCount) },
+                interval: pollInterval)
         }
         await withTaskGroup(of: Void.self) { group in
             for (sender, queue) in zip(senders, queues) {

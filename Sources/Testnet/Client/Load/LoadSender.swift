@@ -1,15 +1,15 @@
 internal import Configuration
-internal import Primitives
+package import Primitives
 
 /// Transactions of several senders in the order of their nonces, to be sent to one node.
-struct LoadQueue: Sendable {
+package struct LoadQueue: Sendable {
     /// Indexes into the load's transactions, one list a sender, ascending nonces.
     private let lists: [[Int]]
     private var next: [Int]
     private var turn = 0
     private(set) var remaining: Int
 
-    init(_ lists: [[Int]]) {
+    package init(_ lists: [[Int]]) {
         self.lists = lists
         next = [Int](repeating: 0, count: lists.count)
         remaining = lists.reduce(0) { $0 + $1.count }
@@ -55,26 +55,40 @@ struct LoadQueue: Sendable {
 }
 
 /// Sends one node's share of a load over one connection, one request after another.
-struct LoadSender: Sendable {
+package struct LoadSender: Sendable {
     /// The node itself, then those to turn to where it does not answer.
-    let clients: [RPCClient]
+    package let clients: [RPCClient]
     let envelopes: [Bytes]
     let ledger: LoadLedger
     /// For this node; nil sends as fast as blocks take it. Either way few enough of the whole load are outstanding.
     let transfersPerSecond: Double?
+    /// Between two requests at a given rate: one for each transaction would cost more than the transaction.
+    let interval: Duration
+
+    package init(
+        clients: [RPCClient], envelopes: [Bytes], ledger: LoadLedger, transfersPerSecond: Double?,
+        interval: Duration = .milliseconds(2)
+    ) {
+        (self.clients, self.envelopes, self.ledger) = (clients, envelopes, ledger)
+        (self.transfersPerSecond, self.interval) = (transfersPerSecond, interval)
+    }
 
     /// After a refusal for want of room, and while enough is outstanding.
     private static let breath = Duration.milliseconds(10)
 
-    func run(_ queue: LoadQueue, from start: ContinuousClock.Instant, until end: ContinuousClock.Instant) async {
+    package func run(_ queue: LoadQueue, from start: ContinuousClock.Instant, until end: ContinuousClock.Instant) async
+    {
         var queue = queue
         let clock = ContinuousClock()
         var taken = 0
         var turn = 0
-        while queue.remaining > 0, clock.now < end, !Task.isCancelled {
+        // Once more at the end, for what has become due since the last request.
+        var isOver = false
+        while queue.remaining > 0, !isOver, !Task.isCancelled {
+            isOver = clock.now >= end
             let due = dueCount(taken, clock.now - start)
             guard due > 0 else {
-                await pause(transfersPerSecond == nil ? Self.breath : .milliseconds(2))
+                await pause(transfersPerSecond == nil ? Self.breath : interval)
                 continue
             }
             let items = queue.take(min(due, LoadOptions.batchMax))
@@ -83,7 +97,7 @@ struct LoadSender: Sendable {
             let (returned, isServing) = await send(items, &queue, through: clients[turn])
             if !isServing { turn = (turn + 1) % clients.count }
             taken -= returned
-            if returned > 0 { await pause(Self.breath) }
+            if returned > 0 || due < LoadOptions.batchMax { await pause(returned > 0 ? Self.breath : interval) }
         }
     }
 
@@ -98,7 +112,7 @@ struct LoadSender: Sendable {
     }
 
     /// Sends once more what a node may have lost, in the order of the nonces, to the first that takes it.
-    func sendAgain(_ indexes: [Int]) async {
+    package func sendAgain(_ indexes: [Int]) async {
         var rest = clients[...]
         for start in stride(from: 0, to: indexes.count, by: LoadOptions.batchMax) {
             let batch = indexes[start..<min(start + LoadOptions.batchMax, indexes.count)]
@@ -139,9 +153,12 @@ struct LoadSender: Sendable {
         var body = Bytes()
         body.reserveCapacity(items.count * 400)
         for (position, item) in items.enumerated() {
-            body += Array((position == 0 ? "[" : ",").utf8)
-            body += Array("{\"jsonrpc\":\"2.0\",\"id\":\(position),\"method\":\"eth_sendRawTransaction\"".utf8)
-            body += Array(",\"params\":[\"\(envelopes[item.index].hex)\"]}".utf8)
+            body.append(UInt8(ascii: position == 0 ? "[" : ","))
+            body += #"{"jsonrpc":"2.0","method":"eth_sendRawTransaction","id":"#.utf8
+            body += String(position).utf8
+            body += ",\"params\":[\"".utf8
+            body += envelopes[item.index].hex.utf8
+            body += "\"]}".utf8
         }
         body.append(UInt8(ascii: "]"))
         let answer = try await client.post(body)

@@ -1,4 +1,5 @@
 internal import Chain
+internal import Client
 internal import Crypto
 internal import Primitives
 
@@ -16,10 +17,18 @@ struct LoadPlan: Sendable {
     /// Peb per gas.
     let feeCap: UInt256
     let gas: Gas
+    var strangers: Range<Int>?
 
-    /// - Parameter index: The place of `sender` among the senders.
-    func transaction(by sender: AccountKey, at index: Int, nonce: UInt64) throws(TestnetError) -> Transaction {
-        let receiver = receivers[(index + 1) % receivers.count]
+    /// - Parameters:
+    ///   - index: The place of `sender` among the senders.
+    ///   - step: How many it sends before this one.
+    func transaction(by sender: AccountKey, at index: Int, nonce: UInt64, step: Int = 0) throws(TestnetError)
+        -> Transaction
+    {
+        let stranger = strangers.map { UInt64($0.lowerBound + (step * receivers.count + index) % $0.count) }
+        let receiver =
+            stranger.map { Address(lastBytesOf: keccak256(Hash32(0, 0, 0, $0))) }
+            ?? receivers[(index + 1) % receivers.count]
         guard feePayers.isEmpty else {
             let payer = feePayers[index % feePayers.count]
             let fields = KlaytnTransaction(

@@ -1,9 +1,10 @@
-internal import Primitives
+internal import Configuration
+package import Primitives
 internal import Synchronization
 
 /// What became of each transaction of a load: written by senders and observers at the same time.
-final class LoadLedger: Sendable {
-    typealias Instant = ContinuousClock.Instant
+package final class LoadLedger: Sendable {
+    package typealias Instant = ContinuousClock.Instant
 
     private struct State {
         var sentAt: [Instant?]
@@ -22,7 +23,7 @@ final class LoadLedger: Sendable {
     private let indexes: [Hash32: Int]
     private let state: Mutex<State>
 
-    init(_ hashes: [Hash32]) {
+    package init(_ hashes: [Hash32]) {
         indexes = [Hash32: Int](hashes.enumerated().map { ($1, $0) }, uniquingKeysWith: { first, _ in first })
         state = Mutex(
             State(
@@ -71,13 +72,13 @@ final class LoadLedger: Sendable {
     }
 
     /// Sent, and in no block that any node has shown.
-    var outstanding: Int { state.withLock { $0.sentCount - $0.sightedCount } }
+    package var outstanding: Int { state.withLock { $0.sentCount - $0.sightedCount } }
 
     /// In a block, but not yet at the node at which it is to be seen.
-    var unconfirmed: Int { state.withLock { $0.sightedCount - $0.includedCount } }
+    package var unconfirmed: Int { state.withLock { $0.sightedCount - $0.includedCount } }
 
     /// What was sent and is in no block, where a node has failed: it may have had some of it alone.
-    var perhapsLost: [Int] {
+    package var perhapsLost: [Int] {
         state.withLock { state in
             guard !state.unreadable.isEmpty else { return [] }
             return state.sentAt.indices.filter { state.sentAt[$0] != nil && state.sightedAt[$0] == nil }
@@ -85,7 +86,7 @@ final class LoadLedger: Sendable {
     }
 
     /// The outcome of a load that began at `start`.
-    func report(from start: Instant) -> LoadReport {
+    package func report(from start: Instant) -> LoadReport {
         state.withLock { state in
             var latencies: [Duration] = []
             latencies.reserveCapacity(state.sightedCount)
@@ -106,9 +107,9 @@ public struct LoadReport: Sendable {
     /// Transactions that a node was given, and those that were seen in a block.
     public let sent, included: Int
     /// Of those included, the transfers that moved nothing; counted for tokens, where such a thing can be.
-    public internal(set) var failedCount = 0
+    public package(set) var failedCount = 0
     /// Why fewer transfers a second came through than were asked for, and what to do; nil where as many did.
-    public internal(set) var shortfall: String?
+    public package(set) var shortfall: String?
     /// From the first send to the last inclusion.
     public let elapsed: Duration
     /// From send to the moment when another node had the block and its receipts.

@@ -127,6 +127,15 @@ public final class RPCClient: Sendable {
         return complete
     }
 
+    /// The number of the node's latest block.
+    public func height() async throws(RPCClientError) -> Height {
+        let answer = try await call("eth_blockNumber")
+        guard let height = answer.unsigned else {
+            throw .malformed(endpoint, reason: "eth_blockNumber gave \(answer.summary)")
+        }
+        return height
+    }
+
     private func result(of answer: JSONValue) throws(RPCClientError) -> JSONValue {
         switch try outcome(of: answer) {
         case .success(let result): return result

@@ -1,6 +1,6 @@
-internal import Configuration
+package import Configuration
 internal import Primitives
-internal import RPC
+package import RPC
 
 extension JSONWriter {
     /// One call, as JSON-RPC 2.0 writes it.
@@ -20,7 +20,7 @@ extension JSONWriter {
 
 extension JSONTree {
     /// The same document. Of two members with one name the later counts.
-    init(_ value: JSONValue) {
+    package init(_ value: JSONValue) {
         switch value {
         case .null: self = .null
         case .bool(let value): self = .bool(value)
@@ -39,7 +39,7 @@ extension JSONTree {
 
 extension JSONValue {
     /// The same document, with members in the order of their names. Wide integers become texts, as in its own JSON.
-    init(_ tree: JSONTree) {
+    package init(_ tree: JSONTree) {
         switch tree {
         case .null: self = .null
         case .bool(let value): self = .bool(value)

@@ -1,4 +1,5 @@
 internal import Chain
+internal import Client
 internal import Configuration
 internal import Crypto
 internal import Primitives
