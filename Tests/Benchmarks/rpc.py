@@ -54,6 +54,16 @@ class Wrk:
             "  local sum = 0\n  for _, thread in ipairs(threads) do sum = sum + thread:get('wrong') end\n"
             "  print('Wrong: ' .. sum)\nend\n", encoding="utf-8")
 
+    def varying(self, address):
+        """The same with another account each time in place of `address`, so that no memory of the node has it."""
+        self.method += ", new"
+        text = self.script.read_text(encoding="utf-8")
+        self.script = self.script.with_suffix(".varying.lua")
+        self.script.write_text(
+            text + "local count = 0\nfunction request()\n  count = count + 1\n  plain = plain or wrk.format()\n"
+            f"  return (plain:gsub('{address}', string.format('0x%040x', count)))\nend\n", encoding="utf-8")
+        return self
+
     def run(self, seconds, connections):
         pid = self.network.pid("cn1")
         before = processor_seconds(pid)
@@ -113,6 +123,7 @@ def measure(network, seconds, connections):
     account = network.record["accounts"][0]["address"]
     calls = [
         Wrk(network, "eth_blockNumber"), Wrk(network, "eth_getBalance", account, "latest"),
+        Wrk(network, "eth_getBalance", account, "latest").varying(account),
         Wrk(network, "eth_getBlockByNumber", "latest", False),
     ]
     results = [call.run(seconds, connections) for call in calls]

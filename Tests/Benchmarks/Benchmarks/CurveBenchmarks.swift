@@ -13,7 +13,7 @@ enum CurveBenchmarks {
 
     static func run() throws {
         print(row("operation", "µs", "gas", "s for 60 Mgas"))
-        for operation in try bn254() + bls12() + kzg() {
+        for operation in try others() + bn254() + bls12() + kzg() {
             let seconds = try time(operation)
             print(
                 row(
