@@ -3,7 +3,7 @@ public import Primitives
 /// Up to 64 nibbles: where a node stands in a trie, or the part of a key that a node holds.
 ///
 /// Packed into one number, the first nibble highest, so that joining and comparing paths are shifts.
-public struct TriePath: Hashable, Sendable {
+public struct TriePath: QuicklyHashed, Sendable {
     /// The nibbles from the highest bits down; bits beyond the last nibble are zero.
     private let bits: UInt256
     private let count: UInt8
@@ -13,6 +13,8 @@ public struct TriePath: Hashable, Sendable {
     private init(bits: UInt256, count: Int) {
         (self.bits, self.count) = (bits, UInt8(truncatingIfNeeded: count))
     }
+
+    public func hash(by keys: KeyHash) -> UInt64 { keys.hash(bits, of: UInt64(count)) }
 
     /// The root's path.
     public static let root = TriePath(bits: 0, count: 0)

@@ -51,7 +51,7 @@ public enum BlockAccess: Hashable, Sendable {
     }
 
     /// The canonical order: by address, then field in EIP-7928's order, then slot, then index.
-    public struct Key: Comparable, Hashable, Sendable {
+    public struct Key: Comparable, QuicklyHashed, Sendable {
         enum Field: UInt8 {
             case storageWrite = 0
             case storageRead = 1
@@ -65,6 +65,10 @@ public enum BlockAccess: Hashable, Sendable {
         let field: Field
         let slot: UInt256
         let index: BlockAccessIndex
+
+        public func hash(by keys: KeyHash) -> UInt64 {
+            keys.hash(slot, of: keys.hash(address) ^ UInt64(index) << 8 ^ UInt64(field.rawValue))
+        }
 
         public static func < (left: Key, right: Key) -> Bool {
             if left.address != right.address { return left.address < right.address }

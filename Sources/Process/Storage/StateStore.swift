@@ -32,9 +32,11 @@ final class StateStore {
     /// chain goes back.
     private var lead: Height
 
-    struct StorageKey: Hashable, Comparable {
+    struct StorageKey: QuicklyHashed, Comparable {
         let address: Address
         let slot: UInt256
+
+        func hash(by keys: KeyHash) -> UInt64 { keys.hash(slot, of: keys.hash(address)) }
 
         static func < (left: StorageKey, right: StorageKey) -> Bool {
             (left.address, left.slot) < (right.address, right.slot)

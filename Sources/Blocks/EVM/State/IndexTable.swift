@@ -62,47 +62,14 @@ struct IndexTable: ~Copyable {
     }
 }
 
-/// Hashes of keys, mixed with secrets of this process: whoever picks slots cannot make them collide.
-///
-/// The secrets are those of the standard library's `Hasher`. Nothing depends on them but where in a table a key lies,
-/// which nobody sees.
-struct KeyHash {
-    private let secret0, secret1, secret2, secret3: UInt64
-
-    static let ofThisProcess = KeyHash()
-
-    private init() {
-        func secret(_ number: UInt64) -> UInt64 {
-            var hasher = Hasher()
-            hasher.combine(number)
-            return UInt64(bitPattern: Int64(hasher.finalize()))
-        }
-        (secret0, secret1, secret2, secret3) = (secret(0), secret(1), secret(2), secret(3))
-    }
-
+extension KeyHash {
+    /// What an `IndexTable` keeps of the hash of an account.
     @inline(__always)
-    func hash(_ address: Address) -> UInt32 {
-        let mixed = fold(address.word0 ^ secret0, address.word1 ^ secret1)
-        return high(fold(mixed ^ UInt64(address.word2), secret2))
-    }
+    func half(of address: Address) -> UInt32 { UInt32(truncatingIfNeeded: hash(address) &>> 32) }
 
-    /// Of a slot of the account with number `account`.
+    /// The same of a slot of the account with number `account`.
     @inline(__always)
-    func hash(_ account: Int, _ slot: UInt256) -> UInt32 {
-        let low = fold(slot.limb0 ^ secret0, slot.limb1 ^ secret1)
-        let upper = fold(slot.limb2 ^ secret2, slot.limb3 ^ secret3)
-        return high(fold(low ^ UInt64(truncatingIfNeeded: account), upper ^ secret2))
-    }
-
-    /// Both halves of the product, one over the other.
-    @inline(__always)
-    private func fold(_ left: UInt64, _ right: UInt64) -> UInt64 {
-        let (high, low) = left.multipliedFullWidth(by: right)
-        return high ^ low
-    }
-
-    @inline(__always)
-    private func high(_ hash: UInt64) -> UInt32 {
-        UInt32(truncatingIfNeeded: hash &>> 32)
+    func half(of account: Int, _ slot: UInt256) -> UInt32 {
+        UInt32(truncatingIfNeeded: hash(slot, of: UInt64(truncatingIfNeeded: account)) &>> 32)
     }
 }

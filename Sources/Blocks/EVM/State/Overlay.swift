@@ -84,7 +84,7 @@ struct Overlay: ~Copyable {
     /// The number of `address`, which is given one if it has none.
     @inline(__always)
     mutating func number(of address: Address) -> Int {
-        let hash = keys.hash(address)
+        let hash = keys.half(of: address)
         let known = accountTable.find(hash) { accounts[$0].address == address }
         return known >= 0 ? known : add(address, hash)
     }
@@ -207,7 +207,7 @@ struct Overlay: ~Copyable {
     /// The number of a slot of the account with number `account`, which is given one if it has none.
     @inline(__always)
     mutating func number(of slot: UInt256, in account: Int) -> Int {
-        let hash = keys.hash(account, slot)
+        let hash = keys.half(of: account, slot)
         let known = cellTable.find(hash) { index in
             let cell = unsafe cells.pointer(at: index)
             return unsafe cell.pointee.slot == slot && Int(cell.pointee.account) == account
@@ -269,7 +269,7 @@ struct Overlay: ~Copyable {
         var index = transientPosition(slot, account)
         if index < 0 {
             index = transients.count
-            transientTable.insert(keys.hash(account, slot), at: index)
+            transientTable.insert(keys.half(of: account, slot), at: index)
             transients.append(TransientEntry(account: Int32(truncatingIfNeeded: account), slot: slot, word: 0))
         }
         undo.append(.transient(index: Int32(truncatingIfNeeded: index), transients[index].word))
@@ -277,7 +277,7 @@ struct Overlay: ~Copyable {
     }
 
     private func transientPosition(_ slot: UInt256, _ account: Int) -> Int {
-        transientTable.find(keys.hash(account, slot)) {
+        transientTable.find(keys.half(of: account, slot)) {
             transients[$0].slot == slot && Int(transients[$0].account) == account
         }
     }

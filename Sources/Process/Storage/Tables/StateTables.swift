@@ -145,7 +145,7 @@ final class StateTables {
 }
 
 /// Where a node lies: its trie and its path in it.
-struct TrieKey: Hashable {
+struct TrieKey: QuicklyHashed {
     /// nil for the account trie, else the hash of the account's address.
     let owner: Hash32?
     let path: TriePath
@@ -153,6 +153,10 @@ struct TrieKey: Hashable {
     init(_ owner: Hash32?, _ path: TriePath) {
         self.owner = owner
         self.path = path
+    }
+
+    func hash(by keys: KeyHash) -> UInt64 {
+        path.hash(by: keys) ^ (owner.map { keys.hash(UInt256($0), of: 1 << 8) } ?? 0)
     }
 
     var columns: TrieColumns { TrieColumns(self) }
