@@ -17,8 +17,10 @@ let basics: [Target] = [
     pure("Primitives"),
     pure("Journals", uses: ["Primitives"]),
     pure("Compression", uses: ["CZlib", "Primitives"]),
-    pure("Keccak"),
-    pure("Crypto", uses: ["COpenSSL", "CSecp256k1", "CMachine", "Primitives", "Keccak"]),
+    pure("Permutations", uses: ["CMachine"]),
+    // The same once more, compiled for newer processors.
+    pure("Accelerated", uses: ["Permutations"]),
+    pure("Crypto", uses: ["COpenSSL", "CSecp256k1", "CMachine", "Primitives", "Permutations", "Accelerated"]),
     pure("Trie", uses: ["Primitives", "Crypto"]),
     pure("Curves", uses: ["Primitives"]),
 ]
@@ -106,8 +108,9 @@ let testnet: [Target] = [
     program(
         "NodeCommand",
         uses: [
-            "Primitives", "Journals", "Compression", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain",
-            "Seals", "Calls", "FaultProofs", "Wasm", "SystemContracts", "Consensus", "Ranger", "Node", "Stewardship",
+            "Primitives", "Journals", "Compression", "Crypto", "Trie", "EVM", "Chain", "Validation",
+            "EthereumChain", "Seals", "Calls", "FaultProofs", "Wasm", "SystemContracts", "Consensus", "Ranger", "Node",
+            "Stewardship",
             "Network", "Storage", "RPC", "Follower", "Lab", "Misconduct",
             "Simulator", "Configuration", "Client", "Testnet", .nio, .nioPosix, .logging, .arguments,
         ]),
@@ -168,7 +171,7 @@ let trials: [Target] = [
 
 let tests: [Target] = [
     tests("PrimitivesTests", uses: ["Primitives"]),
-    tests("CryptoTests", uses: ["Primitives", "Keccak", "Crypto"]),
+    tests("CryptoTests", uses: ["Primitives", "Permutations", "Crypto"]),
     tests("TrieTests", uses: ["Primitives", "Crypto", "Trie"]),
     tests("CurvesTests", uses: ["Primitives", "Curves"]),
     tests("EVMTests", uses: ["Primitives", "Crypto", "EVM", "FuzzCases"]),
@@ -336,20 +339,20 @@ extension [SwiftSetting] {
         var (always, debug, release): ([String], [String], [String]) = ([], [], [])
         always += ["-Xllvm", "-slp-schedule-budget=0", "-Xllvm", "-slp-threshold=9999"]
         // Tests spend most of their time in these few, which seldom change. Their assertions stay.
-        if ["Primitives", "Keccak", "Crypto", "Trie", "Curves", "Wasm"].contains(module) {
+        if ["Primitives", "Permutations", "Accelerated", "Crypto", "Trie", "Curves", "Wasm"].contains(module) {
             debug += ["-O", "-assert-config", "Debug"]
         }
         // Its interpreter is generic, and file by file nothing is specialized.
         if module == "Wasm" { debug += ["-whole-module-optimization", "-num-threads", "1", "-disable-batch-mode"] }
         // Each function begins a line of the cache, so its loops lie the same way wherever the linker puts it.
-        if ["Primitives", "Keccak", "EVM"].contains(module) { release += ["-Xllvm", "-align-all-functions=6"] }
+        if ["Primitives", "Accelerated", "EVM"].contains(module) { release += ["-Xllvm", "-align-all-functions=6"] }
         if module == "EVM" { release += ["-Xllvm", "-combiner-store-merging=false"] }
         // These wait for others, and optimizing would make their build four times as long.
         if ["Lab", "Testnet"].contains(module) { release += ["-Onone"] }
         // Little time is spent in these, and less code is compiled sooner.
         if ["Configuration", "Follower", "Misconduct", "NodeCommand"].contains(module) { release += ["-Osize"] }
         #if arch(x86_64)
-            if module == "Keccak" { always += ["-Xcc", "-mbmi", "-Xcc", "-mbmi2"] }
+            if module == "Accelerated" { always += ["-Xcc", "-mbmi", "-Xcc", "-mbmi2", "-Xcc", "-mavx2"] }
         #endif
         return [
             .unsafeFlags(always + debug, .when(configuration: .debug)),

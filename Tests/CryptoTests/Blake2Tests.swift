@@ -21,6 +21,13 @@ struct `BLAKE2b's compression` {
         #expect(block.compressed(rounds: 12).bytes.hex == expected)
     }
 
+    @Test(arguments: [0, 1, 9, 10, 11, 12, 1_003] as [UInt32])
+    func `a processor without vector instructions comes to the same state`(rounds: UInt32) {
+        let (first, second) = (Blake2Block.Lanes(1, 2, 3, 4, 5, 6, 7, 8), Blake2Block.initialState)
+        let block = Blake2Block(state: first, message: (second, first), byteCount: (9, 10), isLast: true)
+        #expect(block.compressed(rounds: rounds, isAccelerated: false) == block.compressed(rounds: rounds))
+    }
+
     @Test
     func `the last block, the byte count and each round make a difference`() {
         let lanes = Blake2Block.Lanes(1, 2, 3, 4, 5, 6, 7, 8)

@@ -1,5 +1,5 @@
 import Fixtures
-import Keccak
+import Permutations
 import Primitives
 import Testing
 
@@ -17,8 +17,8 @@ struct `Keccak-256` {
     }
 
     @Test
-    func `a processor without instructions for bits comes to the same digest`() {
-        var state = KeccakState()
+    func `a processor without newer instructions comes to the same digest`() {
+        var state = KeccakState<UInt64>()
         (state.y0.x0, state.y3.x1) = (1, 1 << 63)
         state.permuteOnAnyProcessor()
         let row = state.y0
@@ -45,6 +45,20 @@ struct `Keccak-256` {
                 #expect(keccak256(slice) == keccak256(Bytes(slice)), "\(count) bytes from \(start)")
             }
         }
+    }
+
+    @Test(arguments: 0..<40 as Range<UInt64>)
+    func `parts that are hashed together have the digests that each has alone`(seed: UInt64) {
+        var random = SeededGenerator(seed: seed)
+        let bytes = sampleBytes(1_000)
+        let lengths = [0, 1, 7, 8, 32, 128, 135, 136, 137, 271, 272, 273, 532]
+        let parts = (0..<seed % 20).map { _ in
+            let start = Int(random.pick(0...399))
+            return start..<start + random.oneOf(lengths)
+        }
+        var digests = [Hash32.zero]
+        keccak256(parts, of: bytes, into: &digests)
+        #expect(digests == [.zero] + parts.map { KeccakReference.digest(Bytes(bytes[$0])) })
     }
 
     @Test(arguments: 0..<20)

@@ -1,15 +1,33 @@
 #include <stdbool.h>
+#include <stdint.h>
 
 #if defined(__x86_64__)
 #include <cpuid.h>
 #endif
 
-/// Whether this is a processor of x86-64 with BMI1 and BMI2.
-static inline bool firetower_has_bit_instructions(void) {
+/// Whether this is a processor of x86-64 with AVX2, BMI1 and BMI2, under a system that keeps its wide registers.
+static inline bool firetower_has_avx2(void) {
 #if defined(__x86_64__)
+    const unsigned wanted = bit_AVX2 | bit_BMI | bit_BMI2;
     unsigned a, b, c, d;
-    return __get_cpuid_count(7, 0, &a, &b, &c, &d) && (b & bit_BMI) && (b & bit_BMI2);
+    if (!__get_cpuid(1, &a, &b, &c, &d) || !(c & bit_OSXSAVE)) return false;
+    __asm__ volatile("xgetbv" : "=a"(a), "=d"(d) : "c"(0));
+    return (a & 6) == 6 && __get_cpuid_count(7, 0, &a, &b, &c, &d) && (b & wanted) == wanted;
 #else
     return false;
 #endif
 }
+
+/// Four words side by side. Swift's operators on these go word by word, and whether LLVM joins them again is luck.
+typedef uint64_t firetower_words __attribute__((ext_vector_type(4)));
+
+#define FIRETOWER_INLINE __attribute__((always_inline)) static inline
+
+/// Does nothing, but the compiler has to suppose that it reads and changes what is at `place`.
+FIRETOWER_INLINE void firetower_forget(void *place) { __asm__ volatile("" : : "r"(place) : "memory"); }
+
+FIRETOWER_INLINE firetower_words firetower_xor(firetower_words a, firetower_words b) { return a ^ b; }
+FIRETOWER_INLINE firetower_words firetower_and_not(firetower_words a, firetower_words b) { return a & ~b; }
+
+/// Each word turned left by 1 to 63 bits.
+FIRETOWER_INLINE firetower_words firetower_rotate(firetower_words a, uint64_t bits) { return a << bits | a >> (64 - bits); }

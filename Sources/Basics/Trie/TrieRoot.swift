@@ -55,13 +55,17 @@ private struct PositionKey: NibbleKey {
 }
 
 /// Writes each node inside its parent, and puts its hash in its place where it is too long to stay: one buffer holds the
-/// way from the root to one leaf, and nothing else is allocated.
+/// way from the root to one leaf with the siblings along it, which are hashed together.
 private struct RootWriter<Key: NibbleKey> {
     private let keys: [Key]
     private let keep: ((Hash32, Bytes) -> Void)?
     private let write: (Int, inout RLPEncoder) -> Void
     private var value = RLPEncoder()
     private var path = Bytes()
+    /// The children that are being replaced by their hashes: their bytes, those that are too long, and their hashes.
+    private var children: Bytes = []
+    private var long: [Range<Int>] = []
+    private var hashes: [Hash32] = []
 
     /// - Parameter keys: In ascending order.
     static func root(
@@ -70,7 +74,9 @@ private struct RootWriter<Key: NibbleKey> {
         guard !keys.isEmpty else { return MerkleTrie.emptyRoot }
         var (writer, out) = (RootWriter(keys: keys, keep: keep, write: write), RLPEncoder(capacity: 960))
         writer.node(of: keys.indices, depth: 0, &out)
-        return writer.hash(from: 0, of: out)
+        let root = keccak256(out.bytes)
+        keep?(root, out.bytes)
+        return root
     }
 
     /// The keys of `group` share their first `depth` nibbles.
@@ -90,27 +96,46 @@ private struct RootWriter<Key: NibbleKey> {
         let hasValue = keys[group.lowerBound].nibbleCount == depth
         var rest = hasValue ? group.dropFirst() : group
         precondition(keys[rest.lowerBound].nibbleCount > depth, "the keys of a trie are distinct")
-        for slot in 0..<16 as Range<UInt8> {
+        let start = out.bytes.count
+        var ends = [16 of Int](repeating: start)
+        for slot in 0..<16 {
             let part = rest.prefix { keys[$0].nibble(depth) == slot }
             rest = part.upperBound..<rest.upperBound
-            if part.isEmpty { out.append(Bytes()) } else { reference(to: part, depth: depth + 1, &out) }
+            if part.isEmpty { out.append(Bytes()) } else { node(of: part, depth: depth + 1, &out) }
+            ends[slot] = out.bytes.count
         }
+        replaceByReferences(from: start, ends, &out)
         if hasValue { appendValue(group.lowerBound, &out) } else { out.append(Bytes()) }
     }
 
     private mutating func reference(to group: Range<Int>, depth: Int, _ out: inout RLPEncoder) {
         let start = out.bytes.count
         node(of: group, depth: depth, &out)
-        guard out.bytes.count - start >= 32 else { return }
-        let hash = hash(from: start, of: out)
-        out.removeAll(from: start)
-        out.append(hash)
+        replaceByReferences(from: start, [out.bytes.count], &out)
     }
 
-    private func hash(from start: Int, of out: RLPEncoder) -> Hash32 {
-        let hash = keccak256(out.bytes[start...])
-        keep?(hash, Bytes(out.bytes[start...]))
-        return hash
+    /// - Parameter ends: Where each of the nodes ends that `out` has from `start` on.
+    private mutating func replaceByReferences<let count: Int>(
+        from start: Int, _ ends: [count of Int], _ out: inout RLPEncoder
+    ) {
+        func child(_ index: Int) -> Range<Int> { (index == 0 ? 0 : ends[index - 1] - start)..<ends[index] - start }
+        children.removeAll(keepingCapacity: true)
+        long.removeAll(keepingCapacity: true)
+        hashes.removeAll(keepingCapacity: true)
+        children += out.bytes[start...]
+        out.removeAll(from: start)
+        for index in 0..<count where child(index).count >= 32 { long.append(child(index)) }
+        keccak256(long, of: children, into: &hashes)
+        var next = 0
+        for index in 0..<count {
+            guard child(index).count >= 32 else {
+                out.appendRaw(children[child(index)])
+                continue
+            }
+            keep?(hashes[next], Bytes(children[child(index)]))
+            out.append(hashes[next])
+            next += 1
+        }
     }
 
     private mutating func appendValue(_ index: Int, _ out: inout RLPEncoder) {
