@@ -108,7 +108,7 @@ let testnet: [Target] = [
     program(
         "NodeCommand",
         uses: [
-            "Primitives", "Journals", "Compression", "Crypto", "Trie", "EVM", "Chain", "Validation",
+            "CMachine", "Primitives", "Journals", "Compression", "Crypto", "Trie", "EVM", "Chain", "Validation",
             "EthereumChain", "Seals", "Calls", "FaultProofs", "Wasm", "SystemContracts", "Consensus", "Ranger", "Node",
             "Stewardship",
             "Network", "Storage", "RPC", "Follower", "Lab", "Misconduct",

@@ -1,6 +1,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#if defined(__GLIBC__)
+#include <malloc.h>
+#endif
 #if defined(__x86_64__)
 #include <cpuid.h>
 #endif
@@ -15,6 +18,15 @@ static inline bool firetower_has_avx2(void) {
     return (a & 6) == 6 && __get_cpuid_count(7, 0, &a, &b, &c, &d) && (b & wanted) == wanted;
 #else
     return false;
+#endif
+}
+
+/// Has glibc serve requests of up to so many bytes from its heaps, and keep as many when they are free. Nothing elsewhere.
+static inline void firetower_keep_heap(int bytes) {
+#if defined(__GLIBC__)
+    // A value that it refuses leaves it as it was, which is slower and no worse.
+    mallopt(M_MMAP_THRESHOLD, bytes);
+    mallopt(M_TRIM_THRESHOLD, bytes);
 #endif
 }
 

@@ -18,6 +18,7 @@ struct RunCommand: AsyncParsableCommand {
 
     func run() async throws {
         let settings = try configuration.settings()
+        Heap.keepBetweenBlocks()
         LoggingSystem.bootstrap { StreamLogHandler(label: $0, stream: ErrorStream()) }
         var log = Logger(label: settings.name)
         log.logLevel = Logger.Level(rawValue: settings.logLevel.rawValue) ?? .info
