@@ -28,8 +28,10 @@ actor LedgerWorker {
     private static let buildsMax = 8
     /// While the store holds blocks back: when they are written at the latest, and who hears if that fails.
     private var holding: (timer: Scheduled<Void>, fail: @Sendable (String) -> Void)?
-    private var afterHolding: [@Sendable () -> Void] = []
     private static let holdingMax: TimeAmount = .milliseconds(50)
+    private let appends: AppendWatch = AppendWatch()
+    /// The number of the last append that the store was given.
+    private var appended: Int = 0
 
     init(store: sending ChainStore, board: Board, loop: any EventLoop) {
         self.store = store
@@ -75,7 +77,9 @@ actor LedgerWorker {
     /// - Parameter isMoreComing: Whether it may be written together with those that follow.
     nonisolated func append(_ block: SealedBlock, isMoreComing: Bool, orElse fail: @escaping @Sendable (String) -> Void)
     {
+        let number = appends.order()
         enqueue(isOfSync: true) { worker in
+            worker.appended = number
             worker.write(orElse: fail) { store in
                 if isMoreComing { try store.hold(block) } else { try store.append(block) }
                 if worker.unrepeatable.contains(block.hash) { try store.flush() }
@@ -93,7 +97,7 @@ actor LedgerWorker {
         board.moved(to: store.writtenHeight)
         if store.writtenHeight == store.head.height || failure != nil {
             holding.take()?.timer.cancel()
-            for work in exchange(&afterHolding, with: []) { work() }
+            appends.settle(through: appended)
         } else if holding == nil {
             holding = (loop.scheduleTask(in: Self.holdingMax) { self.assumeIsolated { $0.writeHeld() } }, fail)
         }
@@ -127,10 +131,8 @@ actor LedgerWorker {
         }
     }
 
-    /// Runs `work` once every block that was appended before is on disk.
-    nonisolated func afterAppends(_ work: @escaping @Sendable () -> Void) {
-        enqueue(isOfSync: true) { if $0.holding == nil { work() } else { $0.afterHolding.append(work) } }
-    }
+    /// Runs `work` once every block that was appended before is on disk. It must only hand something on.
+    nonisolated func afterAppends(_ work: @escaping @Sendable () -> Void) { appends.whenSettled(work) }
 
     nonisolated func follow(_ block: CertifiedBlock, orElse fail: @escaping @Sendable (String) -> Void) {
         guard followed.add([block]) else { return }

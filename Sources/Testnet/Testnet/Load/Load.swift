@@ -24,7 +24,8 @@ public struct Load: Sendable {
     public func run(report: (String) -> Void) async throws(TestnetError) -> LoadReport {
         let targets = network.record.council.filter { network.isRunning($0) }
         guard let first = targets.first else { throw .notRunning(node: "the council") }
-        let client = network.client(first)
+        // The load before may have left the node with seconds of work.
+        let client = network.client(first, timeout: LoadOptions.drainDeadline)
         defer { client.close() }
 
         let total = plannedCount
