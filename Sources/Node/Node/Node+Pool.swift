@@ -82,11 +82,11 @@ extension Node {
         let batch = gossip
         (gossip, gossipDue) = ([], now + Self.gossipDelay)
         for number in table.confidants {
-            tell(batch.lazy.filter { $0.from != number }.map(\.envelope), to: number)
+            tell(batch.compactMap { $0.from == number ? nil : $0.envelope }, to: number)
         }
     }
 
-    private mutating func tell(_ transactions: some Sequence<Bytes>, to number: PeerNumber) {
+    private mutating func tell(_ transactions: [Bytes], to number: PeerNumber) {
         var envelopes: [Bytes] = []
         var bytes = 0
         for envelope in transactions {

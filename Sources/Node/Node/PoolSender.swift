@@ -52,9 +52,9 @@ struct PoolSender: Sendable {
 
     /// The position of the first transaction with this nonce or a higher one.
     private func place(of nonce: UInt64) -> Int {
-        // Nearly all come in their order.
-        guard let last = waiting.last, nonce <= last.nonce else { return waiting.count }
-        var (low, high) = (0, waiting.count)
+        // Nearly all are pending or come next, and are placed without a look at the others.
+        if nonce <= nextNonce { return Int(max(nonce, self.nonce) - self.nonce) }
+        var (low, high) = (pendingCount, waiting.count)
         while low < high {
             let middle = (low + high) / 2
             if waiting[middle].nonce < nonce { low = middle + 1 } else { high = middle }
@@ -97,11 +97,11 @@ struct PoolSender: Sendable {
 
     /// Takes over what a block has left of the account, and drops what cannot run any more.
     mutating func settle(_ account: Account?) -> [PooledTransaction] {
+        let included = place(of: account?.nonce ?? 0)
         nonce = account?.nonce ?? 0
         balance = account?.balance ?? .zero
         isDelegated = account?.hasCode ?? false
         if isDelegated { hasBeenDelegated = true }
-        let included = place(of: nonce)
         var gone = Array(waiting.prefix(included))
         waiting.removeFirst(included)
         pendingCount = max(0, pendingCount - included)

@@ -5,6 +5,7 @@
 ///   - results: What came of those that went on, in the same order.
 /// - Returns: One outcome for each thing.
 /// - Precondition: There is a result for each that went on.
+@inlinable
 public func outcomes<Success, Refusal: Error>(
     refused refusals: [Refusal?], others results: [Result<Success, Refusal>]
 ) -> [Result<Success, Refusal>] {

@@ -11,7 +11,7 @@ extension Host {
     static let rememberedSignatures: Int = 24 * Message.blocksMax
 
     func receive(_ frame: Bytes, from number: PeerNumber) {
-        guard !isLookingAhead, node.awaitsBlocks(from: number), Message.holdsBlocks(frame) else {
+        guard !isLookingAhead, Message.holdsBlocks(frame), node.awaitsBlocks(from: number) else {
             return handle(.received(frame, from: number))
         }
         isLookingAhead = true
