@@ -65,6 +65,8 @@ public enum NodeTimer: Sendable, Hashable, CaseIterable {
     case blockDue
     /// Transactions wait to be sent on.
     case gossip
+    /// A large block has gone before the gossip of peers for long enough.
+    case precedence
     /// Connections are looked after.
     case maintenance
     /// The access list of a block at fault was waited for long enough.

@@ -73,6 +73,7 @@ extension Node {
             return refuse(candidate.block, hash: candidate.hash, why: why)
         }
         workPace.begin(candidate.hash, at: now)
+        givePrecedence(toBlockOf: candidate.block.transactions.count)
         let bound: RoundBound =
             candidate.isReproposal ? .reproposed(candidate.round) : .proposedFresh(candidate.round)
         out.append(
@@ -119,7 +120,9 @@ extension Node {
 
     private mutating func build(round: UInt64) {
         workPace.begin(nil, at: now)
-        out.append(.build(buildRequest, round: round, by: RuleExecutor()))
+        let request = buildRequest
+        givePrecedence(toBlockOf: request.candidates.count)
+        out.append(.build(request, round: round, by: RuleExecutor()))
     }
 
     /// What the next block is made of, if this node makes it now.
@@ -207,6 +210,7 @@ extension Node {
                 transactions: validated.block.transactions.count))
         for remark in validated.remarks { note(.contractSaid(remark, height: tail.height)) }
         settlePool(after: validated.changes)
+        endPrecedence()
         let wasFull = sync.isFull
         sync.headMoved(to: tail.height)
         // Peers that are ahead hear of the last block that was fetched, and not of each.

@@ -124,7 +124,7 @@ extension Node {
 
     private mutating func goOn(by eras: Eras) {
         continuing = eras
-        unstored = []
+        (unstored, postponed) = ([], nil)
         for timer in NodeTimer.allCases where timer != .maintenance { out.append(.cancelTimer(timer)) }
         out.append(.goOn(by: eras))
     }

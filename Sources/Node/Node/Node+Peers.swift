@@ -87,7 +87,7 @@ extension Node {
         let number = peer.number
         switch message {
         case .hello(let hello): greet(hello, from: peer)
-        case .transactions(let envelopes): out.append(.admit(envelopes, from: number))
+        case .transactions(let envelopes): receive(transactions: envelopes, from: number)
         case .proposal(let proposal): fromCouncil(.proposal(proposal), peer)
         case .vote(let vote): fromCouncil(.vote(vote), peer)
         case .roundChange(let change): fromCouncil(.roundChange(change), peer)

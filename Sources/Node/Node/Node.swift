@@ -64,6 +64,8 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     var gossip: [(envelope: Bytes, from: PeerNumber?)] = []
     /// When the next batch of them may go.
     var gossipDue: Duration = .zero
+    /// Nil unless a large block goes first.
+    var postponed: PostponedGossip?
     /// The decisions by which the chain goes on, while the disk goes back for them.
     var continuing: Eras?
     /// What was to be taken in again meanwhile: it waits for the next era. No more than a journal holds.
@@ -174,6 +176,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .round: roundTimedOut()
         case .blockDue: perform(consensus.blockIsDue(restartTimer: false))
         case .gossip: flushGossip()
+        case .precedence: endPrecedence()
         case .maintenance: maintain()
         case .accessList: prove(with: nil)
         }
