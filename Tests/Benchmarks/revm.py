@@ -21,8 +21,9 @@ import pyrevm
 SENDER = "0x" + "11" * 20
 CONTRACT = "0x" + "22" * 20
 GAS = 2_000_000_000
-# Ours, then revm, then ours again: a slow spell of the machine hits both.
-ROUNDS = 5
+# Ours, then revm, then ours again: a slow spell of the machine hits both, and among many short rounds each side
+# finds a quiet one.
+ROUNDS = 25
 REFERENCES = [("evmone", "evmone_gcc"), ("geth 1.17", "geth1175"), ("Kaia 2.0", "kaia203")]
 
 
@@ -135,7 +136,7 @@ def main():
     binding = time_revm(stop, min(share, 0.2))
     ours = Ours(arguments.ours, folder, share)
     if not arguments.json:
-        print(f"Mgas/s, best of {ROUNDS} × {share:.1f} s a side, in turn; "
+        print(f"Mgas/s, best of {ROUNDS} × {share:.2f} s a side, in turn; "
               f"{binding / 1000:.1f} µs a call taken off revm; the last columns are the file's, from another day")
         print(f"{'vector':<18}{'ours':>9}{'revm':>9}{'ratio':>8}{'allocs':>8}"
               + "".join(f"{name:>11}" for name, _ in REFERENCES))

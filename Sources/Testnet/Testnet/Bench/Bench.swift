@@ -121,8 +121,10 @@ public struct Bench: Sendable {
                 try await Double(included) / sync(network).seconds
             }
             report("sync of these blocks, start included: \(synced)")
-            _ = try await load("at 70 % of that load", .transfer, at: 0.7 * rate)
-            report("  the least is half a block time at p50, a whole one at p99")
+            let latencies = try await load("at 70 % of that load", .transfer, at: 0.7 * rate).latencies
+            report(
+                "  that is   \(Self.times(latencies.value(at: 50), 0.5)) times half a block time at p50, "
+                    + "\(Self.times(latencies.value(at: 99), 1)) times a whole one at p99")
             let tokens = try await machine.share(nodes: network.record.nodes.count) { () throws(TestnetError) in
                 try await load("transfers of a token", .erc20).transfersPerSecond
             }
@@ -157,15 +159,8 @@ public struct Bench: Sendable {
         let network = try await up("latency", rangers: 1, blockTime: .zero, report)
         try await using(network) { () throws(TestnetError) in
             _ = try await network.stop(network.record.node("rn1"))
-            let probe = LatencyProbe(
-                network: network, from: try network.record.node("cn1"), to: try network.record.node("cn3"))
-            let latencies = try await probe.run(count: probes)
-            report("send to receipt at another node, block time 0: \(latencies.summary) (\(latencies.count) transfers)")
-            // Each of four checks a proposal, four prepares, and the three commits of a quorum.
-            let least =
-                3 * (machine.sync?.value(at: 50)?.inSeconds ?? 0) + 32 / machine.voteChecks + 4 / machine.recoveries
-            report("  three durable votes and the signatures alone take \(Duration.decimal(1e3 * least, digits: 1)) ms")
-            var transfers = probes
+            try await probe(network, on: machine, report)
+            var transfers = 2 * probes
             // Twice, to show whether a longer chain is slower.
             for _ in 0..<2 {
                 transfers += try await Load(network, LoadOptions(transfersPerSecond: 200, duration: loadDuration)).run {
@@ -179,6 +174,27 @@ public struct Bench: Sendable {
                         + "\(Int(100 * rate / limit)) % of the \(Int(limit)) that their signatures alone allow")
                 _ = try await network.stop(network.record.node("rn1"))
             }
+        }
+    }
+
+    /// One transfer at a time, in the two ways in which clients wait for it.
+    private func probe(
+        _ network: LocalNetwork, on machine: MeasuredMachine, _ report: @Sendable @escaping (String) -> Void
+    ) async throws(TestnetError) {
+        // Each of four checks a proposal, four prepares, and the three commits of a quorum.
+        let least =
+            3 * (machine.sync?.value(at: 50)?.inSeconds ?? 0) + 32 / machine.voteChecks + 4 / machine.recoveries
+        let ways: [(title: String, receiver: NodeRecord?)] = [
+            ("at another node", try network.record.node("cn3")), ("by eth_sendRawTransactionSync", nil),
+        ]
+        for (title, receiver) in ways {
+            let probe = LatencyProbe(network: network, from: try network.record.node("cn1"), to: receiver)
+            let latencies = try await probe.run(count: probes)
+            report("send to receipt \(title), block time 0: \(latencies.summary) (\(latencies.count) transfers)")
+            let times = Self.times(latencies.value(at: 50), least)
+            report(
+                "  that is   \(times) times the \(Duration.decimal(1e3 * least, digits: 1)) ms "
+                    + "of three durable votes and the signatures alone")
         }
     }
 
@@ -230,6 +246,11 @@ public struct Bench: Sendable {
         guard let memory = process.flatMap(ProcessMemory.init(of:)) else { return "not measured" }
         let proportional = memory.proportional.map { ", proportional \(megabytes($0))" } ?? ""
         return "resident \(megabytes(memory.resident))\(proportional), its own \(megabytes(memory.own))"
+    }
+
+    /// How often `seconds` go into what was measured.
+    private static func times(_ measured: Duration?, _ seconds: Double) -> String {
+        measured.map { Duration.decimal($0.inSeconds / seconds, digits: 2) } ?? "?"
     }
 
     private static func megabytes(_ bytes: UInt64) -> String {

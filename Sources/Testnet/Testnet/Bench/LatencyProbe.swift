@@ -4,21 +4,22 @@ internal import Configuration
 internal import Crypto
 internal import Primitives
 
-/// One transfer after another: how long from sending it at one node until another node has its receipt.
+/// One transfer after another: how long from sending it at one node until its receipt is there.
 struct LatencyProbe {
     let network: LocalNetwork
     let from: NodeRecord
-    let to: NodeRecord
+    /// Is asked for the receipt again and again; nil: `from` answers the sending with it (EIP-7966).
+    let to: NodeRecord?
 
     private static let deadline = Duration.seconds(30)
 
     /// Sends `count` transfers from the first development account and waits for each.
     func run(count: Int) async throws(TestnetError) -> Percentiles {
         let sender = network.client(from)
-        let receiver = network.client(to)
+        let receiver = to.map { network.client($0) }
         defer {
             sender.close()
-            receiver.close()
+            receiver?.close()
         }
         guard let account = network.record.accounts.first, let key = try? AccountKey(account.secret) else {
             throw .operation("cannot probe", reason: "the network has no development accounts")
@@ -41,15 +42,19 @@ struct LatencyProbe {
             }
             return Percentiles(durations)
         } catch {
-            throw .unanswered(node: "\(from.name) or \(to.name)", error)
+            throw .unanswered(node: [from, to].compactMap(\.?.name).joined(separator: " or "), error)
         }
     }
 
     private func probe(
-        _ transfer: Transaction, _ sender: RPCClient, _ receiver: RPCClient
+        _ transfer: Transaction, _ sender: RPCClient, _ receiver: RPCClient?
     ) async throws(RPCClientError) -> Duration {
         let clock = ContinuousClock()
         let start = clock.now
+        guard let receiver else {
+            _ = try await sender.call("eth_sendRawTransactionSync", .string(transfer.envelope.hex))
+            return clock.now - start
+        }
         _ = try await sender.call("eth_sendRawTransaction", .string(transfer.envelope.hex))
         while try await receiver.call("eth_getTransactionReceipt", .string(transfer.hash.hex)).isNull {
             guard clock.now - start < Self.deadline, !Task.isCancelled else {
