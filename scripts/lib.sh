@@ -92,8 +92,12 @@ build_product() {
     # A plan that was kept would link with the libraries of the call before.
     # Line numbers for a debugger would be a fifth of the build; backtraces and profiles name functions without them.
     local options=(-c release --disable-build-manifest-caching -debug-info-format none)
-    [ "$(uname -s)" = Darwin ] || options+=(--static-swift-stdlib)
-    swift build "${options[@]}" --product "$@" >&2 || die "the build failed"
+    # Nothing is loaded into the program later: what it would export keeps 2 MB of names and unused code in it.
+    [ "$(uname -s)" = Darwin ] || options+=(--static-swift-stdlib -Xlinker --no-export-dynamic)
+    # The compiler spends an eighth of its time on getting memory from glibc in small pieces. Other systems ignore this.
+    local heap=glibc.malloc.tcache_count=4096:glibc.malloc.top_pad=67108864
+    heap+=:glibc.malloc.trim_threshold=268435456:glibc.malloc.hugetlb=1
+    GLIBC_TUNABLES=${GLIBC_TUNABLES:-$heap} swift build "${options[@]}" --product "$@" >&2 || die "the build failed"
 }
 
 # Builds the release program if it is absent or older than any source.
