@@ -39,6 +39,9 @@ public struct Bench: Sendable {
         guard !System.exists(folder.path) else {
             throw .operation("cannot use \(folder.path)", reason: "it exists: remove it or pass --dir")
         }
+        guard System.exists(executable) else {
+            throw .operation("cannot run \(executable)", reason: "there is no such file")
+        }
         try System.makeDirectory(folder.path)
         let machine = MeasuredMachine(directory: folder.path)
         for line in machine.lines { report(line) }
@@ -69,6 +72,8 @@ public struct Bench: Sendable {
         manifest.logLevel = .warning
         manifest.allowFaultInjection = false
         wishes.manifest = manifest
+        report("")
+        report("4 council nodes and a ranger, block time \(blockTime.text), blocks of \(Self.gasLimit) gas")
         let place = NetworkFolder("\(folder.path)/\(name)")
         let (network, outcome) = try await Up(place, executable: executable).run(wishes) { _ in }
         if case .started(_, let height, let duration) = outcome {
@@ -111,7 +116,7 @@ public struct Bench: Sendable {
             let before = try await Snapshot(network)
             var (included, rate) = (0, 0.0)
             let full = try await machine.share(nodes: network.record.nodes.count) { () throws(TestnetError) in
-                let load = try await load("transfers at 4 council nodes and a ranger, block time 1s", .transfer)
+                let load = try await load("as many transfers as they take", .transfer)
                 (included, rate) = (load.included, load.transfersPerSecond)
                 return rate
             }
@@ -120,7 +125,7 @@ public struct Bench: Sendable {
             let synced = try await machine.share(nodes: 1) { () throws(TestnetError) in
                 try await Double(included) / sync(network).seconds
             }
-            report("sync of these blocks, start included: \(synced)")
+            report("a new ranger catches up with these blocks, its start included: \(synced)")
             let latencies = try await load("at 70 % of that load", .transfer, at: 0.7 * rate).latencies
             report(
                 "  that is   \(Self.times(latencies.value(at: 50), 0.5)) times half a block time at p50, "
@@ -170,8 +175,9 @@ public struct Bench: Sendable {
                 let limit = 1 / (3 / machine.voteChecks + Double(transfers) / Double(height) / machine.recoveries)
                 let rate = Double(height) / seconds
                 report(
-                    "sync of \(height) blocks with \(transfers) transfers, start included: \(Int(rate)) blocks/s, "
-                        + "\(Int(100 * rate / limit)) % of the \(Int(limit)) that their signatures alone allow")
+                    "a new ranger catches up with \(height) blocks of \(transfers) transfers, its start included: "
+                        + "\(Int(rate)) blocks/s, \(Int(100 * rate / limit)) % of the \(Int(limit)) that their signatures alone allow"
+                )
                 _ = try await network.stop(network.record.node("rn1"))
             }
         }
@@ -194,7 +200,7 @@ public struct Bench: Sendable {
             let times = Self.times(latencies.value(at: 50), least)
             report(
                 "  that is   \(times) times the \(Duration.decimal(1e3 * least, digits: 1)) ms "
-                    + "of three durable votes and the signatures alone")
+                    + "that checking signatures and writing three votes to disk take alone")
         }
     }
 

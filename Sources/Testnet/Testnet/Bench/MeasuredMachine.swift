@@ -112,16 +112,16 @@ struct MeasuredMachine {
         looking.cancel()
         let (best, then) = (recoveries / Double(nodes), await looking.value * Double(cores) / Double(nodes))
         return
-            "\(Int(rate)) transfers/s, \(Int(100 * rate / then)) % of the \(Int(then)) that recovering senders alone allowed "
-            + "meanwhile, \(Int(100 * rate / best)) % of the \(Int(best)) of the idle machine"
+            "\(Int(rate.rounded())) transfers/s, \(Int(100 * rate / then)) % of the \(Int(then)) that checking signatures "
+            + "alone allowed meanwhile (\(Int(best)) before the run)"
     }
 
     var lines: [String] {
         [
             "\(processor), \(cores) cores, \(memoryBytes >> 30) GiB",
             "a durable append of 128 bytes here: \(sync?.summary ?? "not measured")",
-            "checking a vote here: \(Duration.decimal(1e6 * Double(cores) / voteChecks, digits: 1)) µs",
-            "recovering a sender here: \(Duration.decimal(1e6 * Double(cores) / recoveries, digits: 1)) µs",
+            "checking a vote's signature here: \(Duration.decimal(1e6 * Double(cores) / voteChecks, digits: 1)) µs",
+            "checking a transaction's signature here: \(Duration.decimal(1e6 * Double(cores) / recoveries, digits: 1)) µs",
         ]
     }
 }
