@@ -1,5 +1,6 @@
 import Chain
 import Configuration
+import Crypto
 import Primitives
 import Testing
 
@@ -18,6 +19,23 @@ extension Processes {
                 try await !network.call(network.node("cn1"), "eth_getTransactionReceipt", hash).isNull
             }
             return hash
+        }
+
+        @Test
+        func `hinders no load by what it has left behind a gap`() async throws {
+            try await TestNetwork.run(council: 1, rangers: 0) { network in
+                let sender = try HDWallet(mnemonic: network.record.mnemonic).account(LoadAccounts.firstIndex)
+                _ = try await network.network.fund(sender.address, with: UInt256(1) << 64)
+                let leftover = Transaction.signed(
+                    Transaction.Content(
+                        chainID: network.record.chainID, nonce: 2, maxPriorityFeePerGas: LoadAccounts.tip * 2,
+                        maxFeePerGas: LoadAccounts.tip * 10, to: .zero), by: sender)
+                _ = try await network.call(
+                    network.node("cn1"), "eth_sendRawTransaction", .string(leftover.envelope.hex))
+                let run = try await NodeProgram.run(
+                    "load", "--tps", "10", "--duration", "1s", "--senders", "2", "--dir", network.folder.path)
+                #expect(run.succeeded && !run.text.contains("refused"), "\(run.testDescription)")
+            }
         }
 
         @Test

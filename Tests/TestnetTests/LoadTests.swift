@@ -139,6 +139,18 @@ struct `Load` {
         #expect(line.contains("than the \(asked) transfers/s") && line.contains(words) && line.contains("`firetower "))
     }
 
+    @Test(arguments: [true, false])
+    func `a load whose chain goes back says so, and does not blame the machine`(goesBack: Bool) {
+        let ledger = LoadLedger([])
+        ledger.saw(Hash32(0, 0, 0, 1), at: 5)
+        ledger.saw(Hash32(0, 0, 0, 2), at: 6)
+        ledger.saw(Hash32(0, 0, 0, goesBack ? 3 : 1), at: 5)
+        let report = ledger.report(from: .now)
+        let goal = LoadGoal(count: 100, duration: .seconds(1), blockTime: .seconds(1), perBlock: 1428)
+        #expect(report.lines.contains { $0.hasPrefix("undone") } == goesBack)
+        #expect((goal.shortfall(of: report) { $0 } == nil) == goesBack)
+    }
+
     @Test(arguments: [("+2", HeightWish.ahead(2)), ("120", .absolute(120))])
     func `a height is a number or a distance`(text: String, wish: HeightWish) {
         #expect(HeightWish(text: text) == wish)

@@ -18,6 +18,8 @@ package final class LoadLedger: Sendable {
         var lastIncluded: Instant?
         var refusals: [String: Int] = [:]
         var unreadable: [String: Int] = [:]
+        var blocks: [Height: Hash32] = [:]
+        var hasGoneBack: Bool = false
     }
 
     private let indexes: [Hash32: Int]
@@ -49,6 +51,13 @@ package final class LoadLedger: Sendable {
     /// A request to a node failed as a whole.
     func failed(_ reason: String) {
         state.withLock { $0.unreadable[reason, default: 0] += 1 }
+    }
+
+    /// A node has shown this block. Where another was seen at its height, the chain has gone back.
+    func saw(_ block: Hash32, at height: Height) {
+        state.withLock { state in
+            if let other = state.blocks.updateValue(block, forKey: height), other != block { state.hasGoneBack = true }
+        }
     }
 
     /// A block with these transactions can be read at an observing node.
@@ -97,7 +106,7 @@ package final class LoadLedger: Sendable {
             return LoadReport(
                 sent: state.sentCount, included: state.sightedCount,
                 elapsed: (state.lastIncluded ?? start) - start, latencies: Percentiles(latencies),
-                refusals: state.refusals, failures: state.unreadable)
+                refusals: state.refusals, failures: state.unreadable, hasGoneBack: state.hasGoneBack)
         }
     }
 }
@@ -118,6 +127,8 @@ public struct LoadReport: Sendable {
     public let refusals: [String: Int]
     /// Requests that failed as a whole, by text.
     public let failures: [String: Int]
+    /// Whether the chain has left blocks that the load had seen.
+    public let hasGoneBack: Bool
 
     public var transfersPerSecond: Double {
         let seconds = elapsed.inSeconds
@@ -132,13 +143,18 @@ public struct LoadReport: Sendable {
                 + "\(elapsed.seconds(digits: 1)) s",
             "latency   \(latencies.summary) (send to receipt at another node)",
         ]
+        if hasGoneBack {
+            lines.append(
+                "undone    the chain went back meanwhile: what the blocks that it left held is counted as included, "
+                    + "and later transfers of their senders may wait behind the gap")
+        }
         if let shortfall { lines.append("slower    \(shortfall)") }
         if failedCount > 0 { lines.append("FAILED    \(failedCount) of them moved nothing") }
         for (reason, count) in refusals.sorted(by: { $0.key < $1.key }) {
             lines.append("refused   \(count) x \(reason)")
         }
         for (reason, count) in failures.sorted(by: { $0.key < $1.key }) {
-            lines.append("failed    \(count) x \(reason)")
+            lines.append("failed    \(count) x \(reason) (tried again)")
         }
         return lines
     }

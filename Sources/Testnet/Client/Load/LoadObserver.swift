@@ -47,6 +47,9 @@ package struct LoadObserver: Sendable {
         guard let hashes = block["transactions"]?.array else {
             throw .malformed(client.endpoint, reason: "block \(height) has no list of transactions")
         }
+        for (field, height) in [("parentHash", height - 1), ("hash", height)] {
+            if let hash = try? Hash32(hex: block[field]?.string ?? "") { ledger.saw(hash, at: height) }
+        }
         return hashes.compactMap { try? Hash32(hex: $0.string ?? "") }
     }
 }

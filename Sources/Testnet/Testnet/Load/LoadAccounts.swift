@@ -35,10 +35,7 @@ struct LoadAccounts {
 
     /// `count` senders, each with at least `need` peb; funds what is missing and waits until it has arrived.
     func senders(_ count: Int, from first: UInt32 = firstIndex, need: UInt256) async throws(TestnetError) -> [Sender] {
-        let wallet = HDWallet(mnemonic: network.record.mnemonic)
-        let keys = try await together(Array(0..<count)) { index throws(TestnetError) in
-            try Provision.account(first + UInt32(index), of: wallet)
-        }
+        let keys = try await unhinderedKeys(count, from: first)
         var senders = try await read(keys)
         let poor = senders.filter { $0.balance < need }
         guard !poor.isEmpty else { return senders }
@@ -51,6 +48,26 @@ struct LoadAccounts {
             return senders.allSatisfy { $0.balance >= need }
         }
         return senders
+    }
+
+    /// The next `count` keys of the wallet of which nothing waits behind a gap: such a leftover of an earlier load would
+    /// take the place of a new transaction. Pools are finite, so there are that many.
+    private func unhinderedKeys(_ count: Int, from first: UInt32) async throws(TestnetError) -> [AccountKey] {
+        let wallet = HDWallet(mnemonic: network.record.mnemonic)
+        let isAnyQueued = try await results([RPCRequest("txpool_status")])[0]["queued"]?.unsigned ?? 0 > 0
+        var (keys, next): ([AccountKey], UInt32) = ([], first)
+        while keys.count < count {
+            let indices = next..<next + UInt32(count - keys.count)
+            next = indices.upperBound
+            let more = try await together(Array(indices)) { index throws(TestnetError) in
+                try Provision.account(index, of: wallet)
+            }
+            guard isAnyQueued else { return more }
+            let waiting = try await results(more.map { RPCRequest("txpool_contentFrom", .string($0.address.hex)) })
+            let nothing = JSONTree.object([:])
+            keys += zip(more, waiting).filter { ($1["queued"] ?? nothing) == nothing }.map(\.0)
+        }
+        return keys
     }
 
     /// The accounts of `keys` as the node sees them now, with what waits in its pool.

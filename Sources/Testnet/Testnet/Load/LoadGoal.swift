@@ -15,7 +15,8 @@ struct LoadGoal: Sendable {
     /// Less than this part of what was asked for is worth a word.
     private static let enough = 0.95
 
-    /// Why fewer transfers a second came through than were asked for, and what to do; nil where the network kept up.
+    /// Why fewer transfers a second came through than were asked for, and what to do; nil where the network kept up, or
+    /// went back, which the report tells by itself.
     ///
     /// - Parameter command: Makes a command out of its arguments that people can paste.
     func shortfall(of report: LoadReport, command: (String) -> String) -> String? {
@@ -23,7 +24,7 @@ struct LoadGoal: Sendable {
         // The last transfer waits for its block, and the one after it where it just missed one.
         let taken = max(duration, report.elapsed - blockTime * 2 - .seconds(1))
         let reached = Double(report.included) / taken.inSeconds
-        guard reached < asked * Self.enough else { return nil }
+        guard reached < asked * Self.enough, !report.hasGoneBack else { return nil }
         let goal = "than the \(Duration.decimal(asked, digits: 0)) transfers/s that were asked for: "
         let lasting = Double(perBlock) / max(blockTime, .milliseconds(1)).inSeconds
         // Who stays below what blocks hold for good was held up by something else.
