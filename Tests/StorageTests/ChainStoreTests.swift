@@ -240,6 +240,17 @@ struct `A chain on disk` {
         #expect(!store.isFlushDue)
     }
 
+    @Test func `writes its state sooner where blocks are full`() throws {
+        var chain = try TestChain(seed: 7)
+        let store = try open(chain)
+        for _ in 0..<16 {
+            #expect(!store.isFlushDue)
+            try store.append(chain.grow(transfers: ChainStore.pendingTransactionsMax / 16))
+        }
+        try store.flushIfDue()
+        #expect(store.flushedHeight == 16 && !store.isFlushDue)
+    }
+
     @Test func `on a full disk takes no block, and goes on where it was when there is space`() throws {
         var chain = try TestChain(seed: 9)
         let store = try open(chain)

@@ -16,6 +16,9 @@ public final class ChainStore {
     public static let pendingBlocksMax = 64
     /// The state is written at the latest when so many bytes of changes wait in memory.
     public static let pendingBytesMax = 16 << 20
+    /// The state is written at the latest when so many transactions wait for their index: those of 64 full blocks would hold
+    /// up the next one.
+    public static let pendingTransactionsMax: Int = 32_768
     /// Trie nodes kept in memory because they were read or written lately, in bytes.
     public static let cachedTrieBytesMax = 6 << 20
     /// Accounts kept in memory because they were read or written lately.
@@ -173,7 +176,9 @@ public final class ChainStore {
     // MARK: Writing the state behind
 
     /// Whether so much state waits that the next `append` would write it.
-    public var isFlushDue: Bool { state.isFlushDue(after: Self.pendingBlocksMax) }
+    public var isFlushDue: Bool {
+        state.isFlushDue(after: Self.pendingBlocksMax) || state.pendingTransactionCount >= Self.pendingTransactionsMax
+    }
 
     /// Writes the state if enough has gathered, or else a part of what a file from an older version lacks. Good to
     /// call when the node is idle, after a block is announced.

@@ -24,6 +24,8 @@ final class StateStore {
     }
     /// The memory that `recent` takes.
     private var recentBytes = 0
+    /// The entries that `recent` has for the index of transactions.
+    private(set) var pendingTransactionCount: Int = 0
     /// What a changed account or word takes in `accounts` or `slots`.
     private static let entryBytes = 256
     /// Whether old blocks may lack checkpoints of their tries.
@@ -111,6 +113,7 @@ final class StateStore {
         (height, root) = (block.height, block.stateRoot)
         recent.add(block)
         recentBytes += block.byteCount
+        pendingTransactionCount += block.transactions.count
     }
 
     /// Whether so much waits that it should be written: so many blocks, or `ChainStore.pendingBytesMax`.
@@ -146,7 +149,7 @@ final class StateStore {
         slots.settle()
         nodes.settle()
         recent.remove(through: flushedHeight)
-        recentBytes = 0
+        (recentBytes, pendingTransactionCount) = (0, 0)
         if !isMoreComing { try database.checkpoint() }
     }
 
