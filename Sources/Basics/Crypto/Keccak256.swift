@@ -55,7 +55,7 @@ public func keccak256(_ bytes: UnsafeRawBufferPointer) -> Hash32 {
 }
 
 /// Keccak-256 of several parts of `bytes`, appended to `digests` in their order. Where the processor can, four are hashed at
-/// once: parts of like length then take a third of the time.
+/// once: that pays most with parts of like length.
 public func keccak256(_ parts: [Range<Int>], of bytes: Bytes, into digests: inout [Hash32]) {
     var rest = parts[...]
     while InstructionSet.hasAVX2, rest.count > 1 {

@@ -1,7 +1,7 @@
 /// Hashes of keys, mixed with secrets of this process: whoever picks addresses and slots cannot make them collide.
 ///
-/// The secrets are those of the standard library's `Hasher`, which takes ten times as long for a key. Nothing depends on them
-/// but where in a table a key lies, which nobody sees.
+/// The secrets are those of the standard library's `Hasher`, by which filling a table takes four times as long. Nothing
+/// depends on them but where in a table a key lies, which nobody sees.
 public struct KeyHash: Sendable {
     @usableFromInline let secret0, secret1, secret2, secret3: UInt64
 

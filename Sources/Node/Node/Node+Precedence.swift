@@ -19,8 +19,8 @@ struct PostponedGossip: Sendable {
     }
 }
 
-// A large block goes before gossip (architecture.md D21). What peers tell of meanwhile is for a later block, and recovering its senders would take
-// half of the cores from this one, for which clients wait.
+// A large block goes before gossip (architecture.md D21). What peers tell of meanwhile is for a later block, and recovering its
+// senders would take half of the cores from this one, for which clients wait.
 extension Node {
     /// Smaller blocks are agreed on before gossip could be in their way.
     static var largeBlockTransactionsMin: Int { 256 }
