@@ -1,7 +1,10 @@
 public import Primitives
 
 extension UInt256 {
-    /// An amount of peb in KLAY, as people read it: "10000 KLAY", "3.264084 KLAY".
+    /// An amount of peb in KLAY, exactly: "10000 KLAY", "3.264084 KLAY".
+    ///
+    /// Revert reasons of native contracts contain this text, so it is part of the chain rules. Text for people uses
+    /// `formattedKLAY`.
     public var inKLAY: String {
         let (whole, rest) = quotientAndRemainder(dividingBy: 1_000_000_000_000_000_000)
         guard !rest.isZero else { return "\(whole) KLAY" }
@@ -21,5 +24,31 @@ extension UInt256 {
         let zeros = String(repeating: "0", count: 18 - decimals.utf8.count)
         guard let peb = try? UInt256(decimal: "\(parts[0])\(decimals)\(zeros)") else { return nil }
         self = peb
+    }
+
+    /// An amount of peb for people, rounded down to four decimals: "10,000 KLAY", "3.264 KLAY". An amount that would
+    /// round to zero is given in peb.
+    public var formattedKLAY: String {
+        let precision: UInt256 = 100_000_000_000_000
+        guard isZero || self >= precision else { return "\(grouped) peb" }
+        let exact = (self / precision * precision).inKLAY
+        return (self / 1_000_000_000_000_000_000).grouped + exact.drop { $0.isNumber }
+    }
+
+    /// Two amounts that a sentence compares. Both are given in peb if rounding would hide their difference.
+    public func formattedKLAY(versus other: UInt256) -> (own: String, other: String) {
+        guard self != other, formattedKLAY == other.formattedKLAY else { return (formattedKLAY, other.formattedKLAY) }
+        return ("\(grouped) peb", "\(other.grouped) peb")
+    }
+
+    /// Reads an amount of KLAY as people type it: "500", "0.25", "10,000 KLAY". A comma must separate thousands, so that
+    /// a decimal comma is refused rather than misread.
+    public init?(typedKLAY text: String) {
+        var number = text.uppercased().hasSuffix("KLAY") ? text.dropLast(4) : text[...]
+        while number.last == " " { number.removeLast() }
+        let whole = number.prefix { $0 != "." }
+        let digits = whole.filter { $0 != "," }
+        guard digits == whole || (try? UInt256(decimal: String(digits)))?.grouped == String(whole) else { return nil }
+        self.init(inKLAY: "\(digits)\(number.dropFirst(whole.count)) KLAY")
     }
 }
