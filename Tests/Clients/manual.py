@@ -25,9 +25,9 @@ SHOWN = {
     "contracts.md": ["execution reverted: nothing to add", "[3264000000000000000, "],
     "database.md": ["0x"],
     "economy.md": ["500000000000000000000"],
-    "going-back.md": ["True"],
+    "rollback.md": ["True"],
     "klaytn.md": ["TxTypeFeeDelegatedValueTransfer 31000 gas"],
-    "time-and-state.md": ["1"],
+    "cheat-codes.md": ["1"],
 }
 # Its Python needs the package that it is about: Tests/Packages/packages.py runs it.
 INSTALLED = "install.md"
