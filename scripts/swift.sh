@@ -15,23 +15,24 @@ os_release=/etc/os-release
 require_swift() {
     if command -v swift >/dev/null 2>&1 && is_wanted_swift swift; then return; fi
     [ "$(uname -s)" = Linux ] ||
-        die "Swift $swift_wanted or newer is needed: install Xcode, or see https://www.swift.org/install; then start again"
+        die "Swift $swift_wanted or newer is required, on macOS 26 or newer. Install Xcode or see" \
+            "https://www.swift.org/install, then run the command again"
     local folder=~/.local/share/firetower system
     # A relative path does not count, says the XDG Base Directory Specification.
     case ${XDG_DATA_HOME:-} in /*) folder=$XDG_DATA_HOME/firetower ;; esac
     system=$(swift_system) ||
-        die "Swift $swift_wanted or newer is needed, and its release $swift_release was not built for this system." \
-            "See https://www.swift.org/install for other ways, or docker/ for containers; then start again"
+        die "Swift $swift_wanted or newer is required, but swift.org has no build of $swift_release for this system." \
+            "See https://www.swift.org/install for other ways to install it, or use the container image in docker/"
     local missing
     missing=$(missing_toolchain_packages)
     # shellcheck disable=SC2086 # names without spaces
     [ -z "$missing" ] || install_packages $missing
     local toolchain=$folder/swift-$swift_release
     if [ ! -d "$toolchain" ]; then
-        mkdir -p "$folder" || die "Swift cannot be installed: there is no folder $folder"
+        mkdir -p "$folder" || die "cannot install Swift: cannot create the directory $folder"
         # The lock ends with the parentheses, whatever ends them. Whoever waited finds the work done.
         (
-            flock --nonblock 9 || { say "another run is installing Swift: waiting for it"; flock 9; }
+            flock --nonblock 9 || { say "waiting for another process to finish installing Swift"; flock 9; }
             [ -d "$toolchain" ] || install_swift "$system" "$toolchain"
         ) 9>"$folder/lock" || exit 1
     fi
@@ -87,35 +88,37 @@ install_swift() {
     local bytes
     bytes=$(curl --fail --silent --show-error --location --head "$url" |
         tr -d '\r' | awk 'tolower($1) == "content-length:" { bytes = $2 } END { print bytes }') ||
-        die "Swift $swift_wanted or newer is needed, and $url cannot be fetched"
-    [ "${bytes:-0}" -gt 0 ] || die "$url is of unknown size"
+        die "Swift $swift_wanted or newer is required, but $url cannot be downloaded"
+    [ "${bytes:-0}" -gt 0 ] || die "the server did not report the size of $url"
     # Packed and unpacked beside each other.
     local room
     room=$(($(df -Pk "$(dirname "$toolchain")" | awk 'NR == 2 { print $4 }') * 1024))
     [ "$room" -ge $((bytes * 5)) ] ||
-        die "Swift takes $(in_megabytes $((bytes * 5))) in $(dirname "$toolchain"), which has $(in_megabytes "$room") left"
-    say "Swift $swift_wanted or newer is needed: fetching $url ($(in_megabytes "$bytes")) into $toolchain"
+        die "installing Swift needs $(in_megabytes $((bytes * 5))) in $(dirname "$toolchain")," \
+            "but only $(in_megabytes "$room") is free"
+    say "Swift $swift_wanted or newer is required: downloading $url ($(in_megabytes "$bytes")) into $toolchain"
     local resumed=false
     [ ! -s "$archive" ] || resumed=true
     until fetch "$url" "$archive" "$bytes" && is_signed "$archive" "$url.sig"; do
         rm -f "$archive"
-        $resumed || die "$url is not signed by the key of Swift's releases, $swift_signing_key: not installed"
-        say "what an earlier run had fetched is damaged: starting anew"
+        $resumed || die "$url is not signed with Swift's release key $swift_signing_key." \
+            "The download was deleted and Swift was not installed"
+        say "the download from an earlier run is damaged: downloading it again"
         resumed=false
     done
     say "unpacking Swift"
     rm -rf "$toolchain.new"
     mkdir "$toolchain.new"
-    tar -xzf "$archive" -C "$toolchain.new" --strip-components=1 || die "$archive cannot be unpacked"
+    tar -xzf "$archive" -C "$toolchain.new" --strip-components=1 || die "cannot unpack $archive"
     "$toolchain.new/usr/bin/swift" build --version >/dev/null ||
         { rm -rf "$toolchain.new"; die "Swift $swift_release does not run on this system"; }
     # On disk before it gets its name: after a power cut it is whole or not there.
     sync -f "$toolchain.new"
-    mv "$toolchain.new" "$toolchain" || die "$toolchain cannot be made"
+    mv "$toolchain.new" "$toolchain" || die "cannot create $toolchain"
     rm -f "$archive"
 }
 
-in_megabytes() { echo "$((($1 + 999999) / 1000000)) MB"; }
+in_megabytes() { echo "$((($1 + 999999) / 1000000)) MB" | sed -E -e :a -e 's/([0-9])([0-9]{3}[ ,])/\1,\2/' -e ta; }
 
 # Fetches URL, of so many BYTES, into FILE, from where an earlier try has ended.
 fetch() {
@@ -130,25 +133,63 @@ fetch() {
         0) ;;
         # The server cannot continue, or has another file.
         22 | 33 | 36) rm -f "$file" ;;
-        23) die "$file cannot be written" ;;
+        23) die "cannot write $file" ;;
         *) sleep "$try" ;;
         esac
     done
     [ "$(stat -c %s "$file" 2>/dev/null)" = "$bytes" ] ||
-        die "$url cannot be fetched (curl ends with $code); start again to go on from there"
+        die "cannot download $url (curl exit code $code); run the command again to resume the download"
 }
 
-# Whether FILE carries the signature at URL by the key of Swift's releases. A key may expire after it has signed.
+# Downloads a small file from URL into FILE. swift.org may gzip it unasked, with or without a Content-Encoding header.
+fetch_decompressed() {
+    local url=$1 file=$2
+    curl --fail --silent --show-error --location --compressed --connect-timeout 20 --max-time 120 \
+        --output "$file" "$url" || return 1
+    [ "$(od -An -tx1 -N2 "$file" | tr -d ' ')" = 1f8b ] || return 0
+    mv "$file" "$file.gz" && gzip --decompress "$file.gz"
+}
+
+# Exits because ARCHIVE could not be verified, for a REASON that says nothing about the archive itself.
+die_unverified() {
+    local archive=$1 reason=$2
+    rm -rf "$archive.keys"
+    die "$reason. Swift was not installed. The download was kept at $archive; run the command again to retry"
+}
+
+# Imports Swift's signing keys into a new keyring beside ARCHIVE. Exits unless the release key is among them.
+import_swift_keys() {
+    local archive=$1 keys=$1.keys code=0
+    rm -rf "$keys"
+    mkdir -m 700 "$keys" || die_unverified "$archive" "cannot create $keys"
+    fetch_decompressed "$swift_keys" "$keys/all.asc" ||
+        die_unverified "$archive" "cannot download Swift's signing keys from $swift_keys"
+    gpg --homedir "$keys" --batch --quiet --no-autostart --import "$keys/all.asc" 2>"$keys/errors" || code=$?
+    [ "$code" -eq 0 ] || cat "$keys/errors" >&2
+    # gpg also fails if it rejects one of the other keys in the file, which does not matter here.
+    if gpg --homedir "$keys" --batch --list-keys "$swift_signing_key" >/dev/null 2>"$keys/errors"; then return; fi
+    [ "$code" -eq 0 ] ||
+        die_unverified "$archive" "cannot import Swift's signing keys from $swift_keys (gpg exit code $code)"
+    cat "$keys/errors" >&2
+    die_unverified "$archive" "$swift_keys does not contain Swift's release key $swift_signing_key"
+}
+
+# Whether the signature at URL is a signature of FILE by Swift's release key, which may have expired since.
+# Exits if that cannot be determined, so that the caller deletes only an archive that failed verification.
 is_signed() {
     local file=$1 url=$2 keys=$1.keys code=0
+    import_swift_keys "$file"
+    fetch_decompressed "$url" "$keys/signature" || die_unverified "$file" "cannot download the signature $url"
+    # The status lines are more precise than the exit code: they name the key.
+    gpg --homedir "$keys" --batch --status-fd 1 --verify "$keys/signature" "$file" >"$keys/status" 2>"$keys/errors" ||
+        code=$?
+    if grep -q "^\[GNUPG:\] VALIDSIG .* $swift_signing_key\$" "$keys/status"; then
+        rm -rf "$keys"
+        return 0
+    fi
+    cat "$keys/errors" >&2
+    grep -qE '^\[GNUPG:\] (VALIDSIG|BADSIG|ERRSIG) ' "$keys/status" ||
+        die_unverified "$file" "cannot read the signature $url (gpg exit code $code)"
     rm -rf "$keys"
-    mkdir -m 700 "$keys"
-    curl --fail --silent --show-error --location --output "$file.sig" "$url" \
-        --next --fail --silent --show-error --location --output "$keys/all.asc" "$swift_keys" ||
-        die "the signature of Swift cannot be fetched; start again to go on from there"
-    gpg --homedir "$keys" --batch --quiet --import "$keys/all.asc" >/dev/null 2>&1 || true
-    gpg --homedir "$keys" --batch --status-fd 1 --verify "$file.sig" "$file" 2>/dev/null |
-        grep -q "^\[GNUPG:\] VALIDSIG .* $swift_signing_key\$" || code=1
-    rm -rf "$keys" "$file.sig"
-    return "$code"
+    return 1
 }

@@ -4,6 +4,7 @@
 The toolchain is a stand-in of the same shape: a `swift` that knows its version, and some bytes that take a while.
 """
 
+import gzip
 import http.server
 import io
 import os
@@ -30,6 +31,7 @@ class Server(http.server.ThreadingHTTPServer):
         self.ranges = True
         self.cut_after = None
         self.delay = 0
+        self.encodings = {}
         self.asked = []
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -64,6 +66,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.send_header("Content-Range", f"bytes {start}-{len(content) - 1}/{len(content)}")
         else:
             self.send_response(200)
+        if self.path in self.server.encodings:
+            self.send_header("Content-Encoding", self.server.encodings[self.path])
         self.send_header("Content-Length", str(len(content) - start))
         self.end_headers()
         if self.command == "HEAD":
@@ -168,6 +172,7 @@ class Toolchain(unittest.TestCase):
         self.assertEqual((code, output), (1, ""), errors)
         self.assertIn(reason, errors)
         self.assertFalse(self.installed.exists())
+        return errors
 
     def fetched(self):
         return [wanted for path, wanted in self.server.asked if path == ARCHIVE]
@@ -214,11 +219,60 @@ class Toolchain(unittest.TestCase):
 
     def test_what_somebody_else_has_signed_is_refused(self):
         self.server.files[ARCHIVE + ".sig"] = self.stranger.sign(self.archive)
-        self.expect_refused(self.start(), "not signed by the key of Swift's releases")
+        self.expect_refused(self.start(), "not signed with Swift's release key")
 
     def test_what_was_changed_after_signing_is_refused(self):
         self.server.files[ARCHIVE] = self.archive[:-1] + bytes([self.archive[-1] ^ 1])
-        self.expect_refused(self.start(), "not signed by the key of Swift's releases")
+        self.expect_refused(self.start(), "not signed with Swift's release key")
+
+    def test_keys_sent_with_content_encoding_gzip_are_imported(self):
+        self.server.files[KEYS] = gzip.compress(self.server.files[KEYS])
+        self.server.encodings[KEYS] = "gzip"
+        self.expect_installed(self.start())
+
+    def test_keys_gzipped_without_a_header_are_imported(self):
+        self.server.files[KEYS] = gzip.compress(self.server.files[KEYS])
+        self.expect_installed(self.start())
+
+    def test_a_gzipped_signature_is_verified(self):
+        self.server.files[ARCHIVE + ".sig"] = gzip.compress(self.signature)
+        self.expect_installed(self.start())
+
+    def expect_download_kept(self, path, content, *reasons):
+        """While `path` serves `content` (None: 404) the run fails; the next run reuses the download."""
+        good = self.server.files[path]
+        self.server.files[path] = content
+        errors = self.expect_refused(self.start(), f"download was kept at {self.part}")
+        for reason in reasons:
+            self.assertIn(reason, errors)
+        self.assertNotIn("not signed", errors)
+        self.assertEqual(sorted(file.name for file in self.part.parent.iterdir()), ["lock", self.part.name])
+        self.server.files[path] = good
+        self.expect_installed(self.start())
+        self.assertEqual(self.fetched(), [None])
+
+    def test_the_download_is_kept_if_the_keys_cannot_be_fetched(self):
+        self.expect_download_kept(KEYS, None, "cannot download Swift's signing keys", KEYS, "404")
+
+    def test_the_download_is_kept_if_the_signature_cannot_be_fetched(self):
+        self.expect_download_kept(ARCHIVE + ".sig", None, "cannot download the signature", "404")
+
+    def test_the_download_is_kept_if_the_keys_cannot_be_imported(self):
+        self.expect_download_kept(KEYS, b"<html>Sign in</html>", "cannot import Swift's signing keys", "gpg: ")
+
+    def test_the_download_is_kept_if_the_gzipped_keys_are_truncated(self):
+        self.expect_download_kept(KEYS, gzip.compress(self.signer.public)[:40], "signing keys", "gzip: ")
+
+    def test_the_download_is_kept_if_the_release_key_is_missing(self):
+        self.expect_download_kept(KEYS, self.stranger.public, "does not contain", self.signer.fingerprint)
+
+    def test_the_download_is_kept_if_the_signature_is_unreadable(self):
+        self.expect_download_kept(ARCHIVE + ".sig", b"<html>Sign in</html>", "cannot read the signature", "gpg: ")
+
+    def test_a_bad_signature_deletes_the_download_and_shows_the_gpg_error(self):
+        self.server.files[ARCHIVE + ".sig"] = self.signer.sign(b"another file")
+        self.assertIn("gpg: ", self.expect_refused(self.start(), "not signed"))
+        self.assertEqual([file.name for file in self.part.parent.iterdir()], ["lock"])
 
     def test_a_key_may_expire_after_it_has_signed(self):
         expired = Signer("expired", "--faked-system-time", "20200101T000000!", expires="1d")
