@@ -1,4 +1,5 @@
 import ArgumentParser
+import Client
 import Testnet
 
 /// `firetower`, which is built as `node`: one binary for every process of a network and for every tool around it.
@@ -34,11 +35,7 @@ struct NodeCommand: AsyncParsableCommand {
         do {
             let words = try CommandPath.resolve(Array(CommandLine.arguments.dropFirst()), from: Self.self)
             var command = try await asyncParseAsRoot(words)
-            if var patient = command as? any AsyncParsableCommand {
-                try await patient.run()
-            } else {
-                try command.run()
-            }
+            try await run(&command)
         } catch let unknown as UnknownCommand {
             Console.complain("Error: \(unknown)\n")
             exit(withError: ExitCode.validationFailure)
@@ -47,6 +44,20 @@ struct NodeCommand: AsyncParsableCommand {
             // Help is what was asked for; all else is a complaint.
             if !text.isEmpty { code.isSuccess ? Console.print(text) : Console.complain(text + "\n") }
             exit(withError: code)
+        }
+    }
+
+    /// Runs `command`, and reports its failure here: the argument parser prints unknown errors as Swift values.
+    private static func run(_ command: inout any ParsableCommand) async throws {
+        do {
+            if var asynchronous = command as? any AsyncParsableCommand {
+                try await asynchronous.run()
+            } else {
+                try command.run()
+            }
+        } catch let error where !(error is ExitCode) && exitCode(for: error) == .failure {
+            Console.complain("Error: \(error.readableDescription)\n")
+            throw ExitCode.failure
         }
     }
 }

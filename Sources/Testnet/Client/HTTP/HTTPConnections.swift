@@ -4,12 +4,6 @@ internal import NIOPosix
 internal import Network
 internal import Primitives
 
-#if canImport(Glibc)
-    internal import Glibc
-#else
-    internal import Darwin
-#endif
-
 /// The connections of one client to its server, and the exchanges that wait for one. Used on one event loop.
 ///
 /// Exchanges go out in the order in which they came. A connection opens when there is need of one and stays for the
@@ -103,7 +97,7 @@ final class HTTPConnections {
         case .failure(let error):
             // Others may still serve those who wait.
             guard age == self.age, connections.isEmpty, openingCount == 0 else { return }
-            failWaiting(.unreachable(address.endpoint, reason: Self.reason(error)))
+            failWaiting(.unreachable(address.endpoint, reason: error.readableDescription))
         }
     }
 
@@ -142,14 +136,5 @@ final class HTTPConnections {
         age += 1
         failWaiting(.closed(address.endpoint))
         for connection in connections { connection.close() }
-    }
-
-    private static func reason(_ error: any Error) -> String {
-        switch error {
-        case let error as NIOConnectionError:
-            error.connectionErrors.first.map { reason($0.error) } ?? "the name \(error.host) is not known"
-        case let error as IOError: unsafe String(cString: strerror(error.errnoCode))
-        default: "\(error)"
-        }
     }
 }
