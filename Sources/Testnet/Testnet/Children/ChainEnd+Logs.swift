@@ -1,6 +1,6 @@
 internal import Client
-internal import Configuration
-internal import Primitives
+package import Configuration
+package import Primitives
 
 // Logs of any number of blocks: nodes answer for so many blocks, and with so many logs, and no more.
 extension ChainEnd {
@@ -15,7 +15,7 @@ extension ChainEnd {
     /// - Parameters:
     ///   - backwards: Whether later blocks come first.
     ///   - takes: Is given the logs of some blocks, oldest first; false where it has enough.
-    func readLogs(
+    package func readLogs(
         of contract: Address?, _ topics: [JSONTree], in heights: ClosedRange<Height>, backwards: Bool = false,
         _ takes: ([JSONTree]) throws(TestnetError) -> Bool
     ) async throws(TestnetError) {

@@ -79,7 +79,7 @@ extension ChainEnd {
     }
 
     /// This chain and those above it, from the top down.
-    func lineage() async throws(TestnetError) -> [ChainEnd] {
+    package func lineage() async throws(TestnetError) -> [ChainEnd] {
         var line = [self]
         while line.count <= ParentTerms.lineMax + 1 {
             let above = try await line[0].results([RPCRequest("council_parent")])[0]
@@ -95,7 +95,7 @@ extension ChainEnd {
     }
 
     /// The id of the first chain in a `lineage` that the one above it has frozen.
-    static func firstFrozen(in line: [ChainEnd]) async throws(TestnetError) -> UInt64? {
+    package static func firstFrozen(in line: [ChainEnd]) async throws(TestnetError) -> UInt64? {
         for (upper, lower) in zip(line, line.dropFirst()) where try await upper.standing(of: lower.id)?.isFrozen == true
         {
             return lower.id
@@ -104,7 +104,9 @@ extension ChainEnd {
     }
 
     /// What votes are signed for here by now, and the hash of the council that seals the next block.
-    func sealers(of genesis: ChainIdentity) async throws(TestnetError) -> (identity: Hash32, council: Hash32) {
+    package func sealers(
+        of genesis: ChainIdentity
+    ) async throws(TestnetError) -> (identity: Hash32, council: Hash32) {
         let answers = try await results([RPCRequest("council_decision", "latest"), RPCRequest("council_members")])
         guard let council = answers[1]["councilHash"]?.text.flatMap({ try? Hash32(hex: $0) }) else {
             throw .operation("\(client.endpoint) does not tell who seals chain \(id)", reason: answers[1].summary)
@@ -189,7 +191,7 @@ extension ChainEnd {
     // MARK: A chain below another one
 
     /// What the chain began with.
-    func genesis() async throws(TestnetError) -> Genesis {
+    package func genesis() async throws(TestnetError) -> Genesis {
         let encoded = try Self.bytes(try await results([RPCRequest("council_genesis")])[0])
         do throws(RLPError) {
             return try Genesis(rlp: encoded)

@@ -1,8 +1,8 @@
 internal import Chain
 public import Client
-internal import Configuration
+package import Configuration
 public import Crypto
-internal import Primitives
+package import Primitives
 internal import SystemContracts
 
 /// One of the two chains that a relay stands between: a node of it, and the account that pays there.
@@ -11,7 +11,7 @@ public struct ChainEnd: Sendable {
     /// nil: who only asks.
     let key: AccountKey?
     /// The chain id.
-    let id: UInt64
+    package let id: UInt64
     /// Whether it pays what others pay, to come at once, and not as little as it can.
     var isInHurry = true
 
@@ -31,7 +31,7 @@ public struct ChainEnd: Sendable {
         id = try await Self.results(client, [RPCRequest("eth_chainId")])[0].number.asUInt64 ?? 0
     }
 
-    func results(_ calls: [RPCRequest]) async throws(TestnetError) -> [JSONTree] {
+    package func results(_ calls: [RPCRequest]) async throws(TestnetError) -> [JSONTree] {
         try await Self.results(client, calls)
     }
 
@@ -51,12 +51,12 @@ public struct ChainEnd: Sendable {
         }
     }
 
-    func head() async throws(TestnetError) -> Height {
+    package func head() async throws(TestnetError) -> Height {
         try await results([RPCRequest("eth_blockNumber")])[0].number.asUInt64 ?? 0
     }
 
     /// In peb, after a block; after the latest where `height` is nil.
-    func balance(of account: Address, at height: Height? = nil) async throws(TestnetError) -> UInt256 {
+    package func balance(of account: Address, at height: Height? = nil) async throws(TestnetError) -> UInt256 {
         let block: JSONTree = height.map { .string($0.quantity) } ?? "latest"
         return try await results([RPCRequest("eth_getBalance", .string(account.hex), block)])[0].number
     }
@@ -64,7 +64,7 @@ public struct ChainEnd: Sendable {
     /// What a view answers after block `height`; after the latest where nil.
     ///
     /// - Parameter inNextBlock: Whether it is asked as if it stood in the block that comes next.
-    func ask(
+    package func ask(
         _ contract: Address, _ data: Bytes, at height: Height? = nil, inNextBlock: Bool = false
     ) async throws(TestnetError) -> Bytes {
         let call: JSONTree = ["to": .string(contract.hex), "data": .string(data.hex)]
@@ -97,7 +97,7 @@ public struct ChainEnd: Sendable {
 
     /// How many letters have left for a neighbour after block `height`, how many have come, and what is kept for its people,
     /// in peb.
-    func letters(
+    package func letters(
         to neighbour: UInt64, at height: Height? = nil
     ) async throws(TestnetError) -> (sent: UInt64, received: UInt64, held: UInt256) {
         let answer = try await ask(SystemAddress.mailbox, MailboxCall.lane(to: neighbour), at: height)
@@ -251,7 +251,9 @@ public struct ChainEnd: Sendable {
     ///
     /// - Returns: The receipt.
     @discardableResult
-    func send(_ data: Bytes, to contract: Address, value: UInt256 = 0) async throws(TestnetError) -> JSONTree {
+    package func send(
+        _ data: Bytes, to contract: Address, value: UInt256 = 0
+    ) async throws(TestnetError) -> JSONTree {
         for _ in 1..<Self.triesMax {
             do throws(TestnetError) { return try await sendOnce(data, to: contract, value: value) } catch {
                 guard Self.clashes.contains(where: { error.description.contains($0) }), !Task.isCancelled else {
@@ -359,7 +361,7 @@ public struct ChainEnd: Sendable {
                     + "pays more" : "none has taken it within \(Self.patience.text)")
     }
 
-    static func bytes(_ answer: JSONTree) throws(TestnetError) -> Bytes {
+    package static func bytes(_ answer: JSONTree) throws(TestnetError) -> Bytes {
         guard let text = answer.text, let bytes = try? Bytes(hex: text) else {
             throw .operation("a node answers no data", reason: answer.summary)
         }

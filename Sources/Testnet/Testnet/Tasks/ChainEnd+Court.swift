@@ -110,7 +110,7 @@ extension ChainEnd {
 
 extension TestnetError {
     /// Whether the node is at fault, and not what it was asked.
-    var isSilence: Bool {
+    package var isSilence: Bool {
         if case .operation(ChainEnd.silence, _) = self { true } else { false }
     }
 }

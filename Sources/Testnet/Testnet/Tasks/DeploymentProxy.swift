@@ -2,11 +2,11 @@ internal import Chain
 internal import Client
 internal import Configuration
 internal import Crypto
-internal import Primitives
+package import Primitives
 
 /// The well-known contract that deploys others by CREATE2, at 0x4e59b448… on every chain
 /// (github.com/Arachnid/deterministic-deployment-proxy, in the public domain).
-struct DeploymentProxy {
+package struct DeploymentProxy {
     private let creation: Transaction
     /// Nobody has its key: the signature is made up, so this is its only transaction ever.
     private let creator: Address
@@ -19,7 +19,7 @@ struct DeploymentProxy {
     /// For somebody else who deploys the same just now.
     private static let patience = Duration.seconds(5)
 
-    init() throws(TestnetError) {
+    package init() throws(TestnetError) {
         do {
             creation = try Transaction(envelope: Bytes(hex: Self.envelope))
             creator = try creation.recoverSender()
@@ -30,13 +30,13 @@ struct DeploymentProxy {
 
     private var own: Address { createAddress(sender: creator, nonce: 0) }
 
-    func address(of code: Bytes) -> Address {
+    package func address(of code: Bytes) -> Address {
         let parts: [Bytes] = [[0xff], own.bytes, Self.salt, keccak256(code).bytes]
         return Address(truncating: UInt256(keccak256(Bytes(parts.joined()))))
     }
 
     /// Does nothing where the contract is there.
-    func deploy(_ code: Bytes, on end: ChainEnd) async throws(TestnetError) {
+    package func deploy(_ code: Bytes, on end: ChainEnd) async throws(TestnetError) {
         try await make(address(of: code), on: end) { () async throws(TestnetError) in
             try await make(own, on: end) { () async throws(TestnetError) in try await install(on: end) }
             try await end.send(Self.salt + code, to: own)
