@@ -132,16 +132,16 @@ def loss(stage, dice):
         stage.testbed.ask(node["rpcUrl"]).ask("testnet_setLinks", links, hex(seed))
     stage.last(dice)
     stage.testbed.do("heal")
-    return f"{percent} %"
+    return f"{percent}%"
 
 
 def full_disk(stage, dice):
     if not can_mount():
-        raise LeftOut("nothing can be mounted here")
+        raise LeftOut("this machine does not allow mounting a file system")
     name = stage.pick(dice)
     data = pathlib.Path(stage.testbed.path, name, "data")
     if byte_count(data) > DATA_BYTES_MAX:
-        raise LeftOut("the data of a node is too large for a disk in memory")
+        raise LeftOut("the node's data is too large for a RAM disk")
     stage.down(name)
     stage.testbed.do("stop", name)
     with small_disk(data):
@@ -179,7 +179,7 @@ def change(stage, dice, role):
     leaves = stage.pick(dice, role)
     stage.testbed.do("remove", leaves)
     stage.testbed.refresh()
-    return f"{new} came, {leaves} went"
+    return f"{new} joined, {leaves} left"
 
 
 @contextlib.contextmanager
@@ -210,7 +210,7 @@ def forgetting(stage, dice, remember, go_back):
     """Goes back to a moment at which nothing waited, and forgets all since."""
     with stage.load.held():
         if stuck := stage.load.drain():
-            raise LeftOut(f"transactions wait that no block takes, of senders {sorted(stuck)}")
+            raise LeftOut(f"transactions are stuck in the pool, from senders {', '.join(map(str, sorted(stuck)))}")
         remembered = remember()
         stage.load.ledger.mark()
     stage.last(dice)
@@ -232,7 +232,7 @@ def revert(stage, dice):
     def go_back(snapshot):
         with absent(stage, dice) as missing:
             if ask("evm_revert", snapshot) is not True:
-                raise Trouble(f"evm_revert({snapshot}) did not go back")
+                raise Trouble(f"evm_revert({snapshot}) did not roll back")
         return missing
 
     return forgetting(stage, dice, lambda: ask("evm_snapshot"), go_back)
@@ -261,15 +261,15 @@ def inject(stage, dice, faults, *level):
     fault = dice.choice(faults)
     found = stage.testbed.command("inject", fault, *level, "--wait", NOTICE, "--seed", str(dice.randrange(1000)), "--json")
     stage.witness.listen()
-    if "nobody listens to this ranger" in found.stderr:
-        raise LeftOut("the ranger has lied a moment ago")
+    if "this ranger has no peers" in found.stderr:
+        raise LeftOut("the ranger is still banned for its previous false report")
     if found.returncode not in (0, 1) or not found.stdout:
-        raise Trouble(f"inject {fault} ended with {found.returncode}: {found.stderr.strip()}")
+        raise Trouble(f"inject {fault} exited with code {found.returncode}: {found.stderr.strip()}")
     answer = json.loads(found.stdout)
     if answer["didNotHappen"]:
         raise LeftOut(f"{fault} did not happen: {answer['didNotHappen']}")
     if found.returncode:
-        raise Trouble(f"inject {fault}: noticed: {answer['noticed']}, accused wrongly: {answer['wrongAccusations']}")
+        raise Trouble(f"inject {fault}: detected: {answer['noticed']}, false accusations: {answer['wrongAccusations']}")
     return fault
 
 
@@ -295,7 +295,7 @@ def sealed(stage, dice):
     for name in unseated:
         stage.testbed.do("add", "council", name)
     stage.testbed.refresh()
-    return f"{fault}, recover without {', '.join(unseated) or 'anybody'}{missing}"
+    return f"{fault}, recover removed {', '.join(unseated) or 'no validator'}{missing}"
 
 
 ACCIDENTS = {

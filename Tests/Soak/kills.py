@@ -46,7 +46,7 @@ class Votes:
         with self.news:
             if self.news.wait_for(lambda: (validator, "commit") in self.heard, patience):
                 return self.heard[validator, "any"], self.heard[validator, "commit"]
-        raise Trouble(f"no commit vote of {validator} within {patience} s")
+        raise Trouble(f"no commit vote from {validator} within {patience} s")
 
     def close(self):
         self.connection.close()
@@ -70,7 +70,7 @@ def kill_and_time(testbed, votes, name):
     finally:
         starting.join()
     if results[0].returncode != 0:
-        raise Trouble(f"{name} does not start: {results[0].stderr.strip()}")
+        raise Trouble(f"{name} did not start: {results[0].stderr.strip()}")
     return tuple(moment - started for moment in heard)
 
 

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Sends letters both ways between a chain and the one below it, kills their nodes meanwhile, and judges what has come.
+"""Sends cross-chain messages in both directions between a parent and a child chain while killing their nodes.
 
-    scripts/soak --letters 100000 [--seed N]
+    scripts/soak --messages 100000 [--seed N]
 
-One of the nodes carries the letters; it is killed as often as all others together. Exits with 0 if each letter has come
-once, and if no KLAY has come or gone at any height; with 1 if not.
+One node is the relayer; it is killed as often as all other nodes together. Exits with 0 if every message was delivered
+exactly once and the KLAY supply is conserved at every height, and with 1 otherwise.
 """
 
 import argparse
@@ -134,10 +134,10 @@ class Sender:
             ("eth_call", {"to": CONTRACT, "data": "0x" + (self.contract.came + words(number)).hex()}, "latest")
             for number in range(1, self.count + 1)]
         times = [int(answer, 16) for answer in self.target.patiently(lambda caller: caller.ask_all(calls))]
-        wrong = [f"letter {number} has come {came} times" for number, came in enumerate(times, 1) if came != 1]
+        wrong = [f"message {number} was delivered {came} times" for number, came in enumerate(times, 1) if came != 1]
         return verdict.Law(
-            f"each letter from chain {self.source.id} to chain {self.target.id} has come once",
-            not wrong and found == self.count, f"{self.count} sent, {found} have come", wrong[:verdict.DETAILS_MAX])
+            f"every message from chain {self.source.id} to chain {self.target.id} is delivered exactly once",
+            not wrong and found == self.count, f"{self.count:,} sent, {found:,} delivered", wrong[:verdict.DETAILS_MAX])
 
 
 class Killer(Crew):
@@ -210,13 +210,13 @@ def money(parent, child):
     relay = Account.from_key(json.loads(
         pathlib.Path(child.path, "rn1", "config.json").read_text(encoding="utf-8"))["relayKey"]).address
     above = supply(parent, relay)
-    wrong = [f"chain {parent.id} has {peb} peb after block {height}" for height, peb in enumerate(above) if peb != above[0]]
+    wrong = [f"chain {parent.id} has {peb:,} peb after block {height}" for height, peb in enumerate(above) if peb != above[0]]
     down, up = sent(parent, child), sent(child, parent)
     for height, (peb, (left, come)) in enumerate(zip(supply(child, relay), lanes(child, parent))):
         if peb != down[come] - up[left]:
-            wrong.append(f"chain {child.id} has {peb} peb after block {height}, and {down[come] - up[left]} have come")
+            wrong.append(f"chain {child.id} has {peb:,} peb after block {height}, expected {down[come] - up[left]:,}")
     return verdict.Law(
-        "no KLAY comes or goes at any height", not wrong, f"{len(above)} blocks above, {height + 1} below",
+        "the KLAY supply is conserved at every height", not wrong, f"{len(above):,} parent blocks, {height + 1:,} child blocks",
         wrong[:verdict.DETAILS_MAX])
 
 
@@ -255,22 +255,24 @@ def judge(chains, options):
             break
         if time.monotonic() - told > 30:
             told = time.monotonic()
-            say(f"{counts[0]} letters have come down, {counts[1]} up; {killer.kills} kills")
+            say(f"delivered: {counts[0]:,} to the child, {counts[1]:,} to the parent; {verdict.counted(killer.kills, 'kill')}")
         time.sleep(1)
     seconds = time.monotonic() - begin
     killer.stop()
-    say(f"{sum(counts)} letters in {seconds:.0f} s, {killer.kills} kills; looking at all of them")
+    say(f"{sum(counts):,} messages in {seconds:,.0f} s, {verdict.counted(killer.kills, 'kill')}; verifying each message")
     return [*(sender.law() for sender in senders), money(parent, child), verdict.all_well(killer.troubles)]
 
 
 def main():
     parser = argparse.ArgumentParser(prog="scripts/soak", description=__doc__.split("\n")[0])
-    parser.add_argument("--letters", type=int, required=True, help="how many, half of them each way")
-    parser.add_argument("--seed", type=int, default=random.randrange(1 << 32), help="draws who is killed")
-    parser.add_argument("--node", metavar="PATH", required=True, help="the program to try, instead of building one")
+    parser.add_argument(
+        "--messages", "--letters", dest="letters", metavar="N", type=int, required=True,
+        help="number of messages, half in each direction")
+    parser.add_argument("--seed", type=int, default=random.randrange(1 << 32), help="random seed that selects the nodes to kill")
+    parser.add_argument("--node", metavar="PATH", required=True, help="the program to test, instead of building one")
     options = parser.parse_args()
     if options.letters < 2:
-        parser.error("--letters: expected 2 or more")
+        parser.error("--messages: expected 2 or more")
     options.contract = Contract()
     folder = pathlib.Path(tempfile.mkdtemp(prefix="firetower-letters-"))
     say(f"seed {options.seed}; the networks are in {folder}")
@@ -283,7 +285,7 @@ def main():
             chain.reset()
         shutil.rmtree(folder, ignore_errors=True)
     for law in laws:
-        print(f"{'holds ' if law.holds else 'BROKEN'} {law.name}: {law.evidence}")
+        print(f"{'passed' if law.holds else 'FAILED'} {law.name}: {law.evidence}")
         for detail in law.details:
             print(f"       {detail}")
     sys.exit(0 if all(law.holds for law in laws) else 1)

@@ -60,7 +60,7 @@ class Load(Crew):
                 # What was missed is not made up for: a burst after each accident would be another test.
                 due = max(due + sent * THREADS / self.rate, time.monotonic() - 1)
         except Exception as error:  # a thread has nobody to raise it to; the verdict tells it
-            self.failure = f"the load has stopped: {type(error).__name__}: {error}"
+            self.failure = f"the load generator stopped: {type(error).__name__}: {error}"
             raise
 
     def turn(self, sender, dice):
@@ -103,7 +103,7 @@ class Load(Crew):
             try:
                 found = self.callers(node["rpcUrl"]).ask("eth_sendRawTransaction", signed.raw)
                 if found != signed.hash:
-                    raise Trouble(f"{node['name']} calls {signed.hash} {found}")
+                    raise Trouble(f"{node['name']} returned the hash {found}, expected {signed.hash}")
             except Silent:
                 self.ledger.doubt(sender.sender, signed.nonce, signed.hash)
                 continue
@@ -160,7 +160,7 @@ class Load(Crew):
             for sender, count in zip(self.senders, found):
                 sender.sealed = int(count, 16)
             return
-        raise Trouble("no node tells how far the senders are")
+        raise Trouble("no node returned the senders' nonces")
 
     def begin_anew(self):
         """While held: the network was told to forget what it had not kept; each sender goes on from the chain."""

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Runs a network for hours under load and accidents, and judges what is left of it.
+"""Runs a network under load and injected failures, then checks its invariants.
 
     soak.py --node .build/release/node --minutes 60 [--seed N] [--only kill,halves] [--kills-only N] [--json]
 
-Exits with 0 if every law holds, with 1 if one is broken, with 2 for a call that makes no sense, with 130 after Ctrl-C.
+Exit code: 0 if every check passes, 1 if one fails, 2 for invalid usage, 130 after Ctrl-C.
 """
 
 import argparse
@@ -57,29 +57,29 @@ def limits(rate):
 def options():
     parser = argparse.ArgumentParser(
         prog="scripts/soak", description=__doc__.split("\n")[0], formatter_class=argparse.RawDescriptionHelpFormatter,
-        epilog="accidents: " + ", ".join(ACCIDENTS))
-    parser.add_argument("--minutes", type=float, help="how long accidents go on")
-    parser.add_argument("--kills-only", type=int, metavar="N", help="only kill validators, N times, and time their return")
-    parser.add_argument("--seed", type=int, default=random.randrange(1 << 32), help="draws accidents and load")
-    parser.add_argument("--only", help="kinds of accidents, with commas between them (default: all)")
-    parser.add_argument("--rate", type=float, default=20, help="transactions a second (default 20; signing allows about 50)")
-    parser.add_argument("--calm", type=float, default=3, help="seconds between two accidents (default 3)")
+        epilog="kinds of failure: " + ", ".join(ACCIDENTS))
+    parser.add_argument("--minutes", type=float, help="how long to inject failures")
+    parser.add_argument("--kills-only", type=int, metavar="N", help="only kill validators, N times, and time their recovery")
+    parser.add_argument("--seed", type=int, default=random.randrange(1 << 32), help="random seed for failures and load")
+    parser.add_argument("--only", help="comma-separated kinds of failure (default: all)")
+    parser.add_argument("--rate", type=float, default=20, help="transactions per second (default 20; signing limits it to about 50)")
+    parser.add_argument("--calm", type=float, default=3, help="seconds between failures (default 3)")
     parser.add_argument("--council", type=int, default=4, help="validators (default 4)")
     parser.add_argument("--rangers", type=int, default=2, help="rangers (default 2)")
-    parser.add_argument("--block-time", default="1s", help="least time between blocks (default 1s)")
-    parser.add_argument("--node", metavar="PATH", required=True, help="the program to try, instead of building one")
-    parser.add_argument("--dir", type=pathlib.Path, help="an empty folder for the network (default: a temporary one)")
-    parser.add_argument("--base-port", type=int, help="as of `up` (default: any that is free)")
-    parser.add_argument("--keep", action="store_true", help="leave the network's folder also where everything holds")
-    parser.add_argument("--json", action="store_true", help="print the verdict as JSON")
+    parser.add_argument("--block-time", default="1s", help="minimum time between blocks (default 1s)")
+    parser.add_argument("--node", metavar="PATH", required=True, help="the program to test, instead of building one")
+    parser.add_argument("--dir", type=pathlib.Path, help="an empty directory for the network (default: a temporary one)")
+    parser.add_argument("--base-port", type=int, help="same as for `up` (default: any free port)")
+    parser.add_argument("--keep", action="store_true", help="keep the network's directory even if every check passes")
+    parser.add_argument("--json", action="store_true", help="print the result as JSON")
     found = parser.parse_args()
     found.kinds = found.only.split(",") if found.only else list(ACCIDENTS)
     if unknown := [kind for kind in found.kinds if kind not in ACCIDENTS]:
-        parser.error(f"no accident {unknown[0]}; there are {', '.join(ACCIDENTS)}")
+        parser.error(f"unknown kind of failure {unknown[0]}: expected one of {', '.join(ACCIDENTS)}")
     if (found.minutes is None) == (found.kills_only is None):
-        parser.error("name either --minutes or --kills-only")
+        parser.error("specify either --minutes or --kills-only")
     if (found.minutes or found.kills_only) <= 0 or found.rate <= 0 or found.council < 4 or found.rangers < 1:
-        parser.error("time and rate must be above 0, and a network takes 4 validators and a ranger to withstand accidents")
+        parser.error("time and rate must be above 0, and the network needs at least 4 validators and 1 ranger")
     if found.dir and found.dir.exists() and any(found.dir.iterdir()):
         parser.error(f"{found.dir} is not empty")
     return found
@@ -113,7 +113,7 @@ class Soak:
             return self.judge()
         except (Trouble, Silent, Refused) as error:
             # Where no node can be asked there is nothing else to judge by.
-            self.note("the network did not come back", error)
+            self.note("the network did not recover", error)
             return [verdict.all_well(self.troubles)]
         finally:
             self.load.stop()
@@ -135,7 +135,7 @@ class Soak:
             self.counts[kind] += 1
         except LeftOut as reason:
             self.left_out.append(f"{kind}: {reason}")
-            detail = f"left out: {reason}"
+            detail = f"skipped: {reason}"
         except (Trouble, Silent, Refused) as error:
             detail = f"FAILED: {error}"
             self.note(kind, error)
@@ -152,7 +152,7 @@ class Soak:
         well = time.monotonic() - undone
         self.returns[kind] = max(self.returns.get(kind, 0), well)
         self.watch.accident = CALM
-        say(f"{kind} ({detail}): {undone - begin:.1f} s, all nodes well {well:.1f} s later")
+        say(f"{kind} ({detail}): {undone - begin:.1f} s, all nodes healthy {well:.1f} s later")
 
     def note(self, what, error):
         self.troubles.append(f"{time.strftime('%H:%M:%S')} {what}: {error}")
@@ -167,7 +167,7 @@ class Soak:
                 self.votes.append(kill_and_time(self.testbed, votes, name))
                 self.counts["kill"] += 1
                 vote, commit = self.votes[-1]
-                say(f"{count}: {name} votes {vote:.2f} s after its process has begun, and commits after {commit:.2f} s")
+                say(f"{count}: {name} voted {vote:.2f} s after its process started, and committed after {commit:.2f} s")
         except (Trouble, OSError) as error:
             self.note(f"kill {self.counts['kill'] + 1}", error)
             self.testbed.mend()
@@ -176,7 +176,7 @@ class Soak:
 
     def judge(self):
         """Everything is healed by now."""
-        say("waiting for what was accepted")
+        say("waiting for the accepted transactions to be included")
         self.testbed.settle()
         self.load.drain()
         self.testbed.settle()
@@ -197,7 +197,7 @@ class Soak:
 
     def befell(self, sender, nonce, hash, offer):
         behind = self.load.senders[sender].sealed
-        gap = f"; it stands behind nonce {behind}" if nonce > behind else ""
+        gap = f"; it is queued behind nonce {behind}" if nonce > behind else ""
         at = time.strftime("%H:%M:%S", time.localtime(offer.at))
         return f": {offer.kind}, accepted by {offer.node} at {at} during {offer.accident}; {self.witness.whereabouts(hash)}{gap}"
 
@@ -230,22 +230,22 @@ def report(soak, laws, again):
 
 def show(found):
     for law in found["laws"]:
-        word = {True: "holds ", False: "BROKEN", None: "?     "}[law["holds"]]
+        word = {True: "passed", False: "FAILED", None: "?     "}[law["holds"]]
         print(f"{word} {law['name']}: {law['evidence']}")
         for detail in law["details"]:
             print(f"       {detail}")
-    for name, words in (("firstVote", "first vote"), ("firstCommit", "first commit that others have heard")):
+    for name, words in (("firstVote", "first vote"), ("firstCommit", "first commit received by a peer")):
         if name in found:
             times = ", ".join(f"{word} {seconds:.2f} s" for word, seconds in found[name].items())
-            print(f"from the start of a killed validator to its {words}: {times}")
-    print("\naccident     times  longest pause between blocks  all nodes well again")
+            print(f"from the restart of a killed validator to its {words}: {times}")
+    print("\nfailure      count  longest pause between blocks     all nodes healthy")
     for kind, count in sorted(found["accidents"].items()):
         pause, well = found["longestPause"].get(kind, 0), found["longestReturn"].get(kind, 0)
         print(f"{kind:<12} {count:>5} {pause:>27.1f} s {well:>19.1f} s")
     slow = sorted(found["longestCommand"].items(), key=lambda item: -item[1])[:5]
     print("\nslowest commands: " + ", ".join(f"{word} {seconds:.1f} s" for word, seconds in slow))
     for reason in found["leftOut"]:
-        print(f"left out: {reason}")
+        print(f"skipped: {reason}")
 
 
 def call_again(chosen):
@@ -287,12 +287,12 @@ def main():
             show(found)
     except Failure as error:
         holds = False
-        print(f"BROKEN {error}", file=sys.stderr)
+        print(f"FAILED {error}", file=sys.stderr)
     except Exception:  # a mistake of this script, or an answer that it did not foresee: what there is to see stays
         holds = False
         traceback.print_exc()
     except KeyboardInterrupt:
-        say("ended before its time: there is no verdict")
+        say("interrupted: there is no result")
         sys.exit(130)
     finally:
         # A second Ctrl-C must not leave half of it behind.
@@ -306,7 +306,7 @@ def main():
         if not stays:
             shutil.rmtree(folder, ignore_errors=True)
     if not holds:
-        print(f"the network's folder stays: {folder}\nagain: {again}", file=sys.stderr)
+        print(f"the network's directory was kept: {folder}\nto reproduce: {again}", file=sys.stderr)
         sys.exit(1)
 
 

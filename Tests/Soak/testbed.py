@@ -54,7 +54,7 @@ class Testbed(Network):
             output, errors = process.communicate(timeout=patience)
         except subprocess.TimeoutExpired:
             end(process)
-            return subprocess.CompletedProcess(command, -1, "", f"no end within {patience} s")
+            return subprocess.CompletedProcess(command, -1, "", f"timed out after {patience} s")
         except BaseException:
             end(process)
             raise
@@ -67,7 +67,7 @@ class Testbed(Network):
         found = self.command(*words, patience=patience)
         if found.returncode != 0:
             said = " ".join((found.stderr.strip() or found.stdout.strip()).split())
-            raise Trouble(f"`{' '.join(words)}` ended with {found.returncode}: {said[-600:]}")
+            raise Trouble(f"`{' '.join(words)}` exited with code {found.returncode}: {said[-600:]}")
         return found.stdout
 
     def refresh(self):

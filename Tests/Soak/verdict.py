@@ -64,6 +64,16 @@ class Limit(NamedTuple):
     by_block: bool = False
 
 
+def counted(count: int, noun: str) -> str:
+    """The count with a noun that agrees with it: "1 block", "1,000 blocks"."""
+    return f"{count:,} {noun}{'' if count == 1 else 's'}"
+
+
+def listed(inclusions: list[tuple[str, int]]) -> str:
+    """Pairs of transaction hash and height, as text."""
+    return ", ".join(f"{hash} in block {height}" for hash, height in inclusions)
+
+
 def same_chain(chains):
     """The same hash at every height of every node."""
     first = next(iter(chains))
@@ -72,10 +82,10 @@ def same_chain(chains):
         found = {name: chain[height].hash if height < len(chain) else "missing" for name, chain in chains.items()}
         if len(set(found.values())) > 1:
             forks.append(f"block {height}: " + ", ".join(f"{name} {hash[:10]}" for name, hash in found.items()))
-    evidence = f"{len(chains[first]) - 1} blocks at {len(chains)} nodes"
+    evidence = f"{counted(len(chains[first]) - 1, 'block')} on {counted(len(chains), 'node')}"
     if forks:
-        evidence += f", which differ at {len(forks)} heights"
-    return Law("the same chain at every node", not forks, evidence, tuple(forks[:DETAILS_MAX]))
+        evidence += f", which differ at {counted(len(forks), 'height')}"
+    return Law("every node has the same chain", not forks, evidence, tuple(forks[:DETAILS_MAX]))
 
 
 def same_state(states):
@@ -84,10 +94,10 @@ def same_state(states):
     groups = collections.defaultdict(list)
     for name, answer in states.items():
         groups[repr(answer)].append(name)
-    differ = [] if len(groups) == 1 else [f"{', '.join(names)} agree with nobody else" for names in groups.values()]
+    differ = [] if len(groups) == 1 else [f"a different state on {', '.join(names)}" for names in groups.values()]
     count = len(next(iter(states.values())))
     return Law(
-        "the same state at every node", not mute and not differ, f"{count} answers of each of {len(states)} nodes",
+        "every node has the same state", not mute and not differ, f"{counted(count, 'response')} from each of {counted(len(states), 'node')}",
         tuple(mute or differ))
 
 
@@ -112,13 +122,13 @@ def each_once(slots, chain, befell=lambda sender, nonce, hash, offer: ""):
                 hash, offer = list(slot.accepted.items())[-1]
                 wrong.append(f"{where}: {hash} is missing{befell(sender, nonce, hash, offer)}")
         if len(found) > 1:
-            wrong.append(f"{where}: {found} are all in the chain")
+            wrong.append(f"{where}: included more than once: {listed(found)}")
         if back:
-            wrong.append(f"{where}: {back} came back, though the network was told to forget it")
+            wrong.append(f"{where}: included again after a rollback discarded it: {listed(back)}")
     accepted = sum(len(slot.accepted) for slot in slots.values())
     replaced = accepted - sum(1 for slot in slots.values() if slot.accepted)
-    evidence = f"{accepted} accepted, {replaced} of them for a nonce that had one, {lost} nonces lost"
-    return Law("every accepted transaction in it once", not wrong, evidence, tuple(wrong[:2 * DETAILS_MAX]))
+    evidence = f"{accepted:,} accepted, including {counted(replaced, 'replacement')}; {counted(lost, 'nonce')} lost"
+    return Law("every accepted transaction is included exactly once", not wrong, evidence, tuple(wrong[:2 * DETAILS_MAX]))
 
 
 def nobody_honest_accused(faults, told):
@@ -126,14 +136,14 @@ def nobody_honest_accused(faults, told):
     wrong = [
         f"{fault.node} has {fault.id[:10]}: {fault.summary}" for fault in faults
         if any((fault.height, address) not in told for address in fault.guilty)]
-    evidence = f"{len(faults)} proofs, {len(told)} orders to misbehave"
-    return Law("nobody honest accused", not wrong, evidence, tuple(wrong[:DETAILS_MAX]))
+    evidence = f"{counted(len(faults), 'proof')}, {counted(len(told), 'injected fault')}"
+    return Law("no honest validator is accused", not wrong, evidence, tuple(wrong[:DETAILS_MAX]))
 
 
 def all_well(troubles):
     """`troubles` are the commands and waits that failed."""
     return Law(
-        "every command did what it was asked, and every node came back", not troubles, f"{len(troubles)} failed",
+        "every command succeeded and every node recovered", not troubles, f"{len(troubles)} failed",
         tuple(troubles[:DETAILS_MAX]))
 
 
@@ -159,10 +169,10 @@ def flat(samples, limit):
         if (max(found) - min(found)) * WINDOW_SECONDS >= SPAN_MIN_SECONDS:
             # So many points at most that their pairs stay few.
             slopes[node] = slope(sorted(found.values())[::len(found) // 500 + 1])
-    every = "a block" if limit.by_block else "an hour"
-    name = f"{limit.name} by {limit.steepest:g} {limit.unit} {every} at most"
+    every = "per block" if limit.by_block else "per hour"
+    name = f"{limit.name} by at most {limit.steepest:,g} {limit.unit} {every}"
     if not slopes:
-        return Law(name, None, f"too short to tell: {(WARM_UP_SECONDS + SPAN_MIN_SECONDS) // 60} minutes are needed")
+        return Law(name, None, f"the run is too short to measure this: {(WARM_UP_SECONDS + SPAN_MIN_SECONDS) // 60} minutes are needed")
     steep = [f"{node}: {value:+.1f} {limit.unit} {every}" for node, value in slopes.items() if value > limit.steepest]
     worst = max(slopes, key=slopes.get)
-    return Law(name, not steep, f"{slopes[worst]:+.1f} {limit.unit} {every} at {worst}, the most", tuple(steep))
+    return Law(name, not steep, f"{slopes[worst]:+.1f} {limit.unit} {every} on {worst}, the highest of all nodes", tuple(steep))

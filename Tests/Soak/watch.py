@@ -14,7 +14,7 @@ LOOK_SECONDS = 0.2
 SAMPLE_SECONDS = 5
 # A node that does not answer within this time shows no new block, so others do.
 PATIENCE_SECONDS = 1
-CALM = "no accident"
+CALM = "no failure"
 
 
 def process_age(pid):

@@ -71,7 +71,7 @@ class Witness:
                     found.append(node["name"])
             except (Silent, Refused) as error:
                 found.append(f"{node['name']} ({error})")
-        return f"waits at {', '.join(found)}" if found else "no node knows it"
+        return f"pending on {', '.join(found)}" if found else "unknown to every node"
 
 
 def read_chain(caller, last):
