@@ -9,8 +9,8 @@ public enum GunzipError: Error, Equatable, CustomStringConvertible {
 
     public var description: String {
         switch self {
-        case .malformed(let code): "no whole gzip stream (zlib says \(code))"
-        case .tooLarge(let limit): "more than \(limit) bytes when unpacked"
+        case .malformed(let code): "invalid or truncated gzip data (zlib error \(code))"
+        case .tooLarge(let limit): "more than \(limit.counted("byte")) when decompressed"
         }
     }
 }

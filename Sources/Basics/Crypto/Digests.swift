@@ -54,7 +54,7 @@ public struct MissingDigest: Error, CustomStringConvertible {
 public func requireDigests() throws(MissingDigest) {
     guard MessageDigest.foundRIPEMD160 == nil else { return }
     throw MissingDigest(
-        description: "this OpenSSL has no RIPEMD-160: version 3.0.7 or newer is needed, or its legacy provider")
+        description: "OpenSSL lacks RIPEMD-160: install version 3.0.7 or newer, or its legacy provider")
 }
 
 /// A hash function of OpenSSL, looked up once: the look-up costs more than hashing a short message.

@@ -28,8 +28,8 @@ public enum CurveError: Error, Equatable, Sendable, CustomStringConvertible {
         case .notOnCurve(let position): "the point at byte \(position) is not on the curve"
         case .notInSubgroup(let position): "the point at byte \(position) is not in the subgroup"
         case .scalarTooLarge(let position): "the scalar at byte \(position) is not below the group's order"
-        case .badCompression(let position): "the compressed point at byte \(position) has wrong flags"
-        case .proofRefused: "the proof does not show that the polynomial has this value"
+        case .badCompression(let position): "the compressed point at byte \(position) has invalid flags"
+        case .proofRefused: "the KZG proof is invalid for this commitment and value"
         }
     }
 }

@@ -107,16 +107,19 @@ public enum VoteLogFormat {
         let header = Bytes(file[start..<start + 16])
         guard UInt32(bigEndian: file[start + 16..<payloadStart]) == Checksum.of(header) else {
             if isUnwritten(file, from: start, to: payloadStart) { return nil }
-            throw Damage(offset: start, reason: "a record's header fails its checksum")
+            throw Damage(offset: start, reason: "a record header has a wrong checksum")
         }
         let length = Int(UInt32(bigEndian: header[..<4]))
-        guard length <= recordBytesMax else { throw Damage(offset: start, reason: "a record of \(length) bytes") }
+        guard length <= recordBytesMax else {
+            throw Damage(
+                offset: start, reason: "a record has \(length.grouped) bytes, the maximum is \(recordBytesMax.grouped)")
+        }
         let end = payloadStart + length
         guard end <= file.count else { return nil }
         let payload = Bytes(file[payloadStart..<end])
         guard UInt32(bigEndian: header[12..<16]) == Checksum.of(payload) else {
             if isUnwritten(file, from: start, to: end) { return nil }
-            throw Damage(offset: payloadStart, reason: "a record fails its checksum")
+            throw Damage(offset: payloadStart, reason: "a record has a wrong checksum")
         }
         return (Record(height: UInt64(bigEndian: header[4..<12]), payload: payload), end)
     }

@@ -9,7 +9,7 @@ public enum DecimalError: Error, Equatable, Sendable, CustomStringConvertible {
         switch self {
         case .empty: "a decimal number needs at least one digit"
         case .badDigit(let position): "not a decimal digit at position \(position)"
-        case .tooLarge: "the number does not fit 256 bits"
+        case .tooLarge: "the number does not fit in 256 bits"
         }
     }
 }

@@ -58,10 +58,10 @@ extension AccessDifference: CustomStringConvertible {
     }
 
     /// What it should be, in words; without what it is about.
-    public var expectedText: String { expected.text }
+    public var expectedText: String { expected.text(versus: found) }
 
     /// What the list has, in words.
-    public var foundText: String { found.text }
+    public var foundText: String { found.text(versus: expected) }
 
     /// What it is about: "slot 0x…", "balance", "nonce" or "code".
     public var field: String {
@@ -85,16 +85,21 @@ extension AccessDifference: CustomStringConvertible {
 }
 
 extension BlockAccess? {
-    fileprivate var text: String {
+    fileprivate func text(versus other: BlockAccess?) -> String {
         switch self {
         case nil: "no entry"
         case .storageWrite(_, _, _, let value): "\(value.hash.hex)"
         case .storageRead: "a read"
-        case .balance(_, _, let value): value.inKLAY
+        case .balance(_, _, let value):
+            if case .balance(_, _, let otherValue) = other {
+                value.formattedKLAY(versus: otherValue).own
+            } else {
+                value.formattedKLAY
+            }
         case .nonce(_, _, let value): "\(value)"
         case .code(_, _, let value):
-            value.isEmpty ? "none" : "\(value.count) bytes with the hash \(keccak256(value))"
-        case .touched: "a touch"
+            value.isEmpty ? "none" : "\(value.count.counted("byte")) with hash \(keccak256(value))"
+        case .touched: "an access without changes"
         }
     }
 }

@@ -91,3 +91,10 @@ extension ChainClock.Rhythm {
             }
     }
 }
+
+extension ChainClock: CustomStringConvertible {
+    public var description: String {
+        "offset \(aheadMilliseconds.grouped) ms, next timestamp \(nextTimestamp), \(blocksDue.counted("block")) due "
+            + "\(stepMilliseconds.grouped) ms apart, mining mode \(rhythm.name)"
+    }
+}

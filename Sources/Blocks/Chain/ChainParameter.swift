@@ -29,8 +29,32 @@ public enum ChainParameter: UInt64, CaseIterable, Hashable, Sendable {
         return allCases.filter { rules.economy != nil || $0.rawValue <= committeeSize.rawValue }
     }
 
-    /// What its values are, for people.
+    /// What the parameter sets, and its valid values.
     public var meaning: String {
+        switch self {
+        case .gasLimit:
+            "the block gas limit, \(Self.gasLimits.lowerBound.grouped) to \(Self.gasLimits.upperBound.grouped)"
+        case .baseFeeMin: "the minimum base fee, in peb per gas"
+        case .baseFeeMax: "the maximum base fee, in peb per gas"
+        case .blockReward: "the amount minted in each block, in peb, less than 2^128"
+        case .rewardSplit:
+            "the percentages of the block reward for the proposer, the PoC fund and the KIR fund, such as 34/54/12"
+        case .committeeSize: "the number of validators that vote on each block, 1 to \(Council.memberMax.grouped)"
+        case .minimumStake: "the minimum stake of a validator, in whole KLAY"
+        case .proposerPart:
+            "the percentages of the council's share of minted KLAY for the proposer and for validators that stake "
+                + "more than the minimum, such as 20/80"
+        case .rangerBond: "the bond of a ranger, in whole KLAY"
+        case .findSplit:
+            "the percentages of slashed stake that go to the reporter, go to all rangers, and are burned, "
+                + "such as 50/25/25"
+        case .contributionSplit:
+            "the percentages of the PoC fund for node operators, services, stakers and rangers, such as 40/20/20/20"
+        }
+    }
+
+    /// The same inside revert reasons of native contracts. It is part of the chain rules and must not change.
+    public var revertText: String {
         switch self {
         case .gasLimit: "the gas limit of every block, \(Self.gasLimits.lowerBound) to \(Self.gasLimits.upperBound)"
         case .baseFeeMin: "the least base fee, in peb per gas"

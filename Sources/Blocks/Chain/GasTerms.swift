@@ -58,3 +58,13 @@ public struct Amendments: Hashable, Sendable {
         (self.rulesVersion, self.gas) = (rulesVersion, gas)
     }
 }
+
+extension GasTerms: CustomStringConvertible {
+    public var description: String {
+        let settings = [
+            gasLimit.map { "gas limit \($0.grouped)" }, baseFeeMin.map { "minimum base fee \($0.grouped) peb" },
+            baseFeeMax.map { "maximum base fee \($0.grouped) peb" },
+        ].compactMap(\.self)
+        return settings.isEmpty ? "the genesis settings" : settings.joined(separator: ", ")
+    }
+}

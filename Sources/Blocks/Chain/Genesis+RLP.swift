@@ -35,7 +35,7 @@ extension Genesis: RLPEncodable, RLPDecodable {
                 rules: rules, council: council, timestampMilliseconds: timestampMilliseconds, gasLimit: gasLimit,
                 baseFeePerGas: baseFeePerGas, accounts: accounts)
         } catch {
-            throw .invalidValue(at: start, error.description)
+            throw .invalidValue(at: start, error.revertText)
         }
         guard self.accounts == accounts else {
             throw .invalidValue(at: start, "genesis accounts out of order, with empty slots or without predeploys")

@@ -61,7 +61,7 @@ public enum GenesisError: Error, Hashable, Sendable, CustomStringConvertible {
     case duplicateAccount(Address)
     case duplicateSlot(Address, slot: UInt256)
     /// Why there can be no such economy.
-    case economy(String)
+    case economy(EconomyProblem)
     /// An account without nonce, balance and code does not exist, so it cannot stand in the state (EIP-161).
     case emptyAccount(Address)
     /// Storage belongs to code, or to an account that has been code. Where there is neither, a contract could be
@@ -69,6 +69,22 @@ public enum GenesisError: Error, Hashable, Sendable, CustomStringConvertible {
     case ownerlessStorage(Address)
 
     public var description: String {
+        switch self {
+        case .rewardSplit(let split):
+            "the reward percentages must add up to 100, found \(split.proposer), \(split.poc) and \(split.kir)"
+        case .committeeSizeMax(let found): "the maximum committee size must be at least 1, found \(found)"
+        case .gasLimit(let expected, let found):
+            "the gas limit must be at least \(expected.grouped), found \(found.grouped)"
+        case .economy(let problem): "invalid economy settings: \(problem)"
+        case .duplicateSlot(let address, let slot): "account \(address) lists storage slot \(slot) twice"
+        case .emptyAccount(let address): "account \(address) is empty: it needs a nonce, a balance or code"
+        case .ownerlessStorage(let address): "account \(address) has storage, so it needs a nonce or code"
+        case .chainIDTooLarge, .baseFeeRule, .gasLimitRule, .duplicateAccount: revertText
+        }
+    }
+
+    /// The text inside revert reasons of native contracts. It is part of the chain rules and must not change.
+    public var revertText: String {
         switch self {
         case .chainIDTooLarge(let found): "chain id \(found) is above \(Transaction.chainIDMax) (EIP-2294)"
         case .rewardSplit(let split):
@@ -78,7 +94,7 @@ public enum GenesisError: Error, Hashable, Sendable, CustomStringConvertible {
             "elasticity (\(elasticity)) and base fee denominator (\(denominator)) must be above 0"
         case .gasLimit(let expected, let found): "the gas limit must be at least \(expected), found \(found)"
         case .gasLimitRule(let divisor): "the gas limit's bound divisor must be above 0, found \(divisor)"
-        case .economy(let reason): "there can be no such economy: \(reason)"
+        case .economy(let reason): "there can be no such economy: \(reason.revertText)"
         case .duplicateAccount(let address): "account \(address) is listed twice"
         case .duplicateSlot(let address, let slot): "account \(address) has slot \(slot) twice"
         case .emptyAccount(let address): "account \(address) has neither nonce, balance nor code"
@@ -171,11 +187,11 @@ public final class Genesis: Sendable {
             throw .gasLimitRule(boundDivisor: rules.gasLimitBoundDivisor)
         }
         guard let economy = rules.economy else { return try check(gasLimit, under: rules) }
-        guard rules.parent == nil else { throw .economy("the KLAY of a chain below another one is that of its parent") }
+        guard rules.parent == nil else { throw .economy(.childChain) }
         guard rules.hasCouncilVotes, rules.hasParameterVotes else {
-            throw .economy("it takes a council that votes on its members and on parameters")
+            throw .economy(.noGovernance)
         }
-        guard economy.isPossible else { throw .economy("a number is out of its range") }
+        guard economy.isPossible else { throw .economy(.valueOutOfRange) }
         try check(gasLimit, under: rules)
     }
 

@@ -31,23 +31,23 @@ public enum JustificationError: Error, Hashable, Sendable {
 extension JustificationError: CustomStringConvertible {
     public var description: String {
         switch self {
-        case .vote(let error): "a vote in it does not hold: \(error)"
-        case .wrongKind(let expected, let found): "expected a \(expected) vote, found a \(found) vote"
+        case .vote(let error): "it contains an invalid vote: \(error)"
+        case .wrongKind(let expected, let found): "expected a \(expected.singular) vote, found a \(found.singular) vote"
         case .wrongHeight(let expected, let found): "expected height \(expected), found \(found)"
-        case .wrongRound(let expected, let found): "expected a vote of round \(expected), found one of \(found)"
-        case .roundTooHigh(let round): "round \(round) is above \(Vote.roundMax)"
+        case .wrongRound(let expected, let found): "expected a vote for round \(expected), found round \(found)"
+        case .roundTooHigh(let round): "round \(round) is above the maximum of \(Vote.roundMax)"
         case .wrongBlock(let expected, let found): "expected block \(expected), found \(found)"
         case .wrongContent(let expected, let found):
-            "expected a block of content \(expected.map(\.hex) ?? "that the vote names"), found \(found)"
-        case .notWhole(let block): "the body is not that of block \(block)"
-        case .wrongProposer(let expected, let found): "it is the turn of \(expected), not of \(found)"
+            "expected block content hash \(expected.map(\.hex) ?? "(missing from the vote)"), found \(found)"
+        case .notWhole(let block): "the body does not match the header of block \(block)"
+        case .wrongProposer(let expected, let found): "expected proposer \(expected), found \(found)"
         case .notEnough(let kind, let expected, let found): "\(found) of \(expected) \(kind.plural)"
         case .repeatedVoter(let validator): "\(validator) is counted twice"
         case .wrongJustification(let expected, let found):
-            "expected justification \(expected.map(\.hex) ?? "that the vote names"), found \(found)"
-        case .unexpectedJustification: "prepares or round changes that nothing asks for"
+            "expected justification \(expected.map(\.hex) ?? "(missing from the vote)"), found \(found)"
+        case .unexpectedJustification: "it contains unexpected prepares or round changes"
         case .notHighestPrepared(let expected, let found):
-            "the round changes ask for block \(expected), prepared last; it proposes \(found)"
+            "expected block \(expected), the latest one prepared according to the round changes, found \(found)"
         case .inconsistentClaim: "a round change that contradicts itself"
         }
     }

@@ -61,7 +61,7 @@ public enum SupplySlots {
         var sum = UInt256.zero
         for account in accounts {
             let (next, overflow) = sum.addingReportingOverflow(account.balance)
-            guard !overflow, next <= supplyMax else { throw .economy("it begins with more than 2^120 peb") }
+            guard !overflow, next <= supplyMax else { throw .economy(.supplyTooLarge) }
             sum = next
         }
         guard let place = accounts.firstIndex(where: { $0.address == SystemAddress.rewards }) else { return }

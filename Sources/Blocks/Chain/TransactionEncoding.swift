@@ -100,7 +100,7 @@ extension Transaction: RLPEncodable, RLPDecodable {
         do throws(TransactionError) {
             try self.init(envelope: envelope)
         } catch {
-            guard case .encoding(let error) = error else { throw .invalidValue(at: start, error.description) }
+            guard case .encoding(let error) = error else { throw .invalidValue(at: start, error.revertText) }
             throw error
         }
     }

@@ -48,6 +48,35 @@ public enum TransactionError: Error, Equatable, Sendable {
 extension TransactionError: CustomStringConvertible {
     public var description: String {
         switch self {
+        case .tooLarge(let limit, let found): "a transaction of \(found.grouped) bytes; the limit is \(limit.grouped)"
+        case .blobSidecar: "a blob transaction with a sidecar; this chain does not support blobs"
+        case .encoding(let error): "invalid transaction encoding: \(error)"
+        case .invalidV(let v): "invalid signature: v is \(v), expected 27, 28 or an EIP-155 value"
+        case .missingRecipient(let kind): "\(kind.displayName) transactions must have a recipient"
+        case .unsigned(let party): "invalid \(party.rawValue): its signature is missing"
+        case .unrecoverable: "invalid signature: no sender can be recovered from it"
+        case .badSignature(let party, let index):
+            "invalid \(party.rawValue): no key can be recovered from signature \(index), or its s is in the upper "
+                + "half (EIP-2)"
+        case .kindNotAllowed(.klaytn(let type)): "\(type) requires a chain created with Klaytn transaction types"
+        case .kindNotAllowed(let kind): "\(kind.displayName) transactions are not accepted on this chain"
+        case .gasLimitTooHigh(let limit, let found): "gas limit \(found.grouped) is above \(limit.grouped) (EIP-7825)"
+        case .initCodeTooLarge(let limit, let found):
+            "initcode of \(found.grouped) bytes; the limit is \(limit.grouped) (EIP-3860)"
+        case .intrinsicGas(let required, let limit):
+            "intrinsic gas is \(required.grouped), but the gas limit is \(limit.grouped)"
+        case .floorGas(let required, let limit):
+            "the calldata costs at least \(required.grouped) gas, but the gas limit is \(limit.grouped)"
+        case .aboveBlockGasLimit(let limit, let found):
+            "gas limit \(found.grouped) is above the block gas limit of \(limit.grouped)"
+        case .accountKey(let error): "invalid account key: \(error)"
+        default: revertText
+        }
+    }
+
+    /// The text inside revert reasons of native contracts. It is part of the chain rules and must not change.
+    public var revertText: String {
+        switch self {
         case .empty: "an empty transaction"
         case .tooLarge(let limit, let found): "a transaction of \(found) bytes; the limit is \(limit)"
         case .unknownKind(let byte): "transaction type \(byte) is not supported"
@@ -84,7 +113,7 @@ extension TransactionError: CustomStringConvertible {
         case .noAuthorizations: "a set-code transaction without authorizations"
         case .field(let field, let expected, let found):
             "invalid \(field.rawValue): expected \(expected), found \(found)"
-        case .accountKey(let error): "invalid account key: \(error)"
+        case .accountKey(let error): "invalid account key: \(error.revertText)"
         }
     }
 }

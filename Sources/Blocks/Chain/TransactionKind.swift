@@ -35,6 +35,18 @@ extension Transaction {
             }
         }
 
+        /// The name in messages for people. It is not a `description`, because revert reasons contain the case names.
+        public var displayName: String {
+            switch self {
+            case .legacy: "legacy"
+            case .accessList: "access-list"
+            case .dynamicFee: "dynamic-fee"
+            case .blob: "blob"
+            case .setCode: "set-code"
+            case .klaytn(let type): type.description
+            }
+        }
+
         public var isKlaytn: Bool { if case .klaytn = self { true } else { false } }
 
         /// As clients of Ethereum are told it, which refuse types that they do not know.

@@ -17,6 +17,9 @@ public enum VoteKind: UInt8, CaseIterable, Hashable, Sendable {
         case .roundChange: "round changes"
         }
     }
+
+    /// The name in messages for people. It is not a `description`, because revert reasons contain the case names.
+    public var singular: String { String(plural.dropLast()) }
 }
 
 /// What a validator signs: one shape for all four kinds, so that a pair of them can be held against each other.

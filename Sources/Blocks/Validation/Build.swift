@@ -133,8 +133,8 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
     package func checkSize(adding transaction: Transaction) throws(BlockFault) {
         let bytes = encodedBytes + transaction.envelope.count + Self.itemHeadBytesMax
         try require(
-            .blockSize, bytes <= Block.encodedBytesMax, expected: "at most \(Block.encodedBytesMax) bytes",
-            found: "\(bytes) bytes", in: transactions.count)
+            .blockSize, bytes <= Block.encodedBytesMax, expected: "at most \(Block.encodedBytesMax.grouped) bytes",
+            found: "\(bytes.grouped) bytes", in: transactions.count)
     }
 
     /// Puts a transaction into the body that was executed already.

@@ -20,10 +20,11 @@ public func checkHeader(
     try checkNextCouncil(blockExtension, after: council, on: chain)
     try require(
         .timestamp, header.timestamp == blockExtension.timestampMilliseconds / 1_000,
-        expected: "\(blockExtension.timestampMilliseconds / 1_000) s, the extension's milliseconds in seconds",
+        expected: "\(blockExtension.timestampMilliseconds / 1_000) s, the timestamp in the header extension",
         found: "\(header.timestamp) s")
     try require(
-        .gasUsed, header.gasUsed <= header.gasLimit, expected: "at most \(header.gasLimit)", found: "\(header.gasUsed)")
+        .gasUsed, header.gasUsed <= header.gasLimit, expected: "at most \(header.gasLimit.grouped)",
+        found: header.gasUsed.grouped)
     try checkProposer(header, committee: committee, round: round)
 }
 
@@ -36,8 +37,8 @@ private func checkNextCouncil(
     guard let next = blockExtension.nextCouncil else { return }
     try require(
         .nextCouncil, chain.succession != nil && next != council,
-        expected: "the hash of the same council, \(council.hash)",
-        found: "all members of \(next.hash)")
+        expected: "only the hash of the unchanged council, \(council.hash)",
+        found: "the full validator list of \(next.hash)")
 }
 
 /// The rules between a header and its parent.
@@ -55,15 +56,15 @@ public func checkHeader(
     try require(.nextCouncil, blockExtension.councilHash, is: council)
     try require(
         .timestamp, blockExtension.timestampMilliseconds > parentExtension.timestampMilliseconds,
-        expected: "above \(parentExtension.timestampMilliseconds) ms",
+        expected: "later than \(parentExtension.timestampMilliseconds) ms",
         found: "\(blockExtension.timestampMilliseconds) ms")
     if let due = parentExtension.clock.due(after: parentExtension.timestampMilliseconds) {
         try require(.timestamp, blockExtension.timestampMilliseconds, is: due)
     }
     if let gasLimit = chain.gas.gasLimit {
         try require(
-            .gasLimit, header.gasLimit == gasLimit, expected: "\(gasLimit), as the council has voted",
-            found: "\(header.gasLimit)")
+            .gasLimit, header.gasLimit == gasLimit, expected: "\(gasLimit.grouped), as voted by the council",
+            found: header.gasLimit.grouped)
     } else {
         try checkGasLimit(header, after: parent, under: chain.rules)
     }
@@ -80,11 +81,12 @@ private func checkGasLimit(_ header: Header, after parent: Header, under rules: 
     let bound = parent.gasLimit / rules.gasLimitBoundDivisor
     let change = header.gasLimit.distance(from: parent.gasLimit)
     try require(
-        .gasLimit, change < bound || change == 0, expected: "less than \(bound) from \(parent.gasLimit)",
-        found: "\(header.gasLimit)")
+        .gasLimit, change < bound || change == 0,
+        expected: "a gas limit that differs from \(parent.gasLimit.grouped) by less than \(bound.grouped)",
+        found: header.gasLimit.grouped)
     try require(
-        .gasLimit, header.gasLimit >= rules.gasLimitMin, expected: "at least \(rules.gasLimitMin)",
-        found: "\(header.gasLimit)")
+        .gasLimit, header.gasLimit >= rules.gasLimitMin, expected: "at least \(rules.gasLimitMin.grouped)",
+        found: header.gasLimit.grouped)
 }
 
 private func checkFixedFields(_ header: Header, _ blockExtension: BlockExtension) throws(BlockFault) {
@@ -123,8 +125,8 @@ private func checkProposer(
     try require(
         .proposer, isProposer,
         expected: first == latest
-            ? "beneficiary \(expected), of round \(latest)"
-            : "beneficiary \(expected), of round \(latest), or that of an earlier round",
+            ? "beneficiary \(expected), for round \(latest)"
+            : "beneficiary \(expected), for round \(latest), or the beneficiary of an earlier round",
         found: "\(header.beneficiary)")
 }
 

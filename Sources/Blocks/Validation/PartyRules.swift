@@ -26,16 +26,18 @@ public enum PartyBreach: Error, Hashable, Sendable, CustomStringConvertible {
     case senderHasCode(Address)
     case update(KlaytnKeyError)
 
-    static let validKey = "a key that the account can be given"
+    static let validKey = "a valid new account key"
 
     public var description: String {
         switch self {
         case .keyIsNotLegacy(let sender):
-            "a legacy transaction must be with a legacy account key: \(sender) has changed its key, and sends Klaytn's types only"
+            "a legacy transaction must be with a legacy account key: \(sender) has changed its key and can only send "
+                + "Klaytn transaction types"
         case .wrongSigners(let party, _, _, _):
             "invalid \(party.rawValue): expected \(terms.expected), found \(terms.found)"
-        case .recipientHasCode(let to): "recipient must be an EOA without code: \(to) takes a smart contract execution"
-        case .recipientHasNoCode(let to): "not a program account: \(to) has no code, and takes a value transfer"
+        case .recipientHasCode(let to):
+            "recipient must be an EOA without code: use a smart contract execution for \(to)"
+        case .recipientHasNoCode(let to): "not a program account: \(to) has no code, so use a value transfer"
         case .senderHasCode(let sender): "sender must be an EOA without code: \(sender) cannot change its key"
         case .update(let error): TransactionError.accountKey(error).description
         }
@@ -45,7 +47,7 @@ public enum PartyBreach: Error, Hashable, Sendable, CustomStringConvertible {
     var terms: (rule: BlockRule, expected: String, found: String) {
         switch self {
         case .keyIsNotLegacy(let sender):
-            (.senderKey, "a signature by the key that \(sender) has now", "one by the key that it had at first")
+            (.senderKey, "a signature by the current key of \(sender)", "one by its original key")
         case .wrongSigners(let party, let account, let key, let signers):
             (
                 party == .sender ? .senderKey : .feePayerKey, key.demand(of: account),
@@ -63,7 +65,7 @@ public enum PartyBreach: Error, Hashable, Sendable, CustomStringConvertible {
 extension AccountSigner {
     /// In the terms in which `demand` speaks of that key.
     fileprivate func name(beside wanted: KlaytnKey, of account: Address) -> String {
-        wanted == .legacy ? address.hex : address == account ? "the key that it had at first" : key.compressed.hex
+        wanted == .legacy ? address.hex : address == account ? "its original key" : key.compressed.hex
     }
 }
 
@@ -72,9 +74,10 @@ extension KlaytnKey {
     fileprivate func demand(of account: Address) -> String {
         switch self {
         case .legacy: "one signature by \(account)"
-        case .publicKey(let key): "one signature by \(key.compressed.hex), the key that \(account) has been given"
+        case .publicKey(let key): "one signature by \(key.compressed.hex), the current key of \(account)"
         case .multisig(let threshold, let keys):
-            "signatures of weight \(threshold) by the \(keys.count) keys of \(account) for this role, and no others"
+            "signatures of total weight \(threshold) from the \(keys.count.counted("key")) of \(account) for this "
+                + "role, and no others"
         case .fail, .unchanged, .roles: "no signature, since \(account) has a fail key for this role"
         }
     }

@@ -153,18 +153,22 @@ extension BlockFault {
         let (rule, expected, found): (BlockRule, String, String) =
             switch error {
             case .kindNotAllowed(let kind):
-                (.transactionKind, "a kind of transaction that this chain runs", "kind \(kind.rawValue)")
+                (.transactionKind, "a transaction type that this chain supports", "type \(kind.rawValue)")
             case .wrongChain(let expected, let found): (.chainID, "\(expected)", "\(found)")
-            case .tooLarge(let limit, let found): (.blockSize, "at most \(limit) bytes", "\(found) bytes")
-            case .gasLimitTooHigh(let limit, let found): (.transactionGasLimit, "at most \(limit)", "\(found)")
-            case .initCodeTooLarge(let limit, let found): (.initCode, "at most \(limit) bytes", "\(found) bytes")
+            case .tooLarge(let limit, let found):
+                (.blockSize, "at most \(limit.grouped) bytes", "\(found.grouped) bytes")
+            case .gasLimitTooHigh(let limit, let found):
+                (.transactionGasLimit, "at most \(limit.grouped)", found.grouped)
+            case .initCodeTooLarge(let limit, let found):
+                (.initCode, "at most \(limit.grouped) bytes", "\(found.grouped) bytes")
             case .intrinsicGas(let required, let limit), .floorGas(let required, let limit):
-                (.intrinsicGas, "a gas limit of at least \(required)", "\(limit)")
+                (.intrinsicGas, "a gas limit of at least \(required.grouped)", limit.grouped)
             case .tipAboveFeeCap(let tip, let feeCap): (.feeCap, "a tip of at most the fee cap \(feeCap)", "\(tip)")
             case .feeCapBelowBaseFee(let baseFee, let feeCap):
                 (.feeCap, "a fee cap of at least the base fee \(baseFee)", "\(feeCap)")
             case .nonceTooHigh: (.nonce, "at most \(Transaction.nonceMax)", "\(transaction.nonce)")
-            case .aboveBlockGasLimit(let limit, let found): (.blockGas, "at most the block's \(limit)", "\(found)")
+            case .aboveBlockGasLimit(let limit, let found):
+                (.blockGas, "at most the block gas limit of \(limit.grouped)", found.grouped)
             case .blobCount(let max, let found): (.blobs, "1 to \(max) blobs", "\(found)")
             case .blobVersion(let hash): (.blobs, "a blob hash of version 1", "\(hash)")
             case .blobFeeCap(let baseFee, let feeCap):
@@ -174,14 +178,14 @@ extension BlockFault {
             case .accountKey(let error): (.accountKey, PartyBreach.validKey, "\(error)")
             case .badSignature(let party, let index):
                 (
-                    .transactionSignature, "a key that has made it",
+                    .transactionSignature, "a recoverable public key",
                     "none for signature \(index) of the \(party.rawValue)"
                 )
             case .highS: (.transactionSignature, "s in the lower half", "s \(transaction.signature.s)")
             // Of the others, which are found while a transaction is decoded, a block has none.
             default:
                 (
-                    .transactionSignature, "a signature by an account",
+                    .transactionSignature, "a recoverable sender",
                     "r \(transaction.signature.r), s \(transaction.signature.s)"
                 )
             }

@@ -90,23 +90,24 @@ private struct TransactionRun {
     private func check(_ account: Account, code: Bytes) throws(BlockFault) {
         try demand(
             .blockGas, transaction.gasLimit <= context.gasLeft,
-            expected: "at most the \(context.gasLeft) gas that the block has left",
-            found: "\(transaction.gasLimit)")
+            expected: "at most the \(context.gasLeft.grouped) gas remaining in the block",
+            found: transaction.gasLimit.grouped)
         try demand(
             .blobs, transaction.blobGas <= context.blobGasLeft,
-            expected: "at most the \(context.blobGasLeft) blob gas that the block has left",
-            found: "\(transaction.blobGas)")
+            expected: "at most the \(context.blobGasLeft.grouped) blob gas remaining in the block",
+            found: transaction.blobGas.grouped)
         try demand(
             .nonce, transaction.nonce == account.nonce, expected: "\(account.nonce)", found: "\(transaction.nonce)")
         let cost = transaction.costMax
         try demand(
             .balance, cost.map { $0 <= account.balance } ?? false,
-            expected: "a balance of at least \(cost?.inKLAY ?? "2^256 peb")", found: account.balance.inKLAY)
+            expected: "a balance of at least \(cost?.formattedKLAY(versus: account.balance).own ?? "2^256 peb")",
+            found: account.balance.formattedKLAY(versus: cost ?? .max).own)
         // EIP-3607, and EIP-7702's exception for an account that has lent its name to code.
         try demand(
             .senderNotEOA, code.isEmpty || isDelegation(code) || transaction.claimedSender != nil,
             expected: "a sender without code",
-            found: "\(code.count) bytes of code")
+            found: "\(code.count.counted("byte")) of code")
     }
 
     /// The same of keys, recipient and fee payer.
@@ -119,7 +120,8 @@ private struct TransactionRun {
             if broken == nil, let payer = transaction.feePayer {
                 let (need, balance) = (transaction.feePayerCostMax, try journal.peek(payer)?.balance ?? 0)
                 if need > balance {
-                    broken = (.feePayerBalance, "a balance of at least \(need.inKLAY)", balance.inKLAY)
+                    let amounts = need.formattedKLAY(versus: balance)
+                    broken = (.feePayerBalance, "a balance of at least \(amounts.own)", amounts.other)
                 }
             }
         } catch {

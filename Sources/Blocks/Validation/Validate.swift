@@ -67,10 +67,11 @@ private func checkExecution<Ledger: LedgerReader>(
         try require(.nextCouncil, block.extension.nextCouncilHash, is: (succession.council ?? ancestry.council).hash)
         let gas = succession.gas ?? ancestry.parentExtension.gas
         try require(
-            .gasLimit, block.extension.gas == gas, expected: "the next block's gas by \(gas)",
+            .gasLimit, block.extension.gas == gas, expected: "gas settings for the next block: \(gas)",
             found: "\(block.extension.gas)")
         try require(
-            .timestamp, block.extension.clock == outlook.clock, expected: "the next block by \(outlook.clock)",
+            .timestamp, block.extension.clock == outlook.clock,
+            expected: "clock settings for the next block: \(outlook.clock)",
             found: "\(block.extension.clock)")
     } catch {
         throw .invalid(error)
@@ -107,8 +108,8 @@ public func checkBodyAsWhole(_ block: Block) throws(BlockFault) {
     let size = block.encoding.byteCount
     // EIP-7934
     try require(
-        .blockSize, size <= Block.encodedBytesMax, expected: "at most \(Block.encodedBytesMax) bytes",
-        found: "\(size) bytes")
+        .blockSize, size <= Block.encodedBytesMax, expected: "at most \(Block.encodedBytesMax.grouped) bytes",
+        found: "\(size.grouped) bytes")
     try require(.transactionsRoot, block.header.transactionsRoot, is: block.transactionsRoot)
 }
 

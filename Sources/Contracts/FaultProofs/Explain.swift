@@ -23,11 +23,11 @@ public func explain(
     _ proof: FaultProof, showing fault: ProvenFault, on chain: ChainSpec, accessList: BlockAccessList? = nil
 ) -> FaultExplanation {
     let chain = chain.inEra(of: proof.continuation)
-    var draft = ExplanationDraft(fault, provenBy: proof.id)
+    var draft = ExplanationDraft(fault, provenBy: proof.id, isChildChain: chain.rules.parent != nil)
     switch proof.evidence {
     case .pair(let first, let second): draft.tell(first, second)
     case .header(let evidence): draft.tell(evidence)
-    case .body: draft.tellOfBlock("The block itself is the proof: nothing else is needed to see this.")
+    case .body: draft.tellOfBlock("The block itself is the proof: no state is needed to verify it.")
     case .transaction(let evidence): draft.tell(evidence, on: chain)
     case .execution(let evidence): draft.tell(evidence, on: chain, accessList)
     case .justification(let evidence): draft.tell(evidence)
@@ -40,6 +40,7 @@ public func explain(
 struct ExplanationDraft {
     let fault: ProvenFault
     private let id: Hash32
+    private let isChildChain: Bool
     var headline = ""
     var story: [String] = []
     var meaning = ""
@@ -50,8 +51,8 @@ struct ExplanationDraft {
     var changeCount = 0
     var advice: [String] = []
 
-    init(_ fault: ProvenFault, provenBy id: Hash32) {
-        (self.fault, self.id) = (fault, id)
+    init(_ fault: ProvenFault, provenBy id: Hash32, isChildChain: Bool) {
+        (self.fault, self.id, self.isChildChain) = (fault, id, isChildChain)
     }
 
     var explanation: FaultExplanation {
@@ -61,8 +62,8 @@ struct ExplanationDraft {
             divergence: divergence, expected: fault.expected, found: fault.found, signers: fault.guilty,
             isSealed: fault.isSealed, statements: statements, changes: changes, changeCount: changeCount,
             advice: advice + [
-                "Keep the proof: `firetower faults save \(id.short) bad.proof` writes it to a file, and says how anybody "
-                    + "can check it."
+                "Keep the proof: `firetower faults save \(id.short) bad.proof` writes it to a file and prints the "
+                    + "command that verifies it."
             ])
     }
 
@@ -74,10 +75,10 @@ struct ExplanationDraft {
         let names = fault.guilty.map(\.hex).enumeration
         guard fault.isSealed else {
             return "\(names) proposed block \(fault.block.short) at height \(fault.height)\(round) and signed it. "
-                + "Honest validators refuse such a block, so that another one takes its place."
+                + "Honest validators reject such a block and agree on another one."
         }
-        return "Block \(fault.block.short) at height \(fault.height) was sealed\(round): \(names) signed that it is "
-            + "right, and they are enough to seal a block."
+        return "Block \(fault.block.short) at height \(fault.height) was sealed\(round): \(names) signed it as "
+            + "valid, which is a quorum."
     }
 
     /// The words for every fault of a block.
@@ -90,35 +91,50 @@ struct ExplanationDraft {
         meaning = rule?.meaning ?? "a rule of this chain"
         story = [deedSentence]
         if let transaction {
-            let to = transaction.recipient.map { "to \($0)" } ?? "to create a contract"
-            let from = transaction.sender.map { "by \($0) " } ?? ""
-            story.append("It is about transaction \(transaction.position), \(transaction.hash), \(from)\(to).")
+            let to = transaction.recipient.map { "to \($0)" } ?? "creating a contract"
+            let from = transaction.sender.map { "from \($0) " } ?? ""
+            story.append("The fault is in transaction \(transaction.position), \(transaction.hash), \(from)\(to).")
         } else if let index = fault.transactionIndex {
-            story.append("It is about transaction \(index).")
+            story.append("The fault is in transaction \(index).")
         }
         let sender = transaction?.sender?.hex ?? "its sender"
         story.append(
             rule?.sentence(expected: fault.expected, found: fault.found, by: sender)
-                ?? "The rules lead to \(fault.expected). The block has \(fault.found).")
+                ?? "Expected \(fault.expected), but the block has \(fault.found).")
         story.append(shown)
-        story.append("This may be a software error and no intent: the proof shows what was signed, not why.")
-        advice = Self.advice(onBlock: fault)
+        story.append("The cause may be a software bug rather than malice: the proof shows what was signed, not why.")
+        advice = blockAdvice
     }
 
-    private static func advice(onBlock fault: ProvenFault) -> [String] {
+    private var lastGoodHeight: Height { fault.height > 0 ? fault.height - 1 : 0 }
+
+    private var blockAdvice: [String] {
         guard fault.isSealed else {
             return [
-                "Nothing has to be repaired, unless a quorum has sealed the same block: that is a fault of its own.",
-                "Ask the operator of \(fault.guilty.map(\.short).enumeration) which software it runs, and take it out "
-                    + "of the council if it goes on.",
+                "No recovery is needed, unless a quorum sealed the same block, which is reported as a separate fault.",
+                "Ask the operator of \(fault.guilty.map(\.short).enumeration) which software it runs, and remove it "
+                    + "from the council if this happens again.",
             ]
         }
-        let good = fault.height > 0 ? fault.height - 1 : 0
         return [
-            "Do not rely on block \(fault.height) or anything above it. Block \(good) is the last good one, and honest "
-                + "nodes go on serving its state.",
-            "Stop the council. Its members have to agree outside of the chain on how to go on from block \(good), "
-                + "without those who signed this.",
+            "Do not rely on block \(fault.height) or any later block, even if its signers keep confirming "
+                + "transactions. Block \(lastGoodHeight) is the last good one, and honest nodes keep serving its state."
+        ] + recoveryAdvice
+    }
+
+    /// How the chain resumes after an invalid sealed block or a fork.
+    var recoveryAdvice: [String] {
+        guard !isChildChain else {
+            return [
+                "The parent chain decides the recovery of a child chain. If a ranger submits a proof that convicts "
+                    + "validators within the challenge period, the parent slashes them and rolls this chain back, or "
+                    + "freezes it if no validator remains."
+            ]
+        }
+        return [
+            "Run `firetower recover` to roll the chain back to block \(lastGoodHeight) and remove the convicted "
+                + "validators from the council (--keep keeps them, --dry-run only shows the plan). If the nodes run "
+                + "on separate machines, their operators use the `continue` command instead: see docs/rollback.md."
         ]
     }
 
@@ -126,8 +142,8 @@ struct ExplanationDraft {
 
     mutating func tell(_ evidence: HeaderEvidence) {
         switch evidence.relation {
-        case .alone: tellOfBlock("The header alone is the proof, with its signatures.")
-        case .child: tellOfBlock("The header and the one below it are the proof, with the signatures.")
+        case .alone: tellOfBlock("The proof consists of the header and its signatures.")
+        case .child: tellOfBlock("The proof consists of the header, its signatures and the parent header.")
         }
     }
 }

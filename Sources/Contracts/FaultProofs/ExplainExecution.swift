@@ -11,12 +11,12 @@ extension ExplanationDraft {
         transaction = known.map { ExplainedTransaction($0, at: evidence.position) }
         guard let execution = evidence.execution else {
             return tellOfBlock(
-                "The transaction itself is the proof, with hashes that show it to be in the block: nothing else is "
-                    + "needed to see this.")
+                "The proof consists of the transaction and a Merkle proof that it is in the block: no state is needed "
+                    + "to verify it.")
         }
         tellOfBlock(
-            "Whoever checks the proof runs this transaction alone, on the state of the block below and what this block "
-                + "says that earlier transactions changed.")
+            "A verifier re-executes only this transaction, on the parent block's state plus the changes that this "
+                + "block lists for earlier transactions.")
         guard let known, let sender = transaction?.sender else { return }
         let subject = TransactionCase(
             header: evidence.header, transaction: known, sender: sender, position: evidence.position)
@@ -37,7 +37,7 @@ extension ExplanationDraft {
         }
         tell(difference, calls)
         if let payer = known.feePayer, [payer, sender].contains(difference.address) {
-            story[2] += " Its sender is \(sender), and \(payer) has signed to pay its fee."
+            story[2] += " Its sender is \(sender), and its fee payer is \(payer)."
         }
     }
 
@@ -45,7 +45,7 @@ extension ExplanationDraft {
         divergence = Divergence(difference, calls)
         let way = calls.map { "\($0.kind.rawValue) \($0.to.hex)" }.joined(separator: ", then ")
         // Takes the place of the sentence with the two values as bytes.
-        story[2] = difference.sentence(about: "It") + (calls.isEmpty ? "" : " The way there: \(way).")
+        story[2] = difference.sentence(about: "It") + (calls.isEmpty ? "" : " Call path: \(way).")
     }
 
     // MARK: The whole block
@@ -57,8 +57,8 @@ extension ExplanationDraft {
         }
         let count = block.transactions.count
         let shown =
-            "Whoever checks the proof runs the whole block again (\(count == 0 ? "no" : "\(count)") "
-            + "transaction\(count == 1 ? "" : "s")). The accounts that this takes are in the proof."
+            "A verifier re-executes the whole block (\(count.counted("transaction"))). "
+            + "The proof contains the accounts needed for that."
         let ledger = WitnessLedger(root: evidence.parent.stateRoot, witness: evidence.witness)
         let chain = chain.inForce(after: evidence.parentExtension)
         guard transaction == nil, let effects = try? effects(of: block, reading: ledger, on: chain) else {
@@ -73,7 +73,7 @@ extension ExplanationDraft {
         divergence = finding.difference.map { Divergence($0, []) }
         tellOfBlock(shown, deed: finding.deed)
         // Before the last sentence, which is about malice.
-        let listed = changed.count > changes.count ? "first \(changes.count) of \(changed.count) " : ""
+        let listed = changed.count > changes.count ? "first \(changes.count) of \(changed.count.grouped) " : ""
         story.insert(
             "\(finding.sentence) The \(listed)accounts that the block should change are listed below.",
             at: story.count - 1)
@@ -91,30 +91,30 @@ private struct BlockFinding {
         guard rule == .accessListRoot else {
             sentence =
                 rule == .stateRoot
-                ? "The root shows that something differs, not which account. No transaction did it: what the block "
-                    + "lists of them is right."
-                : "The proof shows that something differs, not what."
+                ? "The state root does not show which account differs. No transaction caused the difference: the "
+                    + "changes that the block lists for them are correct."
+                : "The proof shows that the results differ, but not where."
             return
         }
         let owner = block.header.beneficiary
         guard let list, list.root == block.extension.accessListRoot,
             let difference = AccessDifference(expected: effects.accessList, found: list)
         else {
-            deed = "but the changes that it lists do not follow from its transactions and the reward"
+            deed = "but its access list does not match its transactions and the block reward"
             sentence =
-                "The list has the changes by transactions and the reward that the chain pays. Its hash shows that "
-                + "something differs, not what. The proposer's reward belongs to \(owner)."
+                "The access list records the changes made by transactions and by the block reward. Its hash does not "
+                + "show which entry differs. The proposer's reward belongs to \(owner)."
             return
         }
         self.difference = difference
         let rewards = BlockAccessIndex(block.transactions.count + 1)
         let (due, paid) = (effects.accessList.payees(at: rewards), list.payees(at: rewards))
         if let thief = paid.first(where: { !due.contains($0) }), !paid.contains(owner) {
-            deed = "but it pays the proposer's reward to somebody else"
-            sentence = "The reward belongs to \(owner), whom the header names. The block pays it to \(thief)."
+            deed = "but it pays the proposer's reward to another account"
+            sentence = "The reward belongs to \(owner), the beneficiary in the header. The block pays it to \(thief)."
         } else {
             deed = "but it lists a change that its transactions did not make"
-            sentence = difference.sentence(about: "Run correctly, the block")
+            sentence = difference.sentence(about: "Executed correctly, the block")
         }
     }
 }
@@ -146,20 +146,27 @@ extension AccessDifference {
     /// What `subject` does, and what the block says of it.
     fileprivate func sentence(about subject: String) -> String {
         let place = "\(fieldName) of \(address)"
-        let does = expected == nil ? "does not change \(place)" : "sets \(place) to \(expected.value)"
-        let says = found == nil ? "no such change" : "\(found.value)"
+        let does = expected == nil ? "does not change \(place)" : "sets \(place) to \(expected.text(versus: found))"
+        let says = found == nil ? "no such change" : found.text(versus: expected)
         return "\(subject) \(does). The block lists \(says)."
     }
 }
 
 extension BlockAccess? {
+    /// The value inside a sentence. A balance is rounded unless that would hide its difference from `other`.
+    fileprivate func text(versus other: BlockAccess?) -> String {
+        guard case .balance(_, _, let balance) = self else { return value }
+        guard case .balance(_, _, let otherBalance) = other else { return balance.formattedKLAY }
+        return balance.formattedKLAY(versus: otherBalance).own
+    }
+
     /// The value that the entry says, for people.
     fileprivate var value: String {
         switch self {
         case .storageWrite(_, _, _, let word): word.shortText
         case .balance(_, _, let balance): balance.inKLAY
         case .nonce(_, _, let nonce): "\(nonce)"
-        case .code(_, _, let code): code.isEmpty ? "no code" : "\(code.count) bytes of code"
+        case .code(_, _, let code): code.isEmpty ? "no code" : "\(code.count.counted("byte")) of code"
         case .storageRead, .touched, nil: "nothing"
         }
     }

@@ -12,8 +12,8 @@ extension SignedVote {
         case .commit: claim = "commits to block \(vote.block)"
         case .roundChange:
             claim =
-                vote.preparedRound.map { "asks for this round and has prepared block \(vote.block) in round \($0)" }
-                ?? "asks for this round and has prepared no block"
+                vote.preparedRound.map { "requests a round change and has prepared block \(vote.block) in round \($0)" }
+                ?? "requests a round change and has prepared no block"
         }
         return "\(validator) (\(place)) \(claim)"
     }
@@ -28,14 +28,14 @@ extension ExplanationDraft {
         headline = fault.headline
         meaning = rule?.meaning ?? "a validator does not contradict itself"
         story = [
-            "Validators agree on a block by signed votes, and the rules of voting keep two blocks from both winning.",
-            "\(first.validator) signed two votes, and an honest validator signs only one of them. Allowed is "
-                + "\(fault.expected). It signed \(fault.found).",
-            "The two signatures are the proof: nobody else can have made them.",
-            "Two processes that run with the same key do this too, without any intent.",
+            "Validators agree on a block with signed votes. The voting rules ensure that only one block is sealed.",
+            "\(first.validator) signed two conflicting votes (equivocation). The rules allow "
+                + "\(fault.expected), but it signed \(fault.found).",
+            "The two signatures are the proof: only the validator's private key can produce them.",
+            "This also happens by accident when two processes run with the same key.",
         ]
         advice = [
-            "Nothing has to be repaired: one such validator alone cannot make a fork.",
+            "No recovery is needed: one such validator cannot fork the chain on its own.",
             "Ask the operator of \(first.validator.short) whether two processes use its key, and stop the node until "
                 + "that is known.",
         ]
@@ -49,17 +49,17 @@ extension ExplanationDraft {
             + evidence.justification.prepares.map(\.statement)
         headline = fault.headline
         meaning =
-            "a proposal in a later round shows that a quorum asked for the round, and takes over the block that a "
+            "a proposal in a later round must include a quorum of round changes, and must repeat any block that a "
             + "quorum may already have agreed on"
         story = [
-            "When a round passes without a block, the validators ask for the next one, and each says which block it "
-                + "has prepared. The next proposer attaches these requests to its proposal.",
-            "\(evidence.proposal.validator) attached something else. Needed: \(fault.expected). "
-                + "Attached: \(fault.found).",
-            "Honest validators refuse such a proposal.",
+            "When a round times out, each validator sends a round change that names the block it has prepared. The "
+                + "next proposer attaches these messages to its proposal as the justification.",
+            "\(evidence.proposal.validator) attached an invalid justification. Required: \(fault.expected). "
+                + "Problem: \(fault.found).",
+            "Honest validators reject such a proposal.",
         ]
         advice = [
-            "Nothing has to be repaired: the proposal is refused.",
+            "No recovery is needed: the proposal is rejected.",
             "Ask the operator of \(evidence.proposal.validator.short) which software it runs.",
         ]
     }
@@ -75,21 +75,19 @@ extension ExplanationDraft {
         }
         statements += evidence.votes.map(\.statement)
         headline = fault.headline
-        meaning = "there is one sealed block at a height: a sealed block is final"
+        meaning = "only one block may be sealed at each height, because a sealed block is final"
         story = [
-            "At height \(fault.height) there are two different blocks, each signed by a quorum. Whoever has seen only "
-                + "one of them takes it for final.",
+            "At height \(fault.height) there are two different blocks, each signed by a quorum. A node that has seen "
+                + "only one of them treats it as final.",
             evidence.votes.isEmpty && !evidence.isInOneRound
-                ? "Who is guilty can be seen from votes that this proof does not have: those between rounds "
+                ? "This proof lacks the votes that identify the faulty validators: those between rounds "
                     + "\(evidence.first.certificate.round) and \(evidence.second.certificate.round)."
-                : "\(fault.guilty.map(\.hex).enumeration) signed both, or denied the first block when the second was "
-                    + "proposed: without them there would be no second block.",
-            "A fork takes more liars than the chain can bear: a third of the validators or more.",
+                : "\(fault.guilty.map(\.hex).enumeration) signed both blocks, or omitted the first from a later "
+                    + "round change. The second block could not have been sealed otherwise.",
+            "A fork requires more Byzantine validators than the chain tolerates: at least a third of them.",
         ]
-        advice = [
-            "Do not take block \(fault.height) or anything above it for final, and move nothing of value.",
-            "Stop the council. Its members have to agree outside of the chain on which of the two blocks counts, "
-                + "without those who are convicted.",
-        ]
+        advice =
+            ["Do not treat block \(fault.height) or any later block as final, and do not transfer anything of value."]
+            + recoveryAdvice
     }
 }

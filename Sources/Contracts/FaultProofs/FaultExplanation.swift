@@ -105,7 +105,7 @@ public struct ExplainedCall: Hashable, Sendable, CustomStringConvertible {
 
     public var description: String {
         "\(kind.rawValue) \(to)" + (selector.isEmpty ? "" : " \(selector.hex)")
-            + (value.isZero ? "" : " with \(value.inKLAY)")
+            + (value.isZero ? "" : " with \(value.formattedKLAY)")
     }
 }
 
@@ -121,7 +121,10 @@ public struct ExplainedChange: Hashable, Sendable, CustomStringConvertible {
     public var description: String {
         let (old, new) = (before ?? Account(), after ?? Account())
         var parts: [String] = []
-        if old.balance != new.balance { parts.append("balance from \(old.balance.inKLAY) to \(new.balance.inKLAY)") }
+        if old.balance != new.balance {
+            let amounts = old.balance.formattedKLAY(versus: new.balance)
+            parts.append("balance from \(amounts.own) to \(amounts.other)")
+        }
         if old.nonce != new.nonce { parts.append("nonce from \(old.nonce) to \(new.nonce)") }
         if old.codeHash != new.codeHash { parts.append("code") }
         return "\(address): " + parts.joined(separator: ", ")

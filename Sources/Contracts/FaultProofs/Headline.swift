@@ -12,10 +12,10 @@ extension ProvenFault {
         case .pair:
             "\(signers) \(Contradiction(rawValue: rule)?.deed ?? "contradicted itself") at height \(height)"
         case .justification:
-            "\(signers) proposed block \(height) in round \(round ?? 0) without showing that it may"
+            "\(signers) proposed block \(height) in round \(round ?? 0) without a valid justification"
         case .fork:
             "Two blocks were sealed at height \(height)"
-                + (guilty.isEmpty ? "" : ": \(signers.prefix(1).lowercased() + signers.dropFirst()) made that possible")
+                + (guilty.isEmpty ? "" : ": \(signers.prefix(1).lowercased() + signers.dropFirst()) caused the fork")
         case .header, .body, .execution:
             "\(signers) \(isSealed ? "signed" : "proposed") block \(height), "
                 + (deed ?? Self.deed(against: rule))
@@ -32,7 +32,7 @@ extension ProvenFault {
 
     /// "Validator 0x1234abcd", "Validators 0x1234abcd and 0x5678abcd" or "67 validators".
     private var signers: String {
-        guard guilty.count <= Self.namesMax else { return "\(guilty.count) validators" }
+        guard guilty.count <= Self.namesMax else { return guilty.count.counted("validator") }
         return "Validator\(guilty.count == 1 ? "" : "s") \(guilty.map(\.short).enumeration)"
     }
 }

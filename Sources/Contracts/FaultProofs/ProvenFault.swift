@@ -40,10 +40,12 @@ extension ProvenFault: CustomStringConvertible {
                 + "expected \(expected), found \(found)"
         case .justification:
             return
-                "\(names) proposed block \(block) without a right to (\(place)): expected \(expected), found \(found)"
+                "\(names) proposed block \(block) without a valid justification (\(place)): "
+                + "expected \(expected), found \(found)"
         case .fork:
-            let guilt = guilty.isEmpty ? "nobody yet, for want of their votes" : names
-            return "height \(height) was sealed twice: expected \(expected), found \(found); the guilty are \(guilt)"
+            let guilt = guilty.isEmpty ? "unknown until more votes are found" : names
+            return
+                "height \(height) was sealed twice: expected \(expected), found \(found); faulty validators: \(guilt)"
         case .header, .body, .execution:
             let deed = isSealed ? "sealed" : "proposed"
             let transaction = transactionIndex.map { ", transaction \($0)" } ?? ""
@@ -91,6 +93,40 @@ public enum ProofRejection: Error, Equatable, Sendable, CustomStringConvertible 
     case wrongKind(expected: FaultProof.Kind, found: FaultProof.Kind)
 
     public var description: String {
+        switch self {
+        case .tooLarge(let limit, let found): "the proof has \(found.grouped) bytes; the limit is \(limit.grouped)"
+        case .malformed(let error): "not a fault proof: \(error)"
+        case .noGenesis: "no genesis was given to verify the proof against"
+        case .wrongGenesis(let expected, let found):
+            "the proof is for another chain: expected genesis \(expected), found \(found)"
+        case .history(let error): "invalid council history: \(error)"
+        case .foreignValidator(let address): "\(address) is not in the council"
+        case .vote(let error): "invalid vote: \(error)"
+        case .certificate(let error): "invalid commit certificate: \(error)"
+        case .wrongAccusation(let expected, let found):
+            "the signatures do not match the evidence: expected \(expected), found \(found)"
+        case .noContradiction(let reason): "the two votes do not prove a fault: \(reason)"
+        case .unbound(let part, let expected, let found): "\(part) hashes to \(found), expected \(expected)"
+        case .noFault: "the evidence breaks no rule"
+        case .insufficientWitness(let gap): "the state witness is incomplete: \(gap)"
+        case .surplusWitness(let used, let found):
+            "the state witness has unused or misordered preimages: \(found.grouped) given, \(used.grouped) used"
+        case .unprovenTransaction(let position, let reason):
+            "the Merkle proof does not prove a transaction at position \(position): \(reason)"
+        case .accessList(let reason): "invalid proof of the block access list: \(reason)"
+        case .tooCostly(let limit, let found):
+            "verifying the block would take \(found.grouped) gas; the limit is \(limit.grouped)"
+        case .unknownRules(let version):
+            "the proof needs version \(version) of the chain rules, but this program supports only versions up to "
+                + "\(ChainRules.versions.upperBound): upgrade it"
+        case .wrongKind(let expected, let found):
+            "this fault needs a proof of kind \(expected.name), not \(found.name)"
+        }
+    }
+
+    /// The text inside revert reasons of native contracts. It is part of the chain rules and must not change, and
+    /// neither must the strings in the associated values.
+    public var revertText: String {
         switch self {
         case .tooLarge(let limit, let found): "a proof of \(found) bytes; the limit is \(limit)"
         case .malformed(let error): "no fault proof: \(error)"

@@ -29,7 +29,7 @@ struct Rulebook {
     func fault(of header: Header, _ blockExtension: BlockExtension, accusation: Accusation) -> BlockFault? {
         guard header.number == accusation.height else {
             return BlockFault(
-                rule: .number, expected: "\(accusation.height), which was signed for", found: "\(header.number)")
+                rule: .number, expected: "\(accusation.height), the height that was signed", found: "\(header.number)")
         }
         if header.number == 1, header.parentHash != chain.genesis.hash {
             return BlockFault(
@@ -39,7 +39,7 @@ struct Rulebook {
             header.parentHash != continuation.block
         {
             return BlockFault(
-                rule: .parentHash, expected: "\(continuation.block), from which the chain goes on",
+                rule: .parentHash, expected: "\(continuation.block), the block that the chain was rolled back to",
                 found: "\(header.parentHash)")
         }
         let committee = committee(at: header.number, parent: header.parentHash)

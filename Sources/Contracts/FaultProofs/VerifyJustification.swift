@@ -33,8 +33,8 @@ extension Verifier {
             return ProvenFault(
                 kind: .justification, rule: ProvenFault.justificationRule, height: vote.height, round: vote.round,
                 block: vote.block, guilty: [evidence.proposal.validator],
-                expected: "\(committee.quorum) of \(committee.count) validators that ask for round \(vote.round), and "
-                    + "of the blocks that they have prepared, the one prepared last",
+                expected: "round changes for round \(vote.round) from \(committee.quorum) of "
+                    + "\(committee.count.counted("validator")), and the latest block that any of them prepared",
                 found: "\(error)", isSealed: false, transactionIndex: nil)
         }
         throw .noFault

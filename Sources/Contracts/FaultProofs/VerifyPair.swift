@@ -46,7 +46,7 @@ private struct ContradictionText {
     init(_ name: Contradiction, _ first: Vote, _ second: Vote) {
         switch name {
         case .doubleCommit, .doublePrepare:
-            expected = "a \(first.kind) for one block in round \(first.round)"
+            expected = "a \(first.kind.singular) for one block in round \(first.round)"
             found = "\(first.kind.plural) for \(first.block) and \(second.block)"
         case .crossVote:
             expected = "a commit to \(first.block), which it prepared in round \(first.round)"
@@ -57,7 +57,7 @@ private struct ContradictionText {
                 + "prepared later"
             found = "a round change to round \(second.round) that names \(second.claim)"
         case .doubleRoundChange:
-            expected = "one claim of what it has prepared, to everybody it asks for round \(first.round)"
+            expected = "the same prepared block in every round change for round \(first.round)"
             found = "a round change that names \(first.claim), and one that names \(second.claim)"
         case .doubleProposal:
             (expected, found) = ContradictionText.doubleProposal(first, second)
@@ -69,7 +69,7 @@ private struct ContradictionText {
             return ("one proposal in round \(first.round)", "proposals of \(first.block) and \(second.block)")
         }
         if let one = first.content, let other = second.content, one != other {
-            return ("one content of block \(first.block)", "contents \(one) and \(other)")
+            return ("one content hash for block \(first.block)", "content hashes \(one) and \(other)")
         }
         let reasons = [first, second].compactMap { $0.justification?.hex }.joined(separator: " and ")
         return ("one justification for block \(first.block) in round \(first.round)", "justifications \(reasons)")

@@ -59,7 +59,7 @@ extension TransactionEvidence {
         do throws(TransactionError) {
             return try Transaction(envelope: envelope)
         } catch {
-            throw unproven(error.description)
+            throw unproven(error.revertText)
         }
     }
 }

@@ -40,7 +40,7 @@ extension CouncilVotes {
     ) throws(NativeFailure<State.Failure>) {
         let parameter = try parameter(named: name, &call)
         guard let word = parameter.word(of: values) else {
-            throw call.reverted("\(parameter.name) is \(parameter.meaning)")
+            throw call.reverted("\(parameter.name) is \(parameter.revertText)")
         }
         let next = call.block.number &+ 1
         try call.require(height == 0 || height >= next, "height \(height) has passed: this is block \(next - 1)")

@@ -179,7 +179,7 @@ struct Rangers: SystemContract {
         do throws(ProofRejection) {
             proof = try FaultProof(checking: encoded)
         } catch {
-            throw call.reverted("\(error)")
+            throw call.reverted(error.revertText)
         }
         let (era, chain) = (proof.continuation?.era ?? 0, genesis.identity)
         if let continuation = proof.continuation {
@@ -194,7 +194,7 @@ struct Rangers: SystemContract {
         let spec = genesis.spec(verifying: scheme)
         switch try call.verify(proof, on: spec, councils: councils, scheme: scheme) {
         case .success(let fault): return (fault, proof, judged)
-        case .failure(let reason): throw call.reverted("the proof shows nothing: \(reason)")
+        case .failure(let reason): throw call.reverted("the proof shows nothing: \(reason.revertText)")
         }
     }
 }

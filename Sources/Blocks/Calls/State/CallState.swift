@@ -94,7 +94,7 @@ public final class CallState: StateReader {
         guard number <= height else { return .zero }
         return try read { () throws(ChainReadError) in
             guard let hash = try chain.hash(ofBlockAt: number) else {
-                throw ChainReadError.unreadable("block \(number) has no hash")
+                throw ChainReadError.unreadable("the hash of block \(number) is missing")
             }
             return hash
         }

@@ -49,7 +49,7 @@ extension StateHistory {
     public func stateRoot(
         at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
     ) throws(ChainReadError) -> Hash32 {
-        throw .notRetained("the tries of the state at block \(height) are not there")
+        throw .notRetained("the state trie of block \(height) is not available")
     }
 }
 

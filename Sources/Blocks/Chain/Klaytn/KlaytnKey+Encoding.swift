@@ -45,7 +45,7 @@ extension KlaytnKey {
             self = .multisig(threshold: try list.uint64(), try list.array(of: Weighted.self, max: Self.encodedBytesMax))
             try list.finish()
         case 5:
-            guard !isRole else { throw .invalidValue(at: 0, KlaytnKeyError.nestedRoles.description) }
+            guard !isRole else { throw .invalidValue(at: 0, KlaytnKeyError.nestedRoles.revertText) }
             let roles = try decoder.array(of: Bytes.self, max: Self.encodedBytesMax)
             self = .roles(try roles.map { (role) throws(RLPError) in try KlaytnKey(encoding: role, isRole: true) })
         default: throw .invalidValue(at: 0, "an account key of type \(type)")

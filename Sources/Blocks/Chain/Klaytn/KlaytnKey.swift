@@ -129,6 +129,18 @@ public enum KlaytnKeyError: Error, Hashable, Sendable, CustomStringConvertible {
 
     public var description: String {
         switch self {
+        case .keyCount(let count): "a multisig of \(count.counted("key")); it must have 1 to \(KlaytnKey.keysMax)"
+        case .duplicateKey: "a multisig that lists the same key twice"
+        case .nestedRoles: "a role-based key nested in another"
+        case .nothingToKeep: "a nil key for a role that the account does not have"
+        case .failIsFinal: "a replacement for a fail key, which is permanent"
+        case .notOnCurve, .zeroWeight, .threshold, .roleCount: revertText
+        }
+    }
+
+    /// The text inside revert reasons of native contracts. It is part of the chain rules and must not change.
+    public var revertText: String {
+        switch self {
         case .notOnCurve(let key): "the public key \(key.compressed.hex), which is not on the curve"
         case .keyCount(let count): "a multisig of \(count) keys; it takes 1 to \(KlaytnKey.keysMax)"
         case .duplicateKey: "a multisig that has one key twice"

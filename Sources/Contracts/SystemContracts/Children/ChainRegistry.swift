@@ -229,7 +229,7 @@ struct ChainRegistry: SystemContract {
         do throws(ProofRejection) {
             proof = try FaultProof(checking: encoded)
         } catch {
-            throw call.reverted("\(error)")
+            throw call.reverted(error.revertText)
         }
         let (own, identity) = (genesis.identity, try call.storage(child.slot(.identity)))
         let cast = proof.continuation?.identity(of: own) ?? own
@@ -250,7 +250,7 @@ struct ChainRegistry: SystemContract {
             proof, on: genesis.spec(verifying: scheme), councils: ProvenCouncils(of: judged, in: proof.continuation),
             scheme: scheme)
         switch outcome {
-        case .failure(let reason): throw call.reverted("the proof shows nothing: \(reason)")
+        case .failure(let reason): throw call.reverted("the proof shows nothing: \(reason.revertText)")
         case .success(let fault):
             try call.require(
                 (fault.isSealed || fault.kind == .fork) && !fault.guilty.isEmpty,

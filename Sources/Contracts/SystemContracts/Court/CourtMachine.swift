@@ -87,6 +87,6 @@ private struct TransactionJudge: CourtMachine {
 extension SystemCall {
     /// Reverts with the words of whatever `work` throws.
     func attempt<Result>(_ work: () throws -> Result) throws(Failure) -> Result {
-        do { return try work() } catch { throw reverted("\(error)") }
+        do { return try work() } catch { throw reverted((error as? ProofRejection)?.revertText ?? "\(error)") }
     }
 }

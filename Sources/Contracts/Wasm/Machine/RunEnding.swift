@@ -31,15 +31,15 @@ public enum WasmTrap: UInt8, Error, CustomStringConvertible {
 
     public var description: String {
         switch self {
-        case .unreachable: "it has reached `unreachable`"
-        case .outOfBounds: "an access is out of bounds"
-        case .divisionByZero: "a division by zero"
-        case .overflow: "a result is too large for its integer"
-        case .notANumber: "NaN is made an integer"
-        case .noFunction: "the table has no function there"
-        case .wrongFunctionType: "the table has a function of another type there"
-        case .stackExhausted: "calls are nested too deeply"
-        case .outputTooLong: "the output has more than \(WasmLimits.outputBytes) bytes"
+        case .unreachable: "`unreachable` was executed"
+        case .outOfBounds: "out-of-bounds access"
+        case .divisionByZero: "division by zero"
+        case .overflow: "integer overflow"
+        case .notANumber: "invalid conversion of NaN to an integer"
+        case .noFunction: "indirect call to an undefined table element"
+        case .wrongFunctionType: "indirect call type mismatch"
+        case .stackExhausted: "call stack exhausted"
+        case .outputTooLong: "the output exceeds \(WasmLimits.outputBytes.grouped) bytes"
         }
     }
 }
