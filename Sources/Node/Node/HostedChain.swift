@@ -34,7 +34,7 @@ public struct HostedChain<Ledger: LedgerReader> {
     public func block(
         for request: BuildRequest, by executor: any BlockExecutor, elapsed: (_ gasUsed: Gas) -> Duration
     ) -> Result<ValidatedBlock, BuildFailure> {
-        guard request.ancestry.parentHash == head else { return .failure(BuildFailure("the head has moved on")) }
+        guard request.ancestry.parentHash == head else { return .failure(BuildFailure("the chain head has changed")) }
         do throws(ValidationFailure<Ledger.Failure>) {
             return .success(try executor.build(request, reading: ledger, on: spec, elapsed: elapsed))
         } catch {

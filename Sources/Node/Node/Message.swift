@@ -64,10 +64,18 @@ public struct Hello: Sendable, Hashable {
 }
 
 /// Why a frame is not a message.
-public enum MessageError: Error, Equatable, Sendable {
+public enum MessageError: Error, Equatable, Sendable, CustomStringConvertible {
     case malformed(RLPError)
     case unknownKind(UInt64)
     case badText
+
+    public var description: String {
+        switch self {
+        case .malformed(let error): "malformed message: \(error)"
+        case .unknownKind(let kind): "unknown message type \(kind)"
+        case .badText: "a message contains invalid text"
+        }
+    }
 }
 
 extension Message {

@@ -26,7 +26,7 @@ extension Node {
                 archive(try verifiedByCouncil(signed))
             } catch {
                 if case .foreignValidator = error, excuses(signed) { continue }
-                if let number { penalise(number, because: "a vote does not verify: \(error)") }
+                if let number { penalise(number, because: "sent an invalid vote: \(error)") }
                 return false
             }
         }

@@ -66,7 +66,8 @@ extension Node {
 
     private mutating func execute(_ candidate: QBFT.Candidate) {
         guard candidate.block.extension.timestampMilliseconds <= timestampMax else {
-            let why = "its timestamp lies more than \(rules.timestampDriftMilliseconds) ms ahead of this node's clock"
+            let why =
+                "its timestamp is more than \(rules.timestampDriftMilliseconds.grouped) ms ahead of this node's clock"
             return refuse(candidate.block, hash: candidate.hash, why: why)
         }
         if let why = objection(toRulesOf: candidate.block) {
@@ -196,7 +197,7 @@ extension Node {
         do {
             out.append(.append(try SealedBlock(validated, seals: seals)))
         } catch {
-            return halt(because: "a certificate and its block disagree: \(error)")
+            return halt(because: "a commit certificate does not match its block: \(error)")
         }
         tail = ChainHead(validated.block, certificate: certificate)
         heedCouncil(after: tail)

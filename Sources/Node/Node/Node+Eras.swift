@@ -96,8 +96,8 @@ extension Node {
             guard isTrusted(decision) else {
                 return note(
                     .remark(
-                        "a peer goes on from block \(decision.continuation.height) by a decision that nobody signed whom "
-                            + "this node trusts: see \"deciders\" in its configuration"))
+                        "a peer rolled back to block \(decision.continuation.height), but no key that this node trusts "
+                            + "signed the recovery record: see \"deciders\" in this node's configuration"))
             }
         }
         for decision in decisions { next.begin(decision) }

@@ -45,7 +45,7 @@ extension Node {
                 try certificate.verify(
                     committee: committee, chain: identity(at: certificate.height), scheme: scheme)
             } catch {
-                penalise(number, because: "block \(certificate.height) announced without its seals: \(error)")
+                penalise(number, because: "block \(certificate.height) announced without valid seals: \(error)")
                 return true
             }
         }

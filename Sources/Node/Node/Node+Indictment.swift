@@ -64,7 +64,7 @@ extension Node {
             {
                 return prove(with: list)
             }
-            penalise(number, because: "sent an access list that is not that of block \(block)")
+            penalise(number, because: "sent an access list that does not match block \(block)")
         }
         if self.indictment?.asked.isEmpty == true { prove(with: nil) }
     }
@@ -79,7 +79,7 @@ extension Node {
     mutating func proved(_ block: Hash32, _ proof: FaultProof?) {
         if let proof { return verifyOwn(proof) }
         let height = ranger.frozen?.height ?? tail.height + 1
-        note(.blockRefused(height: height, why: "no proof against those who sealed \(block) can be made"))
+        note(.blockRefused(height: height, why: "cannot build a fault proof against the signers of \(block)"))
     }
 
     /// Gives a peer the access list of a sealed block, once, or says at once that it is not here.

@@ -10,7 +10,7 @@ extension Node {
     mutating func peerUp(_ number: PeerNumber, key: NodePublicKey, isInbound: Bool) {
         let address = key.address
         if table.isBanned(address, at: now) {
-            out.append(.disconnect(number, because: "banned for a while after a penalty"))
+            out.append(.disconnect(number, because: "temporarily banned after a penalty"))
             return
         }
         let isCouncil = councils.council(at: followedHeight + 1).member(address) != nil
@@ -78,7 +78,7 @@ extension Node {
         guard let peer = table[number] else { return }
         if peer.hello == nil, case .hello = message {
         } else if peer.hello == nil {
-            return penalise(number, because: "spoke before its hello")
+            return penalise(number, because: "sent a message before its hello")
         }
         if isHeard(message, from: peer) { route(message, from: peer) }
     }
@@ -122,7 +122,7 @@ extension Node {
     private mutating func greet(_ hello: Hello, from peer: Peer) {
         guard hello.version == Hello.version else {
             return penalise(
-                peer.number, because: "speaks version \(hello.version), this node speaks \(Hello.version)")
+                peer.number, because: "uses protocol version \(hello.version), this node uses \(Hello.version)")
         }
         let isNew = peer.hello == nil
         table.update(peer.number) {

@@ -76,7 +76,7 @@ extension Node {
             }
             if let proof { verifyOwn(proof) }
         case .valid: suspectIsValid(vote)
-        case .unreadable(let reason): note(.blockRefused(height: vote.vote.height, why: "unreadable: \(reason)"))
+        case .unreadable(let reason): note(.blockRefused(height: vote.vote.height, why: "cannot be checked: \(reason)"))
         case .stale: break
         }
     }
@@ -106,7 +106,7 @@ extension Node {
         case .verify: out.append(.verify(proof, from: number))
         case .known, .tooMany: break
         case .refusedBefore:
-            if isJudgeable(proof) { penalise(number, because: "repeated a proof that does not verify") }
+            if isJudgeable(proof) { penalise(number, because: "sent an invalid fault proof again") }
         }
     }
 
@@ -131,7 +131,7 @@ extension Node {
         case .refused(let why):
             ranger.desk.refuse(proof.id)
             note(.proofRefused(id: proof.id, why: why))
-            if let number, isJudgeable(proof) { penalise(number, because: "fault proof does not verify: \(why)") }
+            if let number, isJudgeable(proof) { penalise(number, because: "sent an invalid fault proof: \(why)") }
         }
     }
 

@@ -20,8 +20,8 @@ extension Node {
         guard named != due else { return nil }
         let own = genesis.rules.version
         return
-            "it names version \(named ?? own) of the rules for height \(block.number + 1), and this node was told of "
-            + "version \(due ?? own)"
+            "it names version \(named ?? own) of the chain rules for height \(block.number + 1), but this node is "
+            + "configured for version \(due ?? own)"
     }
 
     /// Stops where the council has taken up rules that this program does not know.
@@ -29,7 +29,7 @@ extension Node {
         guard !settings.chain.knowsRules(after: tail.extension) else { return }
         halt(
             because:
-                "above block \(tail.height) the chain goes by version \(tail.extension.rulesVersion ?? 0) of its rules; "
-                + "this program knows them up to \(ChainRules.versions.upperBound): start a newer one")
+                "after block \(tail.height) the chain uses version \(tail.extension.rulesVersion ?? 0) of its rules, "
+                + "but this program supports only versions up to \(ChainRules.versions.upperBound): upgrade it")
     }
 }

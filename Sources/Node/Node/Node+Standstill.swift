@@ -24,7 +24,8 @@ extension Node {
         if isRanger, let frozen = memory.frozen {
             ranger.freeze(
                 Standstill(
-                    cause: .invalidBlock, height: frozen.height, block: .zero, rule: "a rule", fault: frozen.fault))
+                    cause: .invalidBlock, height: frozen.height, block: .zero, rule: Standstill.unknownRule,
+                    fault: frozen.fault))
         }
         for (id, fault) in memory.faults {
             if let stop = Standstill(id, fault), isOfOurEra(fault), concerns(stop) { ranger.freeze(stop) }

@@ -242,7 +242,7 @@ extension Node {
     /// A peer asks for blocks.
     mutating func serve(from: Height, count: UInt64, to number: PeerNumber) {
         guard count > 0, count <= UInt64(Message.blocksMax) else {
-            return penalise(number, because: "asked for \(count) blocks, at most \(Message.blocksMax) at once")
+            return penalise(number, because: "requested \(count.grouped) blocks, the maximum is \(Message.blocksMax)")
         }
         out.append(.serveBlocks(from: from, count: count, to: number))
     }
@@ -273,7 +273,7 @@ extension Node {
                 scheme: scheme)
             seal(validated, seals)
         } catch {
-            penalise(number, because: "block \(certificate.height) announced without its seals: \(error)")
+            penalise(number, because: "block \(certificate.height) announced without valid seals: \(error)")
         }
     }
 }

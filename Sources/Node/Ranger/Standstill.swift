@@ -12,6 +12,9 @@ public struct Standstill: Sendable, Hashable {
         case fork
     }
 
+    /// The value of `rule` if the node no longer knows which rule was broken.
+    public static let unknownRule = "a rule"
+
     public let cause: Cause
     /// The first height that is not to be trusted.
     public let height: Height
@@ -47,9 +50,10 @@ public struct Standstill: Sendable, Hashable {
     /// The highest block that a node whose head is at `head` vouches for, and serves as the latest.
     public func lastGood(head: Height) -> Height { min(head, height == 0 ? 0 : height - 1) }
 
-    /// "block 42 was sealed, but its balances do not follow from its transactions".
+    /// "block 42 was sealed, but its state root does not match its transactions".
     public var reason: String {
         switch cause {
+        case .invalidBlock where rule == Self.unknownRule: "block \(height) was sealed, but it is invalid"
         case .invalidBlock: "block \(height) was sealed, \(ProvenFault.deed(against: rule))"
         case .fork: "two blocks are sealed at height \(height)"
         }
@@ -59,11 +63,11 @@ public struct Standstill: Sendable, Hashable {
     public var advice: String {
         switch cause {
         case .invalidBlock:
-            "Do not act on anything from block \(height) on. Save the proof, have it checked elsewhere, and let the "
-                + "council agree on how to go on from block \(height == 0 ? 0 : height - 1)."
+            "Do not rely on block \(height) or any later block. Save the fault proof, verify it independently, and "
+                + "roll the chain back to block \(height == 0 ? 0 : height - 1)."
         case .fork:
-            "Treat nothing from height \(height) on as final. Save the proof, have it checked elsewhere, and let the "
-                + "council agree on one of the two blocks without whoever is convicted."
+            "Do not treat block \(height) or any later block as final. Save the fault proof, verify it independently, "
+                + "and roll the chain back to block \(height == 0 ? 0 : height - 1) without the convicted validators."
         }
     }
 }

@@ -13,7 +13,7 @@ public enum DisconnectReason: Error, Hashable, Sendable {
     case handshakeTimedOut
     /// The peer follows another genesis (or protocol version). `found` is what it offered, where it told.
     case wrongChain(expected: Hash32, found: String?)
-    /// The key is connected already, as `of` where we are the ones who know.
+    /// The key is already connected, as `of` where we are the ones who know.
     case duplicate(of: PeerID?)
     /// The peer holds our own key: it is this node, or a second process with the same key.
     case selfConnection
@@ -36,24 +36,25 @@ extension DisconnectReason: CustomStringConvertible {
     public var description: String {
         switch self {
         case .closedByPeer: "closed by the peer"
-        case .frameTooLarge(let limit, let found): "frame too large: limit \(limit) bytes, announced \(found)"
+        case .frameTooLarge(let limit, let found):
+            "frame too large: limit \(limit.grouped) bytes, announced \(found.grouped)"
         case .emptyFrame: "empty frame"
-        case .frameTimedOut: "a frame was begun and not finished in time"
+        case .frameTimedOut: "timed out in the middle of a frame"
         case .handshakeFailed(let why): "handshake failed: \(why)"
-        case .handshakeTimedOut: "the handshake was not finished in time"
+        case .handshakeTimedOut: "the handshake timed out"
         case .wrongChain(let expected, let found?): "wrong chain: ours has genesis \(expected), the peer is on \(found)"
         case .wrongChain(let expected, nil): "wrong chain: the peer does not follow our genesis \(expected)"
-        case .duplicate(let peer?): "duplicate: this key is connected already as \(peer)"
-        case .duplicate(nil): "duplicate: this key is connected already"
-        case .selfConnection: "the peer holds our own key: it is this node or another process with the same key"
+        case .duplicate(let peer?): "duplicate: this key is already connected as \(peer)"
+        case .duplicate(nil): "duplicate: this key is already connected"
+        case .selfConnection: "the peer has this node's key: it is this node or another process with the same key"
         case .tooManyPeers: "too many peers"
         case .tooManyFromAddress(let limit): "too many connections from one address: limit \(limit)"
-        case .slowReader(let limit): "slow reader: more than \(limit) bytes were waiting"
+        case .slowReader(let limit): "slow reader: more than \(limit.counted("byte")) queued for the peer"
         case .idle: "idle"
         case .penalised(let why): "penalised: \(why)"
         case .dismissed(let why): "dismissed: \(why)"
         case .shuttingDown: "shutting down"
-        case .cutOnPurpose: "the link is cut on purpose"
+        case .cutOnPurpose: "the link is cut by an injected fault"
         case .io(let what): what
         }
     }

@@ -1,6 +1,14 @@
 import NIOCore
 import NIOPosix
 
+#if canImport(Glibc)
+    import Glibc
+#elseif canImport(Musl)
+    import Musl
+#elseif canImport(Darwin)
+    import Darwin
+#endif
+
 /// An error of NIO in a few words for an operator.
 func describe(_ error: any Error) -> String {
     switch error {
@@ -9,9 +17,10 @@ func describe(_ error: any Error) -> String {
         if error.dnsAError != nil || error.dnsAAAAError != nil { return "cannot resolve the name \(error.host)" }
         return "cannot connect to \(error.host)"
     case let error as IOError:
-        return "\(error)"
+        // NIO's own description starts with the Swift signature of the system call.
+        return unsafe strerror(error.errnoCode).map { unsafe String(cString: $0) } ?? "error \(error.errnoCode)"
     case ChannelError.connectTimeout:
-        return "no answer in time"
+        return "the connection timed out"
     default:
         return "\(error)"
     }

@@ -12,8 +12,8 @@ public enum NetworkFailure: Error, Equatable, Sendable, CustomStringConvertible 
     public var description: String {
         switch self {
         case .cannotListen(let endpoint, let why): "cannot listen on \(endpoint): \(why)"
-        case .openSSL(let what, let why): "cannot make \(what): \(why)"
-        case .notStartable: "a network starts once"
+        case .openSSL(let what, let why): "cannot set up \(what): \(why)"
+        case .notStartable: "the peer network cannot be started twice"
         }
     }
 }

@@ -118,7 +118,7 @@ final class TLSContext: TLSTerms {
         let selected = unsafe Bytes(UnsafeBufferPointer(start: name, count: Int(nameCount)))
         guard selected == chain.name else { throw .wrongChain(expected: chain.genesisHash, found: nil) }
         guard let certificate = unsafe SSL_get0_peer_certificate(session) else {
-            throw .handshakeFailed("the peer showed no certificate")
+            throw .handshakeFailed("the peer presented no certificate")
         }
         return TLSHandler.Authenticated(key: try unsafe nodeKey(in: certificate))
     }

@@ -1,5 +1,6 @@
 import Crypto
 import NIOCore
+import Primitives
 
 /// TLS between a socket and the handler above: ciphertext below, plaintext above.
 ///
@@ -62,7 +63,7 @@ final class TLSHandler: ChannelDuplexHandler {
         if phase == .handshaking {
             handshakeBytes += cipher.readableBytes
             guard handshakeBytes <= handshakeBytesMax else {
-                return fail(context, .handshakeFailed("more than \(handshakeBytesMax) bytes"))
+                return fail(context, .handshakeFailed("it exceeds \(handshakeBytesMax.grouped) bytes"))
             }
             handshake(context)
         }

@@ -64,7 +64,7 @@ final class TLSIdentity {
 func nodeKey(in certificate: OpaquePointer) throws(DisconnectReason) -> NodePublicKey {
     var encoded: UnsafeMutablePointer<UInt8>?
     let count = unsafe Int(i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate), &encoded))
-    guard count > 0, let encoded = unsafe encoded else { throw .handshakeFailed("the certificate holds no key") }
+    guard count > 0, let encoded = unsafe encoded else { throw .handshakeFailed("the certificate has no public key") }
     defer { unsafe CRYPTO_free(encoded, #file, #line) }
     let bytes = unsafe Bytes(UnsafeBufferPointer(start: encoded, count: count))
     guard bytes.count == encodedKeyStart.count + 64, bytes.starts(with: encodedKeyStart) else {
@@ -73,7 +73,7 @@ func nodeKey(in certificate: OpaquePointer) throws(DisconnectReason) -> NodePubl
     do {
         return try NodePublicKey(checking: bytes.suffix(64))
     } catch {
-        throw .handshakeFailed("the certificate's key is refused: \(error)")
+        throw .handshakeFailed("the certificate's key is invalid: \(error)")
     }
 }
 

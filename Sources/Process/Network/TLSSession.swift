@@ -24,15 +24,15 @@ final class TLSSession {
     static let recordsPerKeyMax = 1 << 23
 
     init(_ terms: any TLSTerms, _ role: Role) throws(DisconnectReason) {
-        guard let session = unsafe SSL_new(terms.pointer) else { throw .io("no memory for TLS") }
+        guard let session = unsafe SSL_new(terms.pointer) else { throw .io("out of memory for TLS") }
         guard let incoming = unsafe BIO_new(BIO_s_mem()) else {
             unsafe SSL_free(session)
-            throw .io("no memory for TLS")
+            throw .io("out of memory for TLS")
         }
         guard let outgoing = unsafe BIO_new(BIO_s_mem()) else {
             unsafe BIO_free(incoming)
             unsafe SSL_free(session)
-            throw .io("no memory for TLS")
+            throw .io("out of memory for TLS")
         }
         unsafe SSL_set_bio(session, incoming, outgoing)
         switch role {

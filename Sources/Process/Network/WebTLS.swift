@@ -29,7 +29,7 @@ public final class WebTLS: TLSTerms {
             unsafe authorities.map { unsafe SSL_CTX_load_verify_file(context, $0) }
             ?? SSL_CTX_set_default_verify_paths(context)
         guard isTrusting == 1 else {
-            throw .openSSL("trust in the certificates of \(authorities ?? "the system")", opensslError())
+            throw .openSSL("the CA certificates of \(authorities ?? "the system")", opensslError())
         }
         guard restrict() else { throw .openSSL("TLS for \(host)", opensslError()) }
     }
@@ -66,7 +66,7 @@ public final class WebTLS: TLSTerms {
         guard !isAddress else { return }
         var name = Bytes(host.utf8) + [0]
         let isSet = unsafe SSL_ctrl(session, SSL_CTRL_SET_TLSEXT_HOSTNAME, Int(TLSEXT_NAMETYPE_host_name), &name)
-        guard isSet == 1 else { throw .handshakeFailed("\(host) is no name for TLS") }
+        guard isSet == 1 else { throw .handshakeFailed("\(host) is not a valid TLS host name") }
     }
 
     func proof(from session: OpaquePointer) -> any Sendable { Opened() }

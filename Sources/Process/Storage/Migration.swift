@@ -20,7 +20,7 @@ struct Migration {
     ///
     /// Version 1 lived for some hours: nobody accepts the signatures of its chains.
     static let all = [
-        Migration(version: 2, change: "it keeps past tries and changes of the council, and no table of verdicts") {
+        Migration(version: 2, change: "adds trie history and council changes, and drops the verdicts table") {
             (meta) throws(StorageError) in
             let (height, root) = try meta.state()
             // Checkpoints are of use only where the newest is of the stored tries: an earlier program, which keeps none,
@@ -35,7 +35,7 @@ struct Migration {
                 "DROP TABLE IF EXISTS verdicts",
             ]
         },
-        Migration(version: 3, change: "its chain can go on from a block of its past") { (_) throws(StorageError) in
+        Migration(version: 3, change: "adds the tables for rollbacks") { (_) throws(StorageError) in
             [Schema.eras]
         },
     ]

@@ -112,7 +112,7 @@ extension ChainStore {
     static func checkIdentity(of database: Database, _ identity: ChainIdentity) throws(StorageError) {
         let path = database.path
         guard try database.text("PRAGMA application_id") == "\(Schema.applicationID)" else {
-            throw .notAChain(path: path, reason: "it is the SQLite file of another program")
+            throw .notAChain(path: path, reason: "it is another program's SQLite database")
         }
         let meta = try MetaTable(database)
         _ = try meta.version()
@@ -141,7 +141,7 @@ extension ChainStore {
         let headHeight = try tables.blocks.headHeight()
         guard let headHeight, stateHeight <= headHeight else {
             throw .corrupted(
-                path: tables.path, what: "meta.state_height", expected: "a height up to the last block's",
+                path: tables.path, what: "meta.state_height", expected: "at most the height of the last block",
                 found: "\(stateHeight)")
         }
         let view = StoreView(tables: tables, recent: [], flushedHeight: stateHeight, headHeight: headHeight)

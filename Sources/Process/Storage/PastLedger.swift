@@ -33,12 +33,12 @@ public struct PastLedger: LedgerReader {
             return
         }
         guard let checkpoint = try view.tables.trieHistory.checkpoint(from: height) else {
-            throw view.missing("trie checkpoint above block \(height)")
+            throw view.missing("trie checkpoint after block \(height)")
         }
         let tries = try Undo(view: view, checkpoint: checkpoint, height: height).tries(changesMax: undoneChangesMax)
         guard tries.root == stateRoot else {
             throw .corrupted(
-                path: view.tables.path, what: "history above block \(height)", expected: stateRoot.hex,
+                path: view.tables.path, what: "history after block \(height)", expected: stateRoot.hex,
                 found: tries.root.hex)
         }
         (stored, undone) = (StoredTries(at: checkpoint, in: view), tries.nodes)

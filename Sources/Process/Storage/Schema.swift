@@ -11,7 +11,7 @@ enum Schema {
             value ANY NOT NULL
         ) STRICT, WITHOUT ROWID;
 
-        CREATE TABLE blocks( -- Every validated block of the chain. Each is on the medium before the next is agreed on.
+        CREATE TABLE blocks( -- Every validated block of the chain. Each is synced to disk before consensus on the next.
             height INTEGER PRIMARY KEY,
             hash BLOB NOT NULL, -- keccak256(header)
             timestamp_ms INTEGER NOT NULL, -- milliseconds since 1970
@@ -32,15 +32,15 @@ enum Schema {
 
         CREATE TABLE receipts( -- What the transactions of each block did, and who sent them.
             height INTEGER PRIMARY KEY,
-            receipts BLOB NOT NULL, -- RLP list of [type, status, cumulative gas used, logs]; a bloom follows from logs
-            senders BLOB NOT NULL, -- addresses of 20 bytes, end to end: recovering them is slow
+            receipts BLOB NOT NULL, -- RLP list of [type, status, cumulative gas used, logs]; blooms are not stored
+            senders BLOB NOT NULL, -- addresses of 20 bytes, concatenated: recovering them is slow
             crc INTEGER NOT NULL
         ) STRICT;
 
-        -- From here to trie_nodes: what executing the blocks gives, as of block meta.state_height. Written some
-        -- blocks at a time; what is missing after a crash is executed again.
+        -- From here to trie_nodes: the results of executing the blocks, as of block meta.state_height. Written several
+        -- blocks at a time; blocks whose results are missing after a crash are re-executed.
 
-        CREATE TABLE transactions( -- Where a transaction stands.
+        CREATE TABLE transactions( -- The location of each transaction.
             hash_prefix INTEGER NOT NULL, -- the first 8 bytes of its hash, as a signed integer
             height INTEGER NOT NULL,
             position INTEGER NOT NULL, -- in the block, from 0
@@ -55,7 +55,7 @@ enum Schema {
             crc INTEGER NOT NULL
         ) STRICT, WITHOUT ROWID;
 
-        CREATE TABLE storage( -- The latest words of contracts; zeros have no row.
+        CREATE TABLE storage( -- The latest storage slots of contracts; zero values have no row.
             address BLOB NOT NULL,
             slot BLOB NOT NULL, -- big-endian without leading zeros, like value
             value BLOB NOT NULL,
@@ -80,7 +80,7 @@ enum Schema {
         ) STRICT, WITHOUT ROWID;
         CREATE INDEX account_history_by_address ON account_history(address, height);
 
-        CREATE TABLE storage_history( -- As account_history, for words of contracts.
+        CREATE TABLE storage_history( -- As account_history, for storage slots.
             height INTEGER NOT NULL,
             address BLOB NOT NULL,
             slot BLOB NOT NULL,
@@ -90,7 +90,7 @@ enum Schema {
         ) STRICT, WITHOUT ROWID;
         CREATE INDEX storage_history_by_slot ON storage_history(address, slot, height);
 
-        CREATE TABLE trie_nodes( -- The latest Merkle Patricia tries; nodes shorter than 32 bytes lie in their parents.
+        CREATE TABLE trie_nodes( -- The latest Merkle Patricia tries; nodes under 32 bytes are inlined.
             owner BLOB NOT NULL, -- empty: the account trie; else keccak256 of the address whose storage it is
             path BLOB NOT NULL, -- nibbles packed in bytes, then a byte with their number
             node BLOB NOT NULL, -- RLP
@@ -103,38 +103,38 @@ enum Schema {
 
         \(eras)
 
-        CREATE TABLE faults( -- Proofs that somebody broke the rules, checked by this node.
+        CREATE TABLE faults( -- Fault proofs that this node has verified.
             id BLOB PRIMARY KEY, -- keccak256(proof)
             kind TEXT NOT NULL,
             rule TEXT NOT NULL,
             height INTEGER NOT NULL,
             round INTEGER,
             block BLOB NOT NULL,
-            guilty BLOB NOT NULL, -- addresses of 20 bytes, end to end
+            guilty BLOB NOT NULL, -- addresses of 20 bytes, concatenated
             expected TEXT NOT NULL,
             found TEXT NOT NULL,
-            origin TEXT NOT NULL, -- who brought it
+            origin TEXT NOT NULL, -- where the proof came from
             first_seen_ms INTEGER NOT NULL, -- milliseconds since 1970
             proof BLOB NOT NULL -- RLP
         ) STRICT;
         CREATE INDEX faults_by_height ON faults(height);
 
-        CREATE TABLE votes( -- What validators signed lately, wherever a ranger heard it: two of one validator that
-            -- contradict each other convict it (consensus.md, E1 to E6). The genesis is in what is signed.
+        CREATE TABLE votes( -- Recent votes of validators, as seen by a ranger. Two conflicting votes of one validator
+            -- convict it (consensus.md, E1 to E6). The signed data includes the genesis.
             height INTEGER NOT NULL,
             validator BLOB NOT NULL, -- address of 20 bytes
-            round INTEGER NOT NULL, -- voted in; of a round change, the round that is asked for
+            round INTEGER NOT NULL, -- for a round change, the requested round
             kind TEXT NOT NULL, -- proposal, prepare, commit or roundChange
-            block BLOB NOT NULL, -- voted for; of a round change, the block prepared before, or zeros
-            prepared_round INTEGER, -- of a round change that names a block: the round in which it was prepared
-            content BLOB, -- of a proposal: keccak256 of the whole block
-            justification BLOB, -- of a proposal of a round above 0: keccak256 of its reasons
+            block BLOB NOT NULL, -- the block voted for; for a round change, the prepared block, or zeros
+            prepared_round INTEGER, -- for a round change that names a block: the round in which it was prepared
+            content BLOB, -- for a proposal: keccak256 of the whole block
+            justification BLOB, -- for a proposal after round 0: keccak256 of its justification
             signature BLOB NOT NULL, -- P-256, r and s of 32 bytes each
             PRIMARY KEY (height, validator, round, kind, signature)
         ) STRICT, WITHOUT ROWID;
         CREATE INDEX votes_by_validator ON votes(validator, round);
 
-        CREATE TABLE followed( -- Certified blocks above a validated head that is frozen because of a fault.
+        CREATE TABLE followed( -- Sealed blocks received after the node halted because of a fault.
             height INTEGER NOT NULL,
             hash BLOB NOT NULL,
             block BLOB NOT NULL, -- RLP of [block, certificate], as peers send it
@@ -145,20 +145,20 @@ enum Schema {
 
     /// Since version 3; some files of version 2 have them.
     static let trieHistory = """
-        CREATE TABLE IF NOT EXISTS trie_history( -- The tries at past checkpoints: what blocks since the one before
-            -- `height` changed. A node at checkpoint h is the row with the lowest height above h, or else the row in
-            -- trie_nodes. Other heights follow from account_history and storage_history.
+        CREATE TABLE IF NOT EXISTS trie_history( -- The tries at past checkpoints: the nodes changed since
+            -- the checkpoint before `height`. A node at checkpoint h is the row with the lowest height above h, or
+            -- else the row in trie_nodes. Other heights follow from account_history and storage_history.
             owner BLOB NOT NULL,
             path BLOB NOT NULL,
             height INTEGER NOT NULL,
-            head INTEGER NOT NULL, -- so many bytes at its start are those of the next row of this node, or of trie_nodes
-            tail INTEGER NOT NULL, -- and so many at its end
-            run INTEGER NOT NULL, -- so many rows of this node, this one the last, share bytes with the next
-            node BLOB NOT NULL, -- what lies between: all of it where head and tail are 0
+            head INTEGER NOT NULL, -- length of the prefix shared with the next row of this node, or with trie_nodes
+            tail INTEGER NOT NULL, -- length of the shared suffix
+            run INTEGER NOT NULL, -- how many rows of this node, ending with this one, share bytes with the next
+            node BLOB NOT NULL, -- the bytes between prefix and suffix: the whole node if head and tail are 0
             PRIMARY KEY (owner, path, height)
         ) STRICT, WITHOUT ROWID;
 
-        CREATE TABLE IF NOT EXISTS trie_checkpoints( -- The heights whose tries trie_nodes and trie_history hold.
+        CREATE TABLE IF NOT EXISTS trie_checkpoints( -- The heights whose tries are in trie_nodes and trie_history.
             height INTEGER PRIMARY KEY,
             root BLOB NOT NULL -- of the account trie
         ) STRICT;
@@ -166,9 +166,9 @@ enum Schema {
 
     /// Since version 3.
     static let councils = """
-        CREATE TABLE councils( -- Each council but that of the genesis. It seals from the block after `height` on, up to
-            -- that of the next row.
-            height INTEGER PRIMARY KEY, -- the last block that the council before it sealed
+        CREATE TABLE councils( -- Every council after the genesis council. It seals the blocks after `height`, up to
+            -- the height of the next row.
+            height INTEGER PRIMARY KEY, -- the last block that the previous council sealed
             council BLOB NOT NULL, -- RLP list of [public key, reward address]
             crc INTEGER NOT NULL
         ) STRICT;
@@ -176,22 +176,22 @@ enum Schema {
 
     /// Since version 4.
     static let eras = """
-        CREATE TABLE eras( -- Decisions by which the chain went on from a block of its past.
-            height INTEGER PRIMARY KEY, -- the last block that stayed
-            decision BLOB NOT NULL, -- RLP of [[era, height, block, council, time, keeps transactions, era before], seals]
+        CREATE TABLE eras( -- Recovery records: one for each rollback.
+            height INTEGER PRIMARY KEY, -- the last block that was kept
+            decision BLOB NOT NULL, -- RLP of [[era, height, block, council, time, keeps transactions, prior era], seals]
             crc INTEGER NOT NULL
         ) STRICT;
 
-        CREATE TABLE left_blocks( -- Blocks that the chain left behind when it went back, the latest of them.
-            number INTEGER PRIMARY KEY, -- counts them
+        CREATE TABLE left_blocks( -- The most recent blocks discarded by rollbacks.
+            number INTEGER PRIMARY KEY, -- sequence number
             height INTEGER NOT NULL,
             hash BLOB NOT NULL,
             block BLOB NOT NULL -- RLP of [block, certificate], as peers send it
         ) STRICT;
 
-        CREATE TABLE rewinds( -- From these heights on, checkpoints stand in trie_history as if they were higher.
+        CREATE TABLE rewinds( -- From these heights on, checkpoints are stored in trie_history with a height offset.
             height INTEGER PRIMARY KEY,
-            lead INTEGER NOT NULL -- by so much
+            lead INTEGER NOT NULL -- the offset
         ) STRICT;
         """
 

@@ -51,7 +51,7 @@ public final class TransactionJournal {
         public var description: String {
             switch self {
             case .newerVersion(let path):
-                "\(path) was written by a newer version of this program. Start that, or move the file away."
+                "\(path) was written by a newer version of this program. Use that version, or move the file away."
             case .file(let error): error.description
             }
         }

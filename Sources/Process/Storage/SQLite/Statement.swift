@@ -166,6 +166,6 @@ final class Statement {
 
     func damaged(_ column: Int32, _ found: String) -> StorageError {
         let name = unsafe sqlite3_column_name(statement, column).map { unsafe String(cString: $0) } ?? "\(column)"
-        return .corrupted(path: path, what: "column \(name)", expected: "whole value", found: found)
+        return .corrupted(path: path, what: "column \(name)", expected: "a valid value", found: found)
     }
 }

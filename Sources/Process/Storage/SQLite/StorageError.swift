@@ -44,16 +44,16 @@ public enum StorageError: LedgerFailure, DiskFailure, Hashable {
     public var description: String {
         switch self {
         case .notAChain(let path, let reason):
-            "\(path) is not a chain of this node: \(reason). Choose another data directory, or move the file away."
+            "\(path) is not a chain database: \(reason). Choose another data directory, or move the file away."
         case .otherChain(let path, let expected, let found):
-            "\(path) holds another chain: expected \(expected), found \(found). "
-                + "Use the genesis file it was made with, or another data directory."
+            "\(path) contains a different chain: expected \(expected), found \(found). "
+                + "Use the genesis file it was created with, or another data directory."
         case .newerVersion(let path, let newest, let found):
-            "\(path) was written by a newer version of this program: its tables have version \(found), this program "
-                + "knows them up to \(newest). Nothing in it was changed. Start the newer program, or choose another "
-                + "data directory."
+            "\(path) was written by a newer version of this program: its schema version is \(found), and this "
+                + "program supports versions up to \(newest). The file was not changed. Use the newer program, or "
+                + "choose another data directory."
         case .unknownVersion(let path, let oldest, let found):
-            "\(path) says that its tables have version \(found), and the oldest that can be converted is \(oldest). "
+            "\(path) has schema version \(found), but the oldest that can be migrated is \(oldest). "
                 + "Choose another data directory, or move the file away and sync again."
         case .inUse(let path):
             "\(path) is open in another process: stop that one first"
@@ -63,10 +63,10 @@ public enum StorageError: LedgerFailure, DiskFailure, Hashable {
         case .diskFull(let path):
             "the disk is full: \(path) cannot grow. Free some space."
         case .busy(let path):
-            "another program, such as a database browser, holds \(path). Let it finish, or end it."
+            "another program, such as a database browser, has locked \(path). Wait for it, or close it."
         case .refused(let path, let sql, let code, let message):
             "\(path): SQLite error \(code) (\(message)) in: \(sql.prefix(200)). Check the disk; "
-                + "if nothing is wrong with it, start the node again."
+                + "if it is healthy, restart the node."
         case .file(let error):
             error.description
         case .outOfOrder(let expectedHeight, let expectedParent, let foundHeight, let foundParent):
@@ -75,17 +75,17 @@ public enum StorageError: LedgerFailure, DiskFailure, Hashable {
         case .otherBlock(let height, let expected, let found):
             "block \(height): expected \(expected.short), found \(found.short)"
         case .behind(let stateHeight, let headHeight):
-            "the state is at block \(stateHeight) of \(headHeight): execute the blocks above it again first"
+            "the state is at block \(stateHeight) of \(headHeight): the later blocks must be re-executed first"
         case .staleLedger(let height, let head):
-            "the ledger of block \(height) was read after the chain had moved to block \(head)"
+            "the state of block \(height) was read after the chain had moved to block \(head)"
         case .unknownHeight(let height, let head):
             "block \(height) is not known, the head is \(head)"
         case .malformedNode(let hash):
-            "the trie is damaged at node \(hash.hex): move the chain's file away and sync again"
+            "the trie is damaged at node \(hash.hex): move the chain database away and sync again"
         case .unknownCode(let hash):
             "no code with hash \(hash.hex)"
         case .tooMany(let what, let countMax):
-            "more than \(countMax) \(what)"
+            "more than \(countMax.grouped) \(what)"
         }
     }
 
@@ -110,9 +110,10 @@ public enum StorageError: LedgerFailure, DiskFailure, Hashable {
         case SQLITE_BUSY:
             self = .busy(path: path)
         case SQLITE_NOTADB:
-            self = .notAChain(path: path, reason: "it is no SQLite file")
+            self = .notAChain(path: path, reason: "it is not an SQLite file")
         case SQLITE_CORRUPT:
-            self = .corrupted(path: path, what: "in: \(sql.prefix(80))", expected: "a whole page", found: message)
+            self = .corrupted(
+                path: path, what: "in: \(sql.prefix(80))", expected: "an intact database page", found: message)
         default:
             self = .refused(path: path, sql: sql, code: code, message: message)
         }

@@ -159,7 +159,7 @@ final class BlockTables {
             for _ in 0..<3 { try list.skip() }
             return try list.hash()
         } catch {
-            throw damaged("header of block \(height)", expected: "its RLP", found: "\(error)")
+            throw damaged("header of block \(height)", expected: "valid RLP", found: "\(error)")
         }
     }
 
@@ -204,7 +204,7 @@ final class BlockTables {
         do throws(RLPError) {
             return try Block(row.encoding(with: body))
         } catch {
-            throw damaged("block \(height)", expected: "its RLP", found: "\(error)")
+            throw damaged("block \(height)", expected: "valid RLP", found: "\(error)")
         }
     }
 
@@ -217,7 +217,7 @@ final class BlockTables {
             for _ in 0..<position where !list.isAtEnd { try list.skip() }
             return list.isAtEnd ? nil : try Transaction(from: &list)
         } catch {
-            throw damaged("body of block \(height)", expected: "its RLP", found: "\(error)")
+            throw damaged("body of block \(height)", expected: "valid RLP", found: "\(error)")
         }
     }
 
@@ -253,7 +253,7 @@ final class BlockTables {
     }
 
     private func decode<Value: RLPDecodable>(_ bytes: Bytes, _ what: String) throws(StorageError) -> Value {
-        do { return try Value(rlp: bytes) } catch { throw damaged(what, expected: "its RLP", found: "\(error)") }
+        do { return try Value(rlp: bytes) } catch { throw damaged(what, expected: "valid RLP", found: "\(error)") }
     }
 
     private func decodeList<Value: RLPDecodable>(
@@ -265,7 +265,7 @@ final class BlockTables {
             try decoder.finish()
             return values
         } catch {
-            throw damaged(what, expected: "its RLP", found: "\(error)")
+            throw damaged(what, expected: "valid RLP", found: "\(error)")
         }
     }
 

@@ -44,7 +44,7 @@ final class CouncilTable {
 
     private func change(in row: Statement) throws(StorageError) -> CouncilChange {
         let bytes = row.bytes(1)
-        guard row.uint64(2) == UInt64(Checksum.of(bytes)) else { throw row.damaged(1, "another checksum") }
+        guard row.uint64(2) == UInt64(Checksum.of(bytes)) else { throw row.damaged(1, "a wrong checksum") }
         do throws(RLPError) {
             return CouncilChange(height: row.uint64(0), council: try Council(rlp: bytes))
         } catch {

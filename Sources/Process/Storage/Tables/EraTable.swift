@@ -27,7 +27,7 @@ final class EraTable {
         var found: [Decision] = []
         try readDecisions.rows { (row) throws(StorageError) in
             let bytes = row.bytes(0)
-            guard row.uint64(1) == UInt64(Checksum.of(bytes)) else { throw row.damaged(0, "another checksum") }
+            guard row.uint64(1) == UInt64(Checksum.of(bytes)) else { throw row.damaged(0, "a wrong checksum") }
             do throws(RLPError) { found.append(try Decision(rlp: bytes)) } catch { throw row.damaged(0, "\(error)") }
             return true
         }

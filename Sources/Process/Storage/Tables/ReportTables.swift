@@ -93,7 +93,7 @@ final class ReportTables {
 
     private func fault(in row: Statement) throws(StorageError) -> StoredFault {
         let guilty = row.bytes(6)
-        guard guilty.count.isMultiple(of: 20) else { throw row.damaged(6, "\(guilty.count) bytes") }
+        guard guilty.count.isMultiple(of: 20) else { throw row.damaged(6, guilty.count.counted("byte")) }
         return StoredFault(
             id: try row.hash(0), kind: row.text(1), rule: row.text(2), height: row.uint64(3),
             round: row.isNull(4) ? nil : row.uint64(4), block: try row.hash(5),
@@ -114,7 +114,7 @@ final class ReportTables {
         readFollowed.bind(1, height).bind(2, Int64(countMax))
         try readFollowed.rows { (row) throws(StorageError) in
             let bytes = row.bytes(0)
-            guard row.uint64(1) == UInt64(Checksum.of(bytes)) else { throw row.damaged(0, "another checksum") }
+            guard row.uint64(1) == UInt64(Checksum.of(bytes)) else { throw row.damaged(0, "a wrong checksum") }
             do throws(RLPError) { found.append(try CertifiedBlock(rlp: bytes)) } catch {
                 throw row.damaged(0, "\(error)")
             }

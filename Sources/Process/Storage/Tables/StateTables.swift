@@ -237,7 +237,7 @@ extension Statement {
     /// The big-endian number in `column`; more than 32 bytes are a damaged row.
     func word(_ column: Int32) throws(StorageError) -> UInt256 {
         let bytes = bytes(column)
-        guard bytes.count <= 32 else { throw damaged(column, "\(bytes.count) bytes") }
+        guard bytes.count <= 32 else { throw damaged(column, bytes.count.counted("byte")) }
         return UInt256(bigEndian: bytes)
     }
 

@@ -135,7 +135,7 @@ public final class VoteLog {
                 ? VoteLogError.newerVersion(path: path) : VoteLogError.notAVoteLog(path: path)
         }
         guard let header = VoteLogFormat.Header(Bytes(bytes.prefix(VoteLogFormat.headerBytes))) else {
-            throw VoteLogError.damaged(path: path, offset: 0, reason: "the header fails its checksum")
+            throw VoteLogError.damaged(path: path, offset: 0, reason: "the header has a wrong checksum")
         }
         guard header.genesis == genesis || isContinued, header.validator == validator else {
             throw VoteLogError.otherOwner(
@@ -235,7 +235,7 @@ public final class VoteLog {
         do { bytes = try file.read(count: byteCount, at: 0) } catch { throw VoteLogError(error) }
         let contents = try Self.read(bytes, path: path)
         guard contents.end == byteCount else {
-            throw .damaged(path: path, offset: contents.end, reason: "records that were on the medium are gone")
+            throw .damaged(path: path, offset: contents.end, reason: "records that had been synced to disk are missing")
         }
         try replace(header, contents.records.filter { !goes($0.height, $0.payload.count) })
     }

@@ -1,3 +1,5 @@
+internal import Primitives
+
 /// Why the vote log cannot be used. Any of these stops the validator from voting.
 public enum VoteLogError: DiskFailure, Hashable {
     /// Bytes that were once written whole have changed. Votes may be lost, so nothing is guessed.
@@ -22,27 +24,27 @@ public enum VoteLogError: DiskFailure, Hashable {
     public var description: String {
         switch self {
         case .damaged(let path, let offset, let reason):
-            "\(path) is damaged at byte \(offset): \(reason). This validator must not vote from it. Check the disk, "
-                + "then move the file away: the node then stays silent until the height after its head has passed."
+            "\(path) is damaged at byte \(offset): \(reason). The validator cannot vote safely with it. Check the "
+                + "disk, then move the file away: the node then does not vote until the block after its head is sealed."
         case .otherOwner(let path, let expected, let found):
             "\(path) is the vote log of another chain or validator: expected \(expected), found \(found). "
                 + "Use the matching data directory. If this node has lost its chain and kept its votes, move the file "
-                + "away: it then stays silent until it knows again what it may have signed."
+                + "away: the node then does not vote until it has learned what it may have signed."
         case .notAVoteLog(let path):
-            "\(path) is no vote log. Move the file away: the node then stays silent until the height after its head "
-                + "has passed."
+            "\(path) is not a vote log. Move the file away: the node then does not vote until the block after its "
+                + "head is sealed."
         case .newerVersion(let path):
-            "\(path) was written by a newer version of this program. Nothing in it was changed. Start the newer "
-                + "program: without its votes this validator must not vote."
+            "\(path) was written by a newer version of this program. The file was not changed. Use the newer "
+                + "program: the validator cannot vote safely without its vote log."
         case .inUse(let path):
-            "\(path) is open in another process. Stop that node first: two nodes with one key would contradict "
-                + "each other."
+            "\(path) is open in another process. Stop that node first: two nodes with one key would sign "
+                + "conflicting votes."
         case .diskFull(let path):
             "the disk is full: \(path) cannot grow. Free some space."
         case .recordTooLarge(let bytes, let bytesMax):
-            "a vote record of \(bytes) bytes is larger than \(bytesMax)"
+            "a vote record of \(bytes.grouped) bytes exceeds the maximum of \(bytesMax.grouped)"
         case .full(let path, let bytesMax):
-            "\(path) has reached \(bytesMax) bytes without a finalised height to discard"
+            "\(path) is full (\(bytesMax.grouped) bytes) and has no votes for finalized blocks to discard"
         case .file(let error):
             error.description
         }
