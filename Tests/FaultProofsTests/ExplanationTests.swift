@@ -48,10 +48,10 @@ struct `An explanation` {
         #expect(divergence.calls.map(\.from) == [chain.accountKeys[2].address, relay.address])
         #expect(divergence.calls.map(\.kind) == [.call, .call])
         let sentence =
-            "It sets slot 0 of \(counter) to 1. The block lists 5. The way there: "
+            "It sets slot 0 of \(counter) to 1. The block lists 5. Call path: "
             + "CALL \(relay.address), then CALL \(counter)."
         #expect(words.story.contains(sentence))
-        let fault = "block 1, but the changes that it lists do not follow from its transactions"
+        let fault = "block 1, but its access list does not match its transactions"
         if level == .sealed {
             #expect(words.headline.hasPrefix("Validators 0x") && words.headline.hasSuffix(" signed \(fault)"))
         } else {
@@ -70,21 +70,22 @@ struct `An explanation` {
             words.headline
                 == "Validators \(names[0]), \(names[1]) and \(names[2]) signed block 2, but the sender of one of its "
                 + "transactions cannot pay for it")
-        #expect(words.story.contains { $0.contains("\(sender) has 1000 KLAY") })
+        #expect(words.story.contains { $0.contains("\(sender) has 1,000 KLAY") })
         #expect(words.transaction?.sender == sender)
         #expect(words.advice.contains { $0.contains("Block 1 is the last good one") })
+        #expect(words.advice.contains { $0.contains("`firetower recover` to roll the chain back to block 1") })
         let old = try #require(chain.head.transactions.first)
         words = try explanation(
             .nonceReplay(SentTransaction(old, from: old.recoverSender())), .proposed, on: chain, calls)
         let account = try old.recoverSender()
         #expect(
             words.story.contains(
-                "The next transaction of \(account) must have the number (nonce) 1, and this one has 0."))
+                "The next transaction of \(account) must have nonce 1, but this one has 0."))
         #expect(words.transaction?.hash == old.hash)
-        #expect(words.advice.contains { $0.contains("unless a quorum has sealed the same block") })
+        #expect(words.advice.contains { $0.contains("unless a quorum sealed the same block") })
         words = try explanation(.badSignature(chain.transfer(from: 4)), on: chain, calls)
         #expect(words.kind == .body)
-        #expect(words.headline.hasSuffix("but one of its transactions is not signed properly"))
+        #expect(words.headline.hasSuffix("but one of its transactions has an invalid signature"))
         #expect(words.transaction?.sender == nil)
     }
 
@@ -94,7 +95,7 @@ struct `An explanation` {
         let thief = Address(Bytes(repeating: 0xbb, count: 20))
         for sabotage in [.wrongStateRoot, Sabotage.hiddenMint(Conduct.Mint(address: thief, amount: 1))] {
             let words = try explanation(sabotage, on: chain, calls)
-            #expect(words.story.contains { $0.hasPrefix("The root shows that something differs, not which account") })
+            #expect(words.story.contains { $0.hasPrefix("The state root does not show which account differs") })
             #expect(words.changes.count == min(words.changeCount, FaultExplanation.changesMax))
             let honest = try chain.build(calls).changes.accounts
             #expect(words.changeCount == honest.count)
@@ -114,11 +115,11 @@ struct `An explanation` {
         let owner = built.block.header.beneficiary
         var words = explain(proof, showing: fault, on: chain.spec)
         #expect(
-            words.headline.hasSuffix("but the changes that it lists do not follow from its transactions and the reward")
+            words.headline.hasSuffix("but its access list does not match its transactions and the block reward")
         )
         #expect(words.story.contains { $0.contains("The proposer's reward belongs to \(owner).") })
         words = explain(proof, showing: fault, on: chain.spec, accessList: built.accessList)
-        #expect(words.headline.hasSuffix("but it pays the proposer's reward to somebody else"))
+        #expect(words.headline.hasSuffix("but it pays the proposer's reward to another account"))
         #expect(words.story.contains { $0.contains("belongs to \(owner)") && $0.contains("pays it to \(thief)") })
         // Another list is as good as none.
         let honest = try chain.build(calls).accessList
@@ -174,7 +175,7 @@ struct `An explanation` {
         let names = words.signers.map(\.short)
         #expect(
             words.headline
-                == "Two blocks were sealed at height 3: validators \(names[0]) and \(names[1]) made that possible")
+                == "Two blocks were sealed at height 3: validators \(names[0]) and \(names[1]) caused the fork")
         for side in [one, other] {
             let signers = side.certificate.signers.map(\.hex).joined(separator: ", ")
             #expect(
@@ -183,7 +184,8 @@ struct `An explanation` {
         }
         #expect(words.statements.count == 4)
         #expect(words.signers == [fork.address(1), fork.address(2)].sorted())
-        #expect(words.advice.contains { $0.hasPrefix("Do not take block 3 or anything above it for final") })
+        #expect(words.advice.contains { $0.hasPrefix("Do not treat block 3 or any later block as final") })
+        #expect(words.advice.contains { $0.contains("`firetower recover` to roll the chain back to block 2") })
 
         let unknown = try explain(
             #require(proveFork(one, other, votes: [])), on: fork.chain.spec, scheme: P256())
@@ -200,13 +202,26 @@ struct `An explanation` {
         let words = try explain(
             #require(round.prove(proposal, round.fresh, reasons)), on: round.chain.spec, scheme: P256())
         let name = proposal.validator
-        #expect(words.headline == "Validator \(name.short) proposed block 3 in round 2 without showing that it may")
+        #expect(words.headline == "Validator \(name.short) proposed block 3 in round 2 without a valid justification")
         #expect(words.statements.count == round.quorum)
         #expect(words.statements.first?.hasPrefix("\(name) (height 3, round 2) proposes block") == true)
         #expect(
-            words.statements.dropFirst().allSatisfy { $0.hasSuffix("asks for this round and has prepared no block") })
+            words.statements.dropFirst().allSatisfy {
+                $0.hasSuffix("requests a round change and has prepared no block")
+            })
         #expect(words.signers == [name])
-        #expect(words.advice.contains("Nothing has to be repaired: the proposal is refused."))
+        #expect(words.advice.contains("No recovery is needed: the proposal is rejected."))
+    }
+
+    @Test
+    func `of a sealed block of a child chain leaves the recovery to the parent`() {
+        let fault = ProvenFault(
+            kind: .body, rule: BlockRule.nonce.rawValue, height: 4, round: 0, block: .zero, guilty: [.zero],
+            expected: "1", found: "0", isSealed: true, transactionIndex: nil)
+        var draft = ExplanationDraft(fault, provenBy: .zero, isChildChain: true)
+        draft.tellOfBlock("")
+        #expect(draft.advice.contains { $0.hasPrefix("The parent chain decides") })
+        #expect(!draft.advice.contains { $0.contains("`firetower recover`") })
     }
 
     @Test(arguments: BlockRule.allCases)

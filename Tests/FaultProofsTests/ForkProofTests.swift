@@ -114,7 +114,7 @@ struct `A FORK proof` {
         let (lower, upper) = try fork.acrossRounds()
         let fault = try fork.verdict(try #require(proveFork(lower, upper, votes: [])))
         #expect(fault.guilty.isEmpty)
-        #expect(fault.description.contains("nobody yet"))
+        #expect(fault.description.contains("unknown until more votes"))
     }
 
     @Test

@@ -78,17 +78,17 @@ struct `A JUSTIFICATION proof` {
             case .none: "0 of 3 round changes"
             case .tooFew: "2 of 3 round changes"
             case .repeated: "counted twice"
-            case .wrongRound: "expected a vote of round 2, found one of 1"
+            case .wrongRound: "expected a vote for round 2, found round 1"
             case .wrongHeight: "expected height 3, found 2"
-            case .wrongKind: "expected a roundChange vote, found a prepare vote"
+            case .wrongKind: "expected a round change vote, found a prepare vote"
             case .badSignature: "the signature is not that of"
             case .foreign: "is not in the committee"
-            case .notHighest, .freshOverPrepared: "prepared last"
+            case .notHighest, .freshOverPrepared: "the latest one prepared"
             case .noPrepares: "0 of 3 prepares"
             case .fewPrepares: "2 of 3 prepares"
             case .otherPrepares: "expected block"
-            case .idlePrepares: "nothing asks for"
-            case .preparesOfOtherRound: "expected a vote of round 1, found one of 0"
+            case .idlePrepares: "unexpected prepares"
+            case .preparesOfOtherRound: "expected a vote for round 1, found round 0"
             }
         }
     }

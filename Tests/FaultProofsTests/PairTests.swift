@@ -62,10 +62,10 @@ struct `A pair of votes` {
         Pair("E4", commit(one), change(5, (2, one)), "one that names an older round", "names \(one) of round 2"),
         Pair("E4", commit(one), change(9, (3, two)), "one that names another block of that round", "\(two) of round 3"),
         Pair("E5", change(4), change(4, (0, one)), "two claims to one target", "names no block"),
-        Pair("E5", change(4, (1, one)), change(4, (2, one)), "two rounds of one block", "one claim"),
-        Pair("E5", change(4, (1, one)), change(4, (1, two)), "two blocks of one round", "one claim"),
+        Pair("E5", change(4, (1, one)), change(4, (2, one)), "two rounds of one block", "the same prepared block"),
+        Pair("E5", change(4, (1, one)), change(4, (1, two)), "two blocks of one round", "the same prepared block"),
         Pair("E6", proposal(one), proposal(two), "two blocks", "one proposal in round 3"),
-        Pair("E6", proposal(one, one), proposal(one, two), "two contents", "one content of block \(one)"),
+        Pair("E6", proposal(one, one), proposal(one, two), "two contents", "one content hash for block \(one)"),
         Pair(
             "E6", proposal(one, one, one), proposal(one, one, two), "two justifications", "one justification",
             "justifications \(one) and \(two)"),

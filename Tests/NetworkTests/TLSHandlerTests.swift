@@ -161,7 +161,7 @@ private struct Wire {
         let wire = try Wire(handshakeBytesMax: 200)
         defer { wire.finish() }
         try wire.carry()
-        #expect(wire.serverTop.reasons == [.handshakeFailed("more than 200 bytes")])
+        #expect(wire.serverTop.reasons == [.handshakeFailed("it exceeds 200 bytes")])
     }
 
     @Test func `a changed byte on the wire ends the connection`() throws {

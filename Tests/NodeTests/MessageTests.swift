@@ -36,6 +36,11 @@ import Testing
         ]
     }
 
+    @Test func `that cannot be decoded is logged in words`() {
+        #expect("\(MessageError.unknownKind(99))" == "unknown message type 99")
+        #expect("\(MessageError.malformed(.expectedList(at: 0)))".hasPrefix("malformed message: RLP at 0"))
+    }
+
     @Test(arguments: messages.indices)
     func `every message survives its encoding`(index: Int) throws {
         let message = Self.messages[index]

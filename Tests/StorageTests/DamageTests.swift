@@ -56,7 +56,7 @@ struct `A chain's file that is not what it should be` {
         let error = #expect(throws: StorageError.newerVersion(path: path, newest: Schema.version, found: 99)) {
             try ChainStore.open(path: path, genesis: chain.genesis)
         }
-        #expect(error?.description.contains("Start the newer program") == true)
+        #expect(error?.description.contains("Use the newer program") == true)
         #expect(try scratch.read("copy.sqlite") == scratch.read("chain.sqlite"))
     }
 
@@ -72,7 +72,7 @@ struct `A chain's file that is not what it should be` {
 
         let text = Bytes(repeating: 65, count: 5_000)
         try scratch.write(text, to: "text.sqlite")
-        #expect(throws: StorageError.notAChain(path: scratch["text.sqlite"], reason: "it is no SQLite file")) {
+        #expect(throws: StorageError.notAChain(path: scratch["text.sqlite"], reason: "it is not an SQLite file")) {
             try ChainStore.open(path: scratch["text.sqlite"], genesis: chain.genesis)
         }
         #expect(try scratch.read("text.sqlite") == text)

@@ -147,7 +147,7 @@ struct `The vote log` {
         #expect(
             error
                 == .damaged(
-                    path: scratch["votes.log"], offset: lastStart + 20, reason: "a record fails its checksum"))
+                    path: scratch["votes.log"], offset: lastStart + 20, reason: "a record has a wrong checksum"))
         #expect(error?.description.contains(scratch["votes.log"]) == true)
     }
 

@@ -129,7 +129,7 @@ struct `A header` {
         header.gasLimit = 4_999
         let block = Block(header: header, transactions: [], extension: built.block.extension)
         #expect(chain.fault(of: block)?.rule == .gasLimit)
-        #expect(chain.fault(of: block)?.expected == "at least 5000")
+        #expect(chain.fault(of: block)?.expected == "at least 5,000")
     }
 
     /// The block pays the proposer of round 2, whatever is known of the round.

@@ -161,7 +161,7 @@ struct `A transaction` {
         #expect(built.senders == [0, 3].map { chain.accountKeys[$0].address })
         content.gasLimit = 100_001
         let excess = try chain.forged(with: [chain.candidate(content, from: 1).transaction])
-        #expect(chain.fault(of: excess)?.expected == "at most the block's 100000")
+        #expect(chain.fault(of: excess)?.expected == "at most the block gas limit of 100,000")
     }
 
     @Test(arguments: [(Bytes([0x60, 0x00]), false), ([0xef, 0x01, 0x00] + Bytes(repeating: 9, count: 20), true)])
