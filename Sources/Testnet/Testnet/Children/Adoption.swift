@@ -32,11 +32,12 @@ extension LocalNetwork {
         do throws(RPCAddressError) {
             address = try RPCAddress(parsing: url)
         } catch {
-            throw .operation("\"parentNode\" names no node of another chain", reason: "\(error)")
+            throw .operation("\"parentNode\" is not a valid JSON-RPC URL", reason: "\(error)")
         }
         let keys = try LoadAccounts(network: self, client: client(record.nodes[0])).payerKeys()
         guard let first = keys.first else {
-            throw .operation("nobody pays for the chain", reason: "it takes a funded account")
+            throw .operation(
+                "cannot register the child chain", reason: "the network has no funded account to pay for it")
         }
         let parent = try await ChainEnd(address, key: first)
         try await requireSameTop(above: parent)
@@ -57,7 +58,7 @@ extension LocalNetwork {
     private func register(with parent: ChainEnd, by payer: Address) async throws(TestnetError) {
         // The parent may be a new child itself, to which money is on its way.
         try await wait(
-            within: Self.patience, orSay: "nobody can pay for the chain", "\(payer) has nothing on its parent"
+            within: Self.patience, orSay: "cannot register the child chain", "\(payer) has no KLAY on the parent chain"
         ) { () throws(TestnetError) in try await !parent.balance(of: payer).isZero }
         let bond = min(Self.bondMax, try await parent.balance(of: payer) * 4 / 10)
         let council = try await parent.council(at: parent.head())
@@ -87,9 +88,9 @@ extension LocalNetwork {
         let identity = try await top.sealers(of: top.genesis().identity).identity
         guard let terms = try genesis().rules.parent, terms.identity != identity else { return }
         throw .operation(
-            "chain \(record.chainID) does not stand below chain \(parent.id) any more",
-            reason: "chain \(top.id) has gone back, or was made anew, since then. Make this one anew too: "
-                + "\(command("reset --now")), \(command("up"))")
+            "chain \(record.chainID) is no longer a child chain of chain \(parent.id)",
+            reason: "chain \(top.id) was rolled back or recreated after this chain was created. Recreate this chain: "
+                + "\(command("reset --now")), then \(command("up"))")
     }
 
     /// Whether the parent has registered this chain.
@@ -101,8 +102,9 @@ extension LocalNetwork {
         let first = try await parent.verdict(on: record.chainID, ending: record.genesisHash, through: parent.head())
         guard first != nil else {
             throw .operation(
-                "chain id \(record.chainID) is taken",
-                reason: "the parent has another chain of that id: \(command("reset")) this one, and make it anew")
+                "chain id \(record.chainID) is already in use",
+                reason: "the parent chain has registered a different chain with this id. Remove this chain with "
+                    + "`\(command("reset"))` and create it again")
         }
         return true
     }

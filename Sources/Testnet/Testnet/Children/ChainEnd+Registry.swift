@@ -17,8 +17,8 @@ extension ChainEnd {
                 .text != "0x"
         else {
             throw .operation(
-                "no chain can stand below chain \(id)",
-                reason: "its manifest, or its genesis, says so: \"children\" is not true there")
+                "chain \(id) cannot have child chains",
+                reason: "\"children\" is not set to true in its manifest or genesis")
         }
         let line = try await lineage()
         // What somebody signs for one chain must not hold on another.
@@ -33,7 +33,8 @@ extension ChainEnd {
         terms.line = line.dropFirst().map(\.id)
         guard terms.line.count <= ParentTerms.lineMax else {
             throw .operation(
-                "no chain can stand below chain \(id)", reason: "there are \(terms.line.count) above it already")
+                "chain \(id) cannot have child chains",
+                reason: "it has \(terms.line.count.counted("ancestor")), and the maximum is \(ParentTerms.lineMax)")
         }
         return Placement(parent: terms, chainID: child)
     }
@@ -57,7 +58,8 @@ extension ChainEnd {
     private func commitment(_ question: Bytes, inNextBlock: Bool) async throws(TestnetError) -> Height {
         let answer = try await ask(SystemAddress.chainRegistry, question, inNextBlock: inNextBlock)
         guard let height = RegistryCall.height(in: answer) else {
-            throw .operation("chain \(id) has no registry", reason: "it was made without children")
+            throw .operation(
+                "chain \(id) has no chain registry", reason: "it was created without support for child chains")
         }
         return height
     }
@@ -86,7 +88,7 @@ extension ChainEnd {
             guard !above.isNull else { break }
             guard let node = above["node"]?.text, let address = try? RPCAddress(parsing: node) else {
                 throw .operation(
-                    "\(line[0].client.endpoint) does not tell where the chain above it can be asked",
+                    "\(line[0].client.endpoint) does not report the URL of its parent chain",
                     reason: "its configuration has no \"parentNode\"")
             }
             line.insert(try await ChainEnd(address), at: 0)
@@ -109,7 +111,7 @@ extension ChainEnd {
     ) async throws(TestnetError) -> (identity: Hash32, council: Hash32) {
         let answers = try await results([RPCRequest("council_decision", "latest"), RPCRequest("council_members")])
         guard let council = answers[1]["councilHash"]?.text.flatMap({ try? Hash32(hex: $0) }) else {
-            throw .operation("\(client.endpoint) does not tell who seals chain \(id)", reason: answers[1].summary)
+            throw .operation("\(client.endpoint) did not return the council of chain \(id)", reason: answers[1].summary)
         }
         guard !answers[0].isNull, let decision = try? Decision(rlp: Self.bytes(answers[0])) else {
             return (genesis.genesis, council)
@@ -133,7 +135,7 @@ extension ChainEnd {
         } catch {
             // It reverts where there is none.
             if case .refused = error { return nil }
-            throw .operation("a node does not answer", reason: "\(error)")
+            throw .operation(Self.silence, reason: "\(error)")
         }
         return RegistryCall.standing(in: try Self.bytes(answer))
     }
@@ -170,7 +172,8 @@ extension ChainEnd {
             of: child, by: try await storage(of: registry, [terms], at: height)[0])
         let blocks = try await storage(of: registry, slots.map(\.block), at: height)
         guard let index = blocks.firstIndex(of: UInt256(block)) else {
-            throw .operation("chain \(child) has not committed to block \(block.hex)", reason: "it may have gone back")
+            throw .operation(
+                "chain \(child) has no checkpoint for block \(block.hex)", reason: "it may have been rolled back")
         }
         return try await witness(
             of: registry, [terms, slots[index].heights] + slots[...index].map(\.block), at: height)
@@ -196,7 +199,7 @@ extension ChainEnd {
         do throws(RLPError) {
             return try Genesis(rlp: encoded)
         } catch {
-            throw .operation("\(client.endpoint) does not tell its genesis", reason: "\(error)")
+            throw .operation("\(client.endpoint) did not return a valid genesis", reason: "\(error)")
         }
     }
 
@@ -210,7 +213,7 @@ extension ChainEnd {
         do throws(ProofRejection) {
             return try FaultProof(checking: encoded)
         } catch {
-            throw .operation("\(client.endpoint) has no proof of fault \(id.summary)", reason: "\(error)")
+            throw .operation("\(client.endpoint) returned an invalid proof for fault \(id.summary)", reason: "\(error)")
         }
     }
 }

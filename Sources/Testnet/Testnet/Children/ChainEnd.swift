@@ -20,7 +20,7 @@ public struct ChainEnd: Sendable {
     /// How long a block may be away.
     private static let patience = Duration.seconds(60)
     private static let interval = Duration.milliseconds(50)
-    static let silence = "a node does not answer"
+    static let silence = "a node is not responding"
 
     /// - Throws: `.operation` where no node answers at `address`.
     public init(_ address: RPCAddress, key: AccountKey? = nil, timeout: Duration? = nil) async throws(TestnetError) {
@@ -46,7 +46,7 @@ public struct ChainEnd: Sendable {
             switch answer {
             case .success(let result): return result
             case .failure(let refusal):
-                throw .operation("\(client.endpoint) refuses \(call.method)", reason: "\(refusal)")
+                throw .operation("\(client.endpoint) rejected \(call.method)", reason: "\(refusal)")
             }
         }
     }
@@ -102,7 +102,8 @@ public struct ChainEnd: Sendable {
     ) async throws(TestnetError) -> (sent: UInt64, received: UInt64, held: UInt256) {
         let answer = try await ask(SystemAddress.mailbox, MailboxCall.lane(to: neighbour), at: height)
         guard let counts = MailboxCall.counts(in: answer) else {
-            throw .operation("chain \(id) has no mailbox", reason: "it was made without neighbours")
+            throw .operation(
+                "chain \(id) has no mailbox", reason: "it was created without support for parent or child chains")
         }
         return counts
     }
@@ -132,7 +133,7 @@ public struct ChainEnd: Sendable {
         guard let council = try? Council(members, committeeSize: size),
             council.hash.hex == answer["councilHash"]?.text
         else {
-            throw .operation("\(client.endpoint) does not tell who sealed block \(height)", reason: answer.summary)
+            throw .operation("\(client.endpoint) did not return the council of block \(height)", reason: answer.summary)
         }
         return council
     }
@@ -244,7 +245,7 @@ public struct ChainEnd: Sendable {
 
     /// What nodes say where somebody else has used the same nonce of the account in the meantime.
     private static let clashes = ["underpriced", "nonce too low", "already known", replaced]
-    static let replaced = "another transaction has taken its place"
+    static let replaced = "it was replaced by another transaction with the same nonce"
     private static let triesMax = 10
 
     /// Calls a contract and waits for the block. A call that would fail is refused before, with its reason.
@@ -271,7 +272,9 @@ public struct ChainEnd: Sendable {
     }
 
     private func payer() throws(TestnetError) -> AccountKey {
-        guard let key else { throw .operation("nobody pays on chain \(id)", reason: "a call takes an account") }
+        guard let key else {
+            throw .operation("cannot send a transaction on chain \(id)", reason: "no account was given")
+        }
         return key
     }
 
@@ -289,7 +292,8 @@ public struct ChainEnd: Sendable {
             guard !error.isSilence, case let balance = try await balance(of: account), balance < value else {
                 throw error
             }
-            throw .operation("\(account) cannot pay \(value.inKLAY)", reason: "it has \(balance.inShort)")
+            let (needed, found) = value.formattedKLAY(versus: balance)
+            throw .operation("\(account) cannot pay \(needed)", reason: "its balance is \(found)")
         }
     }
 
@@ -312,7 +316,7 @@ public struct ChainEnd: Sendable {
             return try await submit(Transaction.signed(content, by: key))
         } catch {
             guard answers[1].isZero else { throw error }
-            throw .operation("\(key.address) has nothing on chain \(id) to pay with", reason: "\(error)")
+            throw .operation("\(key.address) has no KLAY on chain \(id) to pay for gas", reason: "\(error)")
         }
     }
 
@@ -346,24 +350,26 @@ public struct ChainEnd: Sendable {
             next = answers[0].number
             guard answers[1].isNull else {
                 if answers[1]["status"]?.text == "0x1" { return answers[1] }
-                throw .operation("chain \(id) has refused a call", reason: "see transaction \(hash.text ?? "")")
+                throw .operation("a transaction failed on chain \(id)", reason: "see transaction \(hash.text ?? "")")
             }
             guard next <= UInt256(nonce) else {
-                throw .operation("a call of \(account) has not come about", reason: Self.replaced)
+                throw .operation("a transaction from \(account) was not included", reason: Self.replaced)
             }
             await pause(Self.interval)
         }
         if Task.isCancelled { throw .waitGivenUp }
         throw .operation(
-            "\(hash.text ?? "a transaction") waits for a block of chain \(id)",
+            "\(hash.text ?? "a transaction") is still pending on chain \(id)",
             reason: next < UInt256(nonce)
-                ? "transaction \(next) of \(account) comes first, and no block takes it: send another one in its place that "
-                    + "pays more" : "none has taken it within \(Self.patience.text)")
+                ? "it is queued behind the transaction of \(account) with nonce \(next), which is stuck. Replace that "
+                    + "transaction with one that pays a higher fee"
+                : "no block included it within \(Self.patience.text)")
     }
 
     package static func bytes(_ answer: JSONTree) throws(TestnetError) -> Bytes {
         guard let text = answer.text, let bytes = try? Bytes(hex: text) else {
-            throw .operation("a node answers no data", reason: answer.summary)
+            throw .operation(
+                "a node returned an invalid response", reason: "expected hex data, found \(answer.summary)")
         }
         return bytes
     }

@@ -12,13 +12,14 @@ public enum FamilySurvey {
         let launched = network.folder.children.compactMap { try? LocalNetwork($0.folder) }
         for child in children {
             guard let own = launched.first(where: { UInt256($0.record.chainID) == child["chainId"]?.number }) else {
-                lines += below(child, advice: "`leave` takes home what people had there")
+                lines += below(child, advice: "Users can withdraw their KLAY with `\(Invocation.testnet("exit"))`")
                 continue
             }
             let trouble =
                 own.runningNodes.isEmpty
-                ? "nothing, for none runs: \(own.command("up"))" : await above(own)?["trouble"]?.text
-            lines += below(child, trouble, advice: "\(own.command("reset")) first takes home what people had there")
+                ? "none of its nodes is running. Start them: \(own.command("up"))" : await above(own)?["trouble"]?.text
+            lines += below(
+                child, trouble, advice: "`\(own.command("reset"))` withdraws its users' KLAY and then removes it")
         }
         return lines
     }
@@ -42,9 +43,9 @@ public enum FamilySurvey {
         guard case .object(var parent) = found, let relay = network.relay?.node else { return found }
         if !network.isRunning(relay) {
             parent["trouble"] = .string(
-                "\(relay.name) carries their letters, and does not run: \(network.command("start \(relay.name)"))")
+                "the relayer \(relay.name) is not running. Start it: \(network.command("start \(relay.name)"))")
         } else if parent["trouble"]?.text == nil, let lag = await lag(of: relay, in: network), lag > lagMax {
-            parent["trouble"] = .string("\(relay.name) carries their letters, and lacks the last \(lag) blocks")
+            parent["trouble"] = .string("the relayer \(relay.name) is \(lag.counted("block")) behind")
         }
         return .object(parent)
     }
@@ -61,8 +62,8 @@ public enum FamilySurvey {
 
     private static func line(_ parent: JSONTree) -> [String] {
         guard let id = parent["chainId"]?.number else { return [] }
-        let trouble = parent["trouble"]?.text.map { ", but \(WatchFrame.cut($0, 400))" }
-        return ["It stands below chain \(id)\(trouble ?? ", and all is well between them")."]
+        let trouble = parent["trouble"]?.text.map { "Problem: \(WatchFrame.cut($0, 400))" }
+        return ["Parent chain: chain \(id). \(trouble ?? "The link to it is healthy")."]
     }
 
     /// Nothing for one that was closed.
@@ -72,17 +73,22 @@ public enum FamilySurvey {
         guard !isFrozen || !held.isZero || !bond.isZero else { return [] }
         let name = child["name"]?.text.map { "\(WatchFrame.cut($0, 60)), " } ?? ""
         var sentences = [
-            "Below it: \(name)chain \(number("chainId")), final up to block \(number("final")).",
-            "Its people have \(held.inShort), its council has \(bond.inShort) at stake.",
+            "Child chain: \(name)chain \(number("chainId")), finalized up to block \(number("final")).",
+            "Its users have deposited \(held.formattedKLAY), and its council has staked \(bond.formattedKLAY).",
         ]
-        if isFrozen { sentences.append("It is frozen: its council has lied, or shown nobody its blocks. \(advice).") }
-        if !era.isZero { sentences.append("It was sent back \(era == 1 ? "once" : "\(era) times") for a wrong block.") }
+        if isFrozen {
+            sentences.append("It is frozen: its whole council signed an invalid block or withheld blocks. \(advice).")
+        }
+        if !era.isZero {
+            sentences.append(
+                "It was rolled back \((era.asUInt64 ?? .max).counted("time")) because of an invalid block.")
+        }
         if let missing = child["missing"]?.unsigned {
             sentences.append(
-                "Somebody misses its block \(missing): unless a node that has it shows it by block "
-                    + "\(number("shownUntil")) here, the chain is frozen.")
+                "Its block \(missing) was reported missing: the child chain will be frozen unless a node publishes that "
+                    + "block on this chain by block \(number("shownUntil")).")
         }
-        if !isFrozen, let trouble { sentences.append("Its nodes say: \(WatchFrame.cut(trouble, 400)).") }
+        if !isFrozen, let trouble { sentences.append("Problem: \(WatchFrame.cut(trouble, 400)).") }
         return [sentences.joined(separator: " ")]
     }
 }

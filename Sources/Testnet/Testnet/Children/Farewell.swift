@@ -16,7 +16,7 @@ extension NetworkFolder {
         guard let farewell = try await Farewell(network) else { return }
         try await farewell.requireWayHome()
         if try await !farewell.held().isZero {
-            report("bringing home what people have on chain \(network.record.chainID)")
+            report("withdrawing all KLAY from chain \(network.record.chainID)")
             try await farewell.bringHome()
         }
         try await farewell.requireNothingHeld()
@@ -74,11 +74,12 @@ struct Farewell {
         let id = network.record.chainID
         if let frozen = try await ChainEnd.firstFrozen(in: parent.lineage()) {
             throw .operation(
-                "what people have on chain \(id) cannot get home", reason: "chain \(frozen) above it is frozen")
+                "cannot withdraw KLAY from chain \(id)", reason: "its ancestor, chain \(frozen), is frozen")
         }
         if let token = try await parent.tokenAway(on: id) {
             throw .operation(
-                "tokens of \(token) are still on chain \(id)", reason: "their owners take them home over the bridge")
+                "tokens of \(token) are still on chain \(id)",
+                reason: "their owners must withdraw them through the bridge first")
         }
     }
 
@@ -86,8 +87,8 @@ struct Farewell {
         let held = try await held()
         guard held.isZero else {
             throw .operation(
-                "\(held.inKLAY) there belong to contracts, or to accounts whose keys are not here",
-                reason: "the launcher cannot bring them home")
+                "cannot withdraw the remaining \(held.formattedKLAY)",
+                reason: "it belongs to contracts, or to accounts whose private keys this network does not have")
         }
     }
 
@@ -100,10 +101,10 @@ struct Farewell {
     /// Returns once all of it has arrived.
     func bringHome() async throws(TestnetError) {
         guard !network.runningNodes.isEmpty else {
-            throw .operation("none of its nodes runs", reason: "\(network.command("up")) starts them")
+            throw .operation("none of its nodes is running", reason: "start them with `\(network.command("up"))`")
         }
         let child = try await ChainEnd(addresses.child)
-        var trouble = "it goes on moving"
+        var trouble = "balances on the child chain keep changing"
         let end = ContinuousClock.now + Self.patience
         while true {
             guard try await parent.standing(of: network.record.chainID)?.isFrozen != true else {
@@ -119,12 +120,12 @@ struct Farewell {
             for case .failure(let error) in rest { trouble = error.description }
             guard !Task.isCancelled else { throw .waitGivenUp }
             guard ContinuousClock.now < end else {
-                throw .operation("the money is not on its way home", reason: trouble)
+                throw .operation("could not send the withdrawals", reason: trouble)
             }
             await pause(Self.interval)
         }
         let sent = try await child.letters(to: parent.id).sent
-        try await wait("the money is not home") { () throws(TestnetError) in
+        try await wait("the withdrawals have not arrived on the parent chain") { () throws(TestnetError) in
             try await parent.letters(to: child.id).received >= sent
         }
     }
@@ -155,7 +156,7 @@ struct Farewell {
     func close() async throws(TestnetError) -> String {
         let id = network.record.chainID
         let bond = try await parent.standing(of: id)?.bond ?? 0
-        try await wait("its last commitment is not final") { () throws(TestnetError) in
+        try await wait("its last checkpoint is not finalized") { () throws(TestnetError) in
             let last = try await parent.committedHeight(of: id, inNextBlock: true)
             guard try await parent.finalHeight(of: id) == last else { return false }
             do throws(TestnetError) {
@@ -173,15 +174,15 @@ struct Farewell {
             if !rest.isZero { try await relay.send([], to: first.address, value: rest) }
         }
         return bond.isZero
-            ? "all money is home; the council has lost what it had at stake"
-            : "all money is home, and the \(bond.inShort) that the council had at stake"
+            ? "all KLAY was withdrawn to the parent chain; the council has lost its stake"
+            : "all KLAY was withdrawn to the parent chain, including the council's stake of \(bond.formattedKLAY)"
     }
 
     private func wait(
         _ failure: String, until condition: () async throws(TestnetError) -> Bool
     ) async throws(TestnetError) {
         try await network.wait(
-            within: Self.patience, every: Self.interval, orSay: failure, "not within \(Self.patience.text)",
+            within: Self.patience, every: Self.interval, orSay: failure, "timed out after \(Self.patience.text)",
             until: condition)
     }
 }

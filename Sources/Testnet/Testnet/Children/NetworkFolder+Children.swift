@@ -9,7 +9,7 @@ extension NetworkFolder {
         var folder = self
         for name in names.split(separator: "/", omittingEmptySubsequences: false).map(String.init) {
             guard PlainName.isOne(name) else {
-                throw .operation("\"\(name)\" cannot name a chain", reason: "expected \(PlainName.words)")
+                throw .operation("\"\(name)\" is not a valid chain name", reason: "expected \(PlainName.words)")
             }
             folder = NetworkFolder("\(folder.path)/\(Self.childrenName)/\(name)")
         }
@@ -70,5 +70,5 @@ public enum PlainName {
 
     /// What `isOne` takes, for messages.
     public static let words =
-        "up to \(lengthMax) of a-z, A-Z, 0-9, dots, hyphens and underscores, and no dot in front"
+        "up to \(lengthMax) characters (a-z, A-Z, 0-9, dots, hyphens and underscores), not starting with a dot"
 }

@@ -15,7 +15,8 @@ extension TestnetManifest {
     public func requireMoneyFromAbove() throws(TestnetError) {
         func refuse(_ key: String) -> TestnetError {
             .operation(
-                "\(key) makes KLAY on a chain below another one", reason: "all that it has must come from its parent")
+                "\(key) would create KLAY on a child chain",
+                reason: "all KLAY of a child chain must come from its parent chain")
         }
         if blockReward?.isZero == false { throw refuse("blockReward") }
         if !accountBalance.isZero { throw refuse("accountBalance") }

@@ -52,13 +52,13 @@ extension Relay {
             guard final < height || gap.isOld else { return nil }
             try await parent.send(
                 RegistryCall.demand(height, of: child.id), to: registry, value: RegistryCall.demandPrice)
-            return "chain \(child.id) gives nobody block \(height), to which it has committed: its parent asks for it"
+            return "chain \(child.id) is withholding checkpointed block \(height): requested it on the parent chain"
         }
         if try await child.head() >= open.height { return try await show(open) }
         let head = try await parent.head()
         guard head > open.since, head - open.since > RegistryCall.demandBlocks else { return nil }
         try await parent.send(RegistryCall.freeze(child.id), to: registry)
-        return "nobody has shown block \(open.height) of chain \(child.id) in time: its parent has frozen it"
+        return "block \(open.height) of chain \(child.id) was not published in time: the parent chain froze the chain"
     }
 
     private func show(_ open: RegistryCall.Demanded) async throws(TestnetError) -> String? {
@@ -73,7 +73,8 @@ extension Relay {
             try await parent.send(
                 RegistryCall.show(try await headers(from: open.awaited, to: open.height), of: child.id), to: registry)
         }
-        return "somebody misses block \(open.height) of chain \(child.id): its parent has seen more of it"
+        return
+            "block \(open.height) of chain \(child.id) was reported missing: published data for it on the parent chain"
     }
 
     /// Headers above block `height`, newest first, from the one with hash `first` on.
@@ -81,8 +82,8 @@ extension Relay {
         let answer = try await child.results([RPCRequest("eth_getBlockByHash", .string(first.hex), false)])[0]
         guard let top = answer["number"]?.number.asUInt64, top > height else {
             throw .operation(
-                "nobody can show block \(height) of chain \(child.id) from here",
-                reason: "\(child.client.endpoint) does not have the block to which the chain has committed")
+                "cannot publish block \(height) of chain \(child.id)",
+                reason: "\(child.client.endpoint) does not have the checkpointed block")
         }
         let lowest = max(height + 1, top - min(top, UInt64(RegistryCall.shownHeadersMax) - 1))
         var headers: [Header] = []

@@ -13,7 +13,8 @@ extension Relay {
     public func leave(_ accounts: [Address]) async throws(TestnetError) -> [String] {
         guard try await parent.standing(of: child.id)?.isFrozen == true else {
             throw .operation(
-                "nobody has to leave chain \(child.id) this way", reason: "it is not frozen: a letter brings money home"
+                "cannot force an exit from chain \(child.id)",
+                reason: "it is not frozen. Withdraw with a cross-chain message instead"
             )
         }
         let height = try await parent.committedHeight(of: child.id)
@@ -34,7 +35,7 @@ extension Relay {
             let witness = try await child.witness(of: account, [], at: height)
             try await parent.send(
                 MailboxCall.leave(child.id, account, header: header.rlp, witness: witness), to: SystemAddress.mailbox)
-            lines.append("\(account) has \(balance.inKLAY) of chain \(child.id) on chain \(parent.id) now")
+            lines.append("withdrew \(balance.formattedKLAY) of \(account) from chain \(child.id) to chain \(parent.id)")
         }
         return lines
     }
@@ -59,8 +60,8 @@ extension Relay {
                 to: SystemAddress.mailbox)
             lines.append(
                 letters.count == 1
-                    ? "letter \(first) has come back to its sender"
-                    : "letters \(first) to \(first + UInt64(letters.count) - 1) have come back to their senders")
+                    ? "returned message \(first) to its sender"
+                    : "returned messages \(first) to \(first + UInt64(letters.count) - 1) to their senders")
             first += UInt64(letters.count)
         }
         return lines

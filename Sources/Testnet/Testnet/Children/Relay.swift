@@ -35,8 +35,9 @@ public struct Relay: Sendable {
         guard let terms = try await child.genesis().rules.parent, terms.parentID == parent.id else {
             let isSwapped = try await parent.genesis().rules.parent?.parentID == child.id
             throw .operation(
-                "chain \(child.id) does not stand below chain \(parent.id)",
-                reason: isSwapped ? "it is the other way round" : "its genesis names another parent, or none")
+                "chain \(child.id) is not a child chain of chain \(parent.id)",
+                reason: isSwapped
+                    ? "parent and child are swapped" : "its genesis names a different parent chain, or none")
         }
         self.terms = terms
     }
@@ -83,8 +84,9 @@ public struct Relay: Sendable {
         guard cast == standing.identity else { return nil }
         guard try await parent.finalHeight(of: child.id) < proof.height else {
             throw .operation(
-                "its wrong block \(proof.height) stands",
-                reason: "nobody showed the parent the proof before it was final. Make this chain anew")
+                "invalid block \(proof.height) is finalized and can no longer be refuted",
+                reason:
+                    "the fault proof did not reach the parent chain within the challenge period. Recreate this chain")
         }
         let announced = try await parent.results([
             RPCRequest(
@@ -102,7 +104,7 @@ public struct Relay: Sendable {
             _ = try await commit(after: last, through: proof.height - 1)
         }
         try await parent.send(RegistryCall.refute(genesis, proof, judging: council), to: SystemAddress.chainRegistry)
-        return "chain \(child.id) has sealed a wrong block \(proof.height): its parent sends it back"
+        return "chain \(child.id) sealed invalid block \(proof.height): the parent chain is rolling it back"
     }
 
     private func commit() async throws(TestnetError) -> String? {
@@ -119,7 +121,7 @@ public struct Relay: Sendable {
         try await parent.send(
             RegistryCall.commit(try await child.block(at: height), of: child.id, sealedBy: council),
             to: SystemAddress.chainRegistry)
-        return "chain \(child.id) has committed to block \(height)"
+        return "submitted a checkpoint for block \(height) of chain \(child.id)"
     }
 
     /// Shows the child who seals at the top by now: it takes no letters under seals of others.
@@ -128,8 +130,10 @@ public struct Relay: Sendable {
         let sealers = try await top.sealers(of: self.top)
         guard sealers.identity == terms.identity else {
             throw .operation(
-                "no letter comes from chain \(parent.id) any more",
-                reason: "chain \(top.id) has gone back, and this one may have letters that it never sent. Make it anew")
+                "messages from chain \(parent.id) can no longer be delivered",
+                reason:
+                    "chain \(top.id) was rolled back, so this chain may have received messages from discarded blocks. "
+                    + "Recreate this chain")
         }
         let slots = MailboxCall.councilSlots
         let known = try await child.storage(
@@ -141,12 +145,12 @@ public struct Relay: Sendable {
         let sealing = try await top.council(at: height)
         guard sealing.hash == council else {
             throw .operation(
-                "chain \(child.id) does not know who seals chain \(top.id)",
-                reason: "block \(height) was sealed by others")
+                "chain \(child.id) cannot verify the council of chain \(top.id)",
+                reason: "block \(height) was sealed by a council that it does not know")
         }
         try await child.send(
             MailboxCall.follow(try await top.block(at: height), sealedBy: sealing), to: SystemAddress.mailbox)
-        return "chain \(child.id) knows the council of chain \(top.id) after block \(height)"
+        return "updated chain \(child.id) with the council of chain \(top.id) after block \(height)"
     }
 
     private func bringDown() async throws(TestnetError) -> String? {
@@ -209,7 +213,7 @@ public struct Relay: Sendable {
                 witness: witness + own
             ),
             to: SystemAddress.mailbox)
-        let what = letters.count == 1 ? "letter \(last) has" : "letters \(received + 1) to \(last) have"
-        return "\(what) come from chain \(source.id) to chain \(target.id)"
+        let what = letters.count == 1 ? "message \(last)" : "messages \(received + 1) to \(last)"
+        return "relayed \(what) from chain \(source.id) to chain \(target.id)"
     }
 }
