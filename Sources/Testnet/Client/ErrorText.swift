@@ -48,11 +48,10 @@ private enum ErrorText {
 
     private static func text(of error: CocoaError, depth: Int) -> String {
         let cause = error.underlying.map { text(of: $0, depth: depth + 1) } ?? cause(of: error.code)
-        let (source, destination) = (
-            error.userInfo["NSSourceFilePathErrorKey"], error.userInfo["NSDestinationFilePath"]
-        )
+        let details: [String: Any] = unsafe error.userInfo
+        let (source, destination) = (details["NSSourceFilePathErrorKey"], details["NSDestinationFilePath"])
         if let source = source as? String, let destination = destination as? String {
-            let isMove = (error.userInfo["NSUserStringVariant"] as? [String])?.first == "Move"
+            let isMove = (details["NSUserStringVariant"] as? [String])?.first == "Move"
             return "cannot \(isMove ? "move" : "copy") \(source) to \(destination): \(cause)"
         }
         return (error.filePath ?? error.url?.path).map { "\($0): \(cause)" } ?? cause
