@@ -48,7 +48,11 @@ private enum ErrorText {
 
     private static func text(of error: CocoaError, depth: Int) -> String {
         let cause = error.underlying.map { text(of: $0, depth: depth + 1) } ?? cause(of: error.code)
-        let details: [String: Any] = unsafe error.userInfo
+        #if canImport(FoundationEssentials)
+            let details: [String: Any] = unsafe error.userInfo
+        #else
+            let details = error.userInfo
+        #endif
         let (source, destination) = (details["NSSourceFilePathErrorKey"], details["NSDestinationFilePath"])
         if let source = source as? String, let destination = destination as? String {
             let isMove = (details["NSUserStringVariant"] as? [String])?.first == "Move"
