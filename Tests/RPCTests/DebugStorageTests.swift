@@ -92,8 +92,8 @@ import Testing
         (#"["pending",0,"\#(keeper)","0x",9]"#, -32000, "pending block is not available"),
         (#"["0x2",3,"\#(keeper)","0x",9]"#, -32000, "transaction index 3 out of range for block"),
         (#"["0x3",1,"\#(keeper)","0x",9]"#, -32000, "transaction index 1 out of range for block"),
-        (#"["0x2",-1,"\#(keeper)","0x",9]"#, -32602, "invalid argument 1: expected a whole number of 0 or more"),
-        (#"["0x2",0,"\#(keeper)","0x",-9]"#, -32602, "invalid argument 4: expected a whole number of 0 or more"),
+        (#"["0x2",-1,"\#(keeper)","0x",9]"#, -32602, "invalid argument 1: expected a non-negative integer"),
+        (#"["0x2",0,"\#(keeper)","0x",-9]"#, -32602, "invalid argument 4: expected a non-negative integer"),
         (#"["0x2",0,"\#(keeper)","\#(Hash32.zero)00",9]"#, -32602, "invalid argument 3: expected at most 32 bytes"),
         (#"["0x2",0,"\#(keeper)","0x"]"#, -32602, "missing value for required argument 4"),
     ]

@@ -164,7 +164,7 @@ import Testing
             let id = try await Self.id(world, "eth_newBlockFilter")
             _ = try await Self.id(world, "eth_newBlockFilter")
             let error = try await world.error("eth_newBlockFilter")
-            #expect(error == (-32000, "too many filters: at most 2; uninstall some"))
+            #expect(error == (-32000, "too many filters: the limit is 2; uninstall some"))
             _ = try await world.result("eth_uninstallFilter", "[\"\(id)\"]")
             _ = try await Self.id(world, "eth_newBlockFilter")
         }
@@ -182,7 +182,7 @@ import Testing
             }
             try await first.post(request)
             let message = try await first.reply().json()["error"]?["message"]?.string
-            #expect(message == "too many filters on this connection: at most 2; uninstall some")
+            #expect(message == "too many filters on this connection: the limit is 2; uninstall some")
             try await second.post(request)
             #expect(try await second.reply().json()["result"] != nil)
             for client in [first, second] { try await client.close() }

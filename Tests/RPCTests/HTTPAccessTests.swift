@@ -100,4 +100,17 @@ import Testing
             try await client.close()
         }
     }
+
+    @Test func `a port that is in use is reported in plain words`() async throws {
+        try await TestServer.run { world in
+            let port = world.server.port
+            let error = await #expect(throws: RPCServerError.self) {
+                try await TestServer.run {
+                    $0.port = port
+                } _: { _ in
+                }
+            }
+            #expect(error?.description == "JSON-RPC cannot listen on 127.0.0.1:\(port): Address already in use")
+        }
+    }
 }

@@ -252,7 +252,7 @@ import Testing
             #expect(refusal.status == 503)
             let error = try refusal.json()["error"]
             #expect(error?["code"]?.int64 == -32005)
-            #expect(error?["message"]?.string?.contains("2 are open (connectionsMax)") == true)
+            #expect(error?["message"]?.string?.contains("the limit is 2 (connectionsMax)") == true)
             #expect(await third.untilClosed().isEmpty)
             try await first.close()
             while try await world.post(chainID).status == 503 {}

@@ -86,7 +86,7 @@ import Testing
             #expect(
                 refusal == (
                     -32005,
-                    "too many large answers at once: 0 are being made or read (largeAnswersMax), try again"
+                    "too many large responses in progress: the limit is 0 (largeAnswersMax); try again"
                 ))
             let part = try await world.result("debug_traceTransaction", "[\"\(hash)\",{\"limit\":1}]")
             #expect(part["structLogs"]?.array?.count == 1)

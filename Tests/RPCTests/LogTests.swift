@@ -168,7 +168,7 @@ import Testing
             try Self.grow(world.chain)
             let all = try await world.error("eth_getLogs", #"[{"fromBlock":"0x1","toBlock":"0x1"}]"#)
             #expect(all.code == -32003)
-            #expect(all.message.hasSuffix("more than 1000 bytes (traceAnswerBytesMax): name addresses or topics"))
+            #expect(all.message.hasSuffix("more than 1,000 bytes (traceAnswerBytesMax): filter by address or topic"))
             let one = #"[{"fromBlock":"0x1","toBlock":"0x1","topics":["\#(Self.topic(3))"]}]"#
             #expect(try Self.places(try await world.result("eth_getLogs", one)) == ["1.3"])
         }

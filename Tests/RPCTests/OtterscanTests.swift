@@ -114,8 +114,8 @@ import Validation
         let explorer = try Self.explorer { $0.searchTimeout = .zero }
         let late = try await explorer.answer("ots_searchTransactionsBefore", .string(Self.heir.hex), 0, 25)
         let message = try late.member("error").text("message")
-        #expect(message.hasPrefix("no transaction of \(Self.heir) found from block 5 on in 0s (searchTimeout)"))
-        #expect(message.hasSuffix("go on with blockNumber 6"))
+        #expect(message.hasPrefix("no transaction of \(Self.heir) found within 0s (searchTimeout)"))
+        #expect(message.hasSuffix("starting at block 5: continue with blockNumber 6"))
     }
 
     // MARK: Transactions
@@ -231,24 +231,24 @@ import Validation
         ("ots_getTransactionError", [unknown], "transaction not found"),
         ("ots_hasCode", [account, 99], "header not found"),
         ("ots_getTransactionError", [7], "invalid argument 0: expected a hex string, found a number"),
-        ("ots_getBlockDetails", [-1], "invalid argument 0: expected a whole number of 0 or more"),
+        ("ots_getBlockDetails", [-1], "invalid argument 0: expected a non-negative integer"),
         ("ots_getBlockDetails", [true], "invalid argument 0: expected a block, found a boolean"),
         ("ots_getBlockDetailsByHash", ["0x1"], "invalid argument 0: hex string of odd length"),
         ("ots_getBlockTransactions", [1, 0], "missing value for required argument 2"),
-        ("ots_getBlockTransactions", [1, 0, 0], "invalid argument 2: \(size), not 0"),
-        ("ots_getBlockTransactions", [1, -1, 5], "invalid argument 1: expected a whole number of 0 or more"),
-        ("ots_searchTransactionsBefore", [account, 0, 0], "invalid argument 2: \(size), not 0"),
-        ("ots_searchTransactionsAfter", [account, 0, 1_001], "invalid argument 2: \(size), not 1001"),
+        ("ots_getBlockTransactions", [1, 0, 0], "invalid argument 2: \(size), found 0"),
+        ("ots_getBlockTransactions", [1, -1, 5], "invalid argument 1: expected a non-negative integer"),
+        ("ots_searchTransactionsBefore", [account, 0, 0], "invalid argument 2: \(size), found 0"),
+        ("ots_searchTransactionsAfter", [account, 0, 1_001], "invalid argument 2: \(size), found 1,001"),
         ("ots_searchTransactionsAfter", [account, "latest", 5], "invalid argument 1: hex string without 0x prefix"),
         ("ots_searchTransactionsAfter", ["bob", 0, 5], "invalid argument 0: hex string without 0x prefix"),
         (
             "ots_getTransactionBySenderAndNonce", [account, 1.5],
-            "invalid argument 1: expected a whole number of 0 or more"
+            "invalid argument 1: expected a non-negative integer"
         ),
     ]
     private static let unknown = JSONValue.string(Hash32.zero.hex)
     private static let account = JSONValue.string(quiet.hex)
-    private static let size = "a page has 1 to 1000 transactions (pageTransactionsMax)"
+    private static let size = "invalid page size: expected 1 to 1,000 transactions (pageTransactionsMax)"
 
     @Test func `bad input is refused with what is wrong with it`() async throws {
         let explorer = try Self.explorer()

@@ -49,7 +49,7 @@ import Testing
             configuration.limits.accessListRoundsMax = 1
         } _: { world in
             let error = try await world.error("eth_createAccessList", "[{\"to\":\"\(World.reader)\"}]")
-            #expect(error == (-32000, "the access list does not settle in 1 runs"))
+            #expect(error == (-32000, "the access list did not converge after 1 run"))
         }
     }
 

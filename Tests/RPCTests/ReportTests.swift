@@ -43,7 +43,7 @@ import Testing
             world.node.set { $0.sync = SyncReport(startingHeight: 0, currentHeight: 1, highestHeight: 9) }
             let behind = try await get("/ready", world)
             #expect(behind.status == 503)
-            #expect(try behind.json()["reasons"] == .array([.string("catching up: at 1 of 9")]))
+            #expect(try behind.json()["reasons"] == .array([.string("catching up: at block 1 of 9")]))
             world.node.set { ($0.sync, $0.stopped) = (nil, Self.stop) }
             let stopped = try await get("/ready", world)
             #expect(stopped.status == 503)
@@ -55,8 +55,8 @@ import Testing
 
     /// How old the newest block is, in which round the next one, and what is said of it.
     static let standstills: [(age: UInt64, round: UInt64?, reason: String?)] = [
-        (0, nil, nil), (5, 3, nil), (6, nil, "no block has followed 3 for 6.0 seconds, one comes every 1.0 seconds"),
-        (0, 4, "block 4 is in round 4"), (3_600, 4, "no block has followed 3 for 3600.0 seconds"),
+        (0, nil, nil), (5, 3, nil), (6, nil, "no new block for 6s after block 3, expected one every 1s"),
+        (0, 4, "block 4 is in round 4"), (3_600, 4, "no new block for 60m0s after block 3"),
     ]
 
     @Test(arguments: standstills) func `a node is not ready while the chain stands still`(
@@ -82,7 +82,7 @@ import Testing
             let reasons = try #require(try ready.json()["reasons"]?.array)
             #expect(reasons.count == (reason == nil ? 0 : 1))
             if let reason {
-                #expect(reasons.first?.string?.hasPrefix("the chain stands still: ") == true)
+                #expect(reasons.first?.string?.hasPrefix("the chain has stalled: ") == true)
                 #expect(reasons.first?.string?.contains(reason) == true, "\(reasons)")
             }
             #expect(try await get("/health", world).status == 200)

@@ -254,7 +254,7 @@ import Testing
             #expect(wide["error"]?["code"]?.int64 == -32602)
             _ = try await second.subscribe(#"["newHeads"]"#)
             let full = try await second.call("eth_subscribe", #"["newHeads"]"#)
-            #expect(full["error"]?["message"]?.string == "too many subscriptions: at most 4 for this node")
+            #expect(full["error"]?["message"]?.string == "too many subscriptions: the limit is 4 for this node")
             try await first.close()
             while try await second.call("eth_subscribe", #"["newHeads"]"#)["error"] != nil {}
             try await second.close()

@@ -46,7 +46,7 @@ import Testing
         } _: { world in
             let raw = World.transfer(from: try World.account(0), nonce: 0).envelope.hex
             let error = try await world.error("eth_sendRawTransactionSync", "[\"\(raw)\"]")
-            #expect(error == (-32000, "too many calls wait for their receipts, try again"))
+            #expect(error == (-32000, "too many calls are waiting for receipts; try again"))
         }
     }
 }

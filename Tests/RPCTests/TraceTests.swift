@@ -236,7 +236,7 @@ import Testing
         ),
         (
             "debug_traceBlockByNumber", "[\"0x2\",{\"limit\":-1}]", -32602,
-            "invalid argument 1: limit: expected a whole number, found a number"
+            "invalid argument 1: limit: expected an integer, found a number"
         ),
         (
             "debug_traceBlockByNumber", "[\"0x2\",{\"tracer\":\"callTracer\",\"tracerConfig\":{\"withLog\":\"yes\"}}]",
@@ -246,8 +246,8 @@ import Testing
         ("debug_traceBlockByNumber", "[\"0x2\",{\"timeout\":\"0s\"}]", -32000, "execution timeout"),
         (
             "debug_traceBlockByNumber", "[\"0x2\",{\"tracer\":\"fancyTracer\"}]", -32000,
-            "tracer fancyTracer is not supported: there are callTracer, flatCallTracer, prestateTracer, 4byteTracer, "
-                + "erc7562Tracer, noopTracer, muxTracer of these, and the struct logger without a name"
+            "tracer fancyTracer is not supported: use callTracer, flatCallTracer, prestateTracer, 4byteTracer, "
+                + "erc7562Tracer, noopTracer or a muxTracer of these, or omit tracer for the struct logger"
         ),
     ]
 
@@ -271,17 +271,17 @@ import Testing
     static let limits = [
         Limit(
             tracer: "", name: \.traceStepsMax, value: 3,
-            words: ": more than 3 opcodes, or 67108864 bytes with one of them (traceStepsMax, traceBytesMax): ask for "
-                + "fewer with limit, leave out enableMemory, or ask for calls alone with callTracer"),
-        Limit(tracer: "", name: \.traceBytesMax, value: 10, words: " or 10 bytes with one of them "),
+            words: ": more than 3 opcodes, or 67,108,864 bytes for a single opcode (traceStepsMax, traceBytesMax): "
+                + "reduce the number of opcodes with limit, omit enableMemory, or use callTracer to trace only calls"),
+        Limit(tracer: "", name: \.traceBytesMax, value: 10, words: " or 10 bytes for a single opcode "),
         Limit(tracer: "callTracer", name: \.traceCallsMax, value: 0, words: ": more than 0 calls"),
-        Limit(tracer: "callTracer", name: \.traceBytesMax, value: 0, words: " or 0 bytes of their inputs"),
+        Limit(tracer: "callTracer", name: \.traceBytesMax, value: 0, words: " or 0 bytes of inputs"),
         Limit(tracer: "prestateTracer", name: \.traceAccountsMax, value: 0, words: ": more than 0 accounts"),
         Limit(tracer: "prestateTracer", name: \.traceSlotsMax, value: 0, words: " or 0 slots"),
         Limit(tracer: "4byteTracer", name: \.traceSelectorsMax, value: 0, words: ": more than 0 functions"),
         Limit(
             tracer: "", name: \.traceAnswerBytesMax, value: 200,
-            words: ": more than 200 bytes (traceAnswerBytesMax): leave out enableMemory"),
+            words: ": more than 200 bytes (traceAnswerBytesMax): omit enableMemory"),
     ]
 
     @Test(arguments: limits) func `a trace that is too large is refused`(limit: Limit) async throws {

@@ -282,7 +282,7 @@ import Testing
             try await third.send(WebSocketClient.handshake + "\r\n")
             let refusal = try await third.reply(to: "GET")
             #expect(refusal.status == 503)
-            #expect(refusal.text.contains("2 are open (webSocketsMax)"))
+            #expect(refusal.text.contains("the limit is 2 (webSocketsMax)"))
             #expect(try await world.post(chainID).text == answer)
             try await clients[0].close()
             var status = 503

@@ -31,7 +31,9 @@ struct DevelopmentAccounts: Sendable {
             ? [try self.key(of: account)]
             : key.publicKeys.compactMap { wanted in keys.values.first { $0.signer.key == wanted } }
         guard !own.isEmpty else {
-            throw .server("unknown account: \(account) has changed its key, and this node has none for that role")
+            throw .server(
+                "unknown account: \(account) has changed its account key, and this node has no private key for that "
+                    + "role")
         }
         var chosen: [AccountKey] = []
         for next in own where !signed.contains(next.signer) {

@@ -30,7 +30,7 @@ struct TypedData {
         var object = argument
         if let text = argument.string {
             guard let parsed = try? JSONParser.parse(Bytes(text.utf8)) else {
-                throw ArgumentError("expected typed data, found a string that is no JSON")
+                throw ArgumentError("expected typed data, found a string that is not valid JSON")
             }
             object = parsed
         }
@@ -38,7 +38,9 @@ struct TypedData {
         domain = object["domain"] ?? .object(JSONObject())
         message = object["message"] ?? .object(JSONObject())
         guard let members = object["types"]?.object?.members else { throw ArgumentError("types: expected an object") }
-        guard members.count <= Self.typesMax else { throw ArgumentError("types: more than \(Self.typesMax)") }
+        guard members.count <= Self.typesMax else {
+            throw ArgumentError("types: expected at most \(Self.typesMax.grouped) types")
+        }
         var types: [String: [Field]] = [:]
         for member in members { types[member.name] = try Self.fields(member) }
         self.types = types
@@ -55,7 +57,7 @@ struct TypedData {
 
     private static func fields(_ type: JSONObject.Member) throws(ArgumentError) -> [Field] {
         guard let listed = type.value.array, listed.count <= membersMax else {
-            throw ArgumentError("types: expected an array of at most \(membersMax) members for each type")
+            throw ArgumentError("types: expected an array of at most \(membersMax.grouped) fields for each type")
         }
         var fields: [Field] = []
         for field in listed { fields.append(Field(name: try text(field, "name"), type: try text(field, "type"))) }
@@ -89,7 +91,9 @@ struct TypedData {
     }
 
     private func hash(_ value: JSONValue, of type: String, depth: Int) throws(ArgumentError) -> Hash32 {
-        guard depth < Self.depthMax else { throw ArgumentError("structs are more than \(Self.depthMax) deep") }
+        guard depth < Self.depthMax else {
+            throw ArgumentError("structs are nested more than \(Self.depthMax) levels deep")
+        }
         guard let fields = types[type], let typeHash = typeHashes[type], let object = value.object else {
             throw ArgumentError(
                 "expected an object of type \(type.prefix(RPCError.echoedTextMax)), found \(value.kind)")
@@ -107,7 +111,9 @@ struct TypedData {
 
     /// The 32 bytes that stand for a value in the struct around it.
     private func word(_ value: JSONValue, of type: Substring, depth: Int) throws(ArgumentError) -> Hash32 {
-        guard depth < Self.depthMax else { throw ArgumentError("more than \(Self.depthMax) deep") }
+        guard depth < Self.depthMax else {
+            throw ArgumentError("values are nested more than \(Self.depthMax) levels deep")
+        }
         if type.hasSuffix("]") { return try arrayHash(value, of: type, depth: depth) }
         if types[String(type)] != nil {
             // What is not there counts as nothing, so that types may refer to themselves.
@@ -122,7 +128,8 @@ struct TypedData {
         }
         let length = type[type.index(after: open)...].dropLast()
         guard length.isEmpty || Int(length) == elements.count else {
-            throw ArgumentError("expected \(type.prefix(RPCError.echoedTextMax)), found \(elements.count) elements")
+            throw ArgumentError(
+                "expected \(type.prefix(RPCError.echoedTextMax)), found \(elements.count.counted("element"))")
         }
         var words: Bytes = []
         for element in elements { words += try word(element, of: type[..<open], depth: depth + 1).bytes }
@@ -174,7 +181,9 @@ private enum AtomicType {
             return keccak256(Bytes(text.utf8))
         case .fixedBytes(let count):
             let bytes = try dataArgument(value)
-            guard bytes.count == count else { throw ArgumentError("expected \(count) bytes, found \(bytes.count)") }
+            guard bytes.count == count else {
+                throw ArgumentError("expected \(count.counted("byte")), found \(bytes.count.grouped)")
+            }
             return Hash32(bytes + Bytes(repeating: 0, count: 32 - count))
         case .integer(let bits, let isSigned): return try Self.integer(value, bits: bits, isSigned: isSigned).hash
         }
@@ -191,19 +200,19 @@ private enum AtomicType {
         let text: String
         switch value {
         case .number(let digits), .string(let digits): text = digits
-        default: throw ArgumentError("expected a whole number, found \(value.kind)")
+        default: throw ArgumentError("expected an integer, found \(value.kind)")
         }
         let isNegative = text.hasPrefix("-")
         let digits = isNegative ? String(text.dropFirst()) : text
         guard let magnitude = digits.hasPrefix("0x") ? hexNumber(digits) : try? UInt256(decimal: digits) else {
-            throw ArgumentError("expected a whole number of \(bits) bits, found \(text.prefix(RPCError.echoedTextMax))")
+            throw ArgumentError("expected an integer of \(bits) bits, found \(text.prefix(RPCError.echoedTextMax))")
         }
         // As many bits as the type has for numbers of that sign; of the negative ones one more than of the others.
         let valueBits = isSigned ? bits - 1 : bits
         let fits =
             isNegative
             ? isSigned && magnitude <= UInt256(1) << valueBits : valueBits == 256 || magnitude >> valueBits == 0
-        guard fits else { throw ArgumentError("\(text.prefix(RPCError.echoedTextMax)) has no place in \(bits) bits") }
+        guard fits else { throw ArgumentError("\(text.prefix(RPCError.echoedTextMax)) does not fit in \(bits) bits") }
         return isNegative ? 0 &- magnitude : magnitude
     }
 }

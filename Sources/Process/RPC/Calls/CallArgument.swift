@@ -26,7 +26,7 @@ struct CallArgument {
             throw ArgumentError("both gasPrice and (maxFeePerGas or maxPriorityFeePerGas) specified")
         }
         for name in ["blobs", "commitments", "proofs"] where object[name]?.isNull == false {
-            throw ArgumentError("\(name): blob sidecars are not taken here, blobVersionedHashes are")
+            throw ArgumentError("\(name): blob sidecars are not supported; pass blobVersionedHashes instead")
         }
         let authorizations = try elements(object, "authorizationList", authorizationArgument)
         let blobs = try elements(object, "blobVersionedHashes", hashArgument)

@@ -58,7 +58,7 @@ extension BuildingObstacle {
     fileprivate var gethMessage: String {
         switch self {
         case .malformed(let error): error.gethMessage
-        case .blobs: "blobs are not built in here"
+        case .blobs: "blob transactions are not supported"
         case .invalid(let expected, let found): "expected \(expected), found \(found)"
         }
     }
@@ -102,7 +102,7 @@ extension CallError {
         case .ambiguousStorage(let address): "account \(address) has both 'state' and 'stateDiff'"
         case .gasAboveAllowance(let gas): "gas required exceeds allowance (\(gas))"
         case .valueAboveBalance: "insufficient funds for transfer"
-        case .unsettledAccessList(let runs): "the access list does not settle in \(runs) runs"
+        case .unsettledAccessList(let runs): "the access list did not converge after \(runs.counted("run"))"
         case .unbuildable(let index, let obstacle): "transaction \(index): \(obstacle.gethMessage)"
         case .chain, .outOfTime, .noBlock, .failed, .simulation: "\(self)"
         }

@@ -13,8 +13,8 @@ extension RPCContext {
         let request = argument.request
         if argument.isKlaytns {
             throw .server(
-                "transaction type not supported: Klaytn's types, feePayer, feeRatio and key take typeInt and a klay_ method, "
-                    + "on a chain that was made with Klaytn's transactions")
+                "transaction type not supported: Klaytn transaction types and the fields feePayer, feeRatio and key "
+                    + "require typeInt, a klay_ method, and a chain that was created with Klaytn transactions enabled")
         }
         if argument.isAmbiguous {
             throw .server(

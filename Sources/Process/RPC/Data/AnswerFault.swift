@@ -23,7 +23,7 @@ public struct AnswerFault: Error, Hashable, Sendable, CustomStringConvertible {
     }
 
     public var description: String {
-        "\(field.isEmpty ? "the answer" : field): expected \(expected), found \(found)"
+        "\(field.isEmpty ? "the response" : field): expected \(expected), found \(found)"
     }
 }
 

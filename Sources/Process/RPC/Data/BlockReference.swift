@@ -86,7 +86,9 @@ extension RPCContext {
 
     /// The head, which always exists.
     func head() throws(RPCError) -> LoadedBlock {
-        guard let head = try blocks.block(at: chain.headHeight) else { throw .internalError("the head is not there") }
+        guard let head = try blocks.block(at: chain.headHeight) else {
+            throw .internalError("the head block is missing")
+        }
         return head
     }
 }

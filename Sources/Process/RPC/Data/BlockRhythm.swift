@@ -25,7 +25,8 @@ public struct BlockRhythm: Sendable {
         let age = Duration.seconds(now > timestamp ? now - timestamp : 0)
         let isLate = round.map { $0 >= roundMax } ?? false
         guard age > ageMax || isLate else { return nil }
-        let rounds = round.map { ", and block \(height + 1) is in round \($0)" } ?? ""
-        return "the chain stands still: no block has followed \(height) for \(age), one comes every \(period)\(rounds)"
+        let rounds = round.map { "; block \(height + 1) is in round \($0)" } ?? ""
+        return "the chain has stalled: no new block for \(age.goText) after block \(height), expected one every "
+            + "\(period.goText)\(rounds)"
     }
 }

@@ -105,12 +105,12 @@ extension ChainReader {
 
     /// What a reader says that knows slots only by their numbers.
     public func slots(of address: Address, at height: Height, countMax: Int) throws(ChainReadError) -> [UInt256] {
-        throw .notRetained("there is no list of the slots of an account")
+        throw .notRetained("the storage slots of an account cannot be listed")
     }
 
     /// What a reader without tries says.
     public func witness(ofBlockAt height: Height) throws(ChainReadError) -> ExecutionWitness? {
-        throw .notRetained("the tries of the state before block \(height) are not there")
+        throw .notRetained("the state tries before block \(height) are not available")
     }
 
     /// Recovers every sender anew: 49 µs each. A reader that remembers them answers faster.
@@ -121,7 +121,7 @@ extension ChainReader {
             do {
                 senders.append(try transaction.recoverSender())
             } catch {
-                throw .unreadable("the signature of sealed transaction \(transaction.hash) does not recover: \(error)")
+                throw .unreadable("cannot recover the sender of sealed transaction \(transaction.hash): \(error)")
             }
         }
         return senders

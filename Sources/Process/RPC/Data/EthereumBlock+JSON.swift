@@ -18,8 +18,8 @@ extension EthereumBlock {
         let named = try members.list("uncles", Hash32.init(json:)) ?? []
         guard named == ommers.map(\.hash) else {
             throw AnswerFault(
-                "uncles", expected: "the \(ommers.count) headers at hand",
-                found: "\(named.count) hashes of others")
+                "uncles", expected: "the hashes of the \(ommers.count.counted("uncle header")) received",
+                found: "\(named.count.counted("other hash", "other hashes"))")
         }
         let withdrawals = try members.list("withdrawals", Withdrawal.init(json:)) ?? []
         guard withdrawals.isEmpty || header.withdrawalsRoot != nil else {

@@ -7,7 +7,7 @@ extension Receipt {
         let members = try AnswerMembers(json)
         let number: UInt64 = try members.optional("type") ?? 0
         guard let kind = UInt8(exactly: number).flatMap(Transaction.Kind.init(rawValue:)) else {
-            throw AnswerFault("type", expected: "a transaction type of Ethereum, 0 to 4", found: members["type"])
+            throw AnswerFault("type", expected: "an Ethereum transaction type (0 to 4)", found: members["type"])
         }
         // Before Byzantium a receipt had the state's root in the status's place.
         let status: UInt64? = try members.optional("status")
@@ -22,7 +22,7 @@ extension Receipt {
             kind: kind, succeeded: status == 1, cumulativeGasUsed: try members.required("cumulativeGasUsed"),
             logs: logs, stateRoot: stateRoot)
         if let named: LogsBloom = try members.optional("logsBloom"), named != bloom {
-            throw AnswerFault("logsBloom", expected: "the filter over the logs", found: "another one")
+            throw AnswerFault("logsBloom", expected: "the Bloom filter of the logs", found: "a different filter")
         }
     }
 

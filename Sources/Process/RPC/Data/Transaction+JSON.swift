@@ -31,10 +31,12 @@ extension Transaction {
         do throws(TransactionError) {
             try self.init(checking: content, signature: signature)
         } catch {
-            throw AnswerFault(expected: "a transaction of Ethereum", found: error.description)
+            throw AnswerFault(expected: "an Ethereum transaction", found: error.description)
         }
         let named: Hash32 = try members.required("hash")
-        guard hash == named else { throw AnswerFault("hash", expected: "\(hash) by its members", found: "\(named)") }
+        guard hash == named else {
+            throw AnswerFault("hash", expected: "\(hash) (computed from the fields)", found: "\(named)")
+        }
     }
 }
 
@@ -44,7 +46,7 @@ extension Transaction.Kind {
     fileprivate init(_ members: AnswerMembers) throws(AnswerFault) {
         if let number: UInt64 = try members.optional("type") {
             guard let kind = UInt8(exactly: number).flatMap(Self.init(rawValue:)), !kind.isKlaytn else {
-                throw AnswerFault("type", expected: "a transaction type of Ethereum, 0 to 4", found: members["type"])
+                throw AnswerFault("type", expected: "an Ethereum transaction type (0 to 4)", found: members["type"])
             }
             self = kind
         } else if members["authorizationList"] != nil {
@@ -68,7 +70,7 @@ extension Transaction.Content {
             // Where v follows the older rules its lowest bit is the parity's opposite.
             let old = v.map { $0 <= 1 ? $0 : 1 - $0 & 1 }
             guard let parity = try members.optional("yParity") ?? old, parity <= 1, parity == old ?? parity else {
-                throw AnswerFault("yParity", expected: "0 or 1, as v has it", found: members["yParity"])
+                throw AnswerFault("yParity", expected: "0 or 1, consistent with v", found: members["yParity"])
             }
             return parity == 1
         }
@@ -80,7 +82,7 @@ extension Transaction.Content {
         do throws(TransactionError) {
             return try readV(v)
         } catch {
-            throw AnswerFault("v", expected: "27, 28 or that of a chain (EIP-155)", found: members["v"])
+            throw AnswerFault("v", expected: "27, 28 or an EIP-155 value", found: members["v"])
         }
     }
 }
@@ -99,7 +101,7 @@ extension Authorization {
         let members = try AnswerMembers(json)
         guard let parity: UInt64 = try members.optional("yParity", or: "v"),
             let yParity = UInt8(exactly: parity)
-        else { throw AnswerFault("yParity", expected: "a parity of one byte", found: members["yParity"]) }
+        else { throw AnswerFault("yParity", expected: "a value that fits in one byte", found: members["yParity"]) }
         self.init(
             chainID: try members.required("chainId"), address: try members.required("address"),
             nonce: try members.required("nonce"), yParity: yParity, r: try members.required("r"),

@@ -122,7 +122,7 @@ func quantityArgument(_ value: JSONValue) throws(ArgumentError) -> UInt64 {
 /// A whole number, as a JSON number or a hex quantity.
 func countArgument(_ value: JSONValue) throws(ArgumentError) -> Int {
     guard case .number = value else { return Int(clamping: try quantityArgument(value)) }
-    guard let number = value.int64, number >= 0 else { throw ArgumentError("expected a whole number of 0 or more") }
+    guard let number = value.int64, number >= 0 else { throw ArgumentError("expected a non-negative integer") }
     return Int(number)
 }
 

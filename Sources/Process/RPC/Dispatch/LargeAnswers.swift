@@ -1,4 +1,5 @@
 import NIOCore
+import Primitives
 import Synchronization
 
 /// An answer as it goes to the client.
@@ -54,7 +55,7 @@ extension RPCError {
     static func tooManyLargeAnswers(_ limit: Int) -> RPCError {
         RPCError(
             code: busy.code,
-            message: "too many large answers at once: \(limit) are being made or read (largeAnswersMax), try again")
+            message: "too many large responses in progress: the limit is \(limit.grouped) (largeAnswersMax); try again")
     }
 
     /// - Parameters:
@@ -63,6 +64,6 @@ extension RPCError {
     static func answerTooLarge(_ count: Int, _ what: String, limit: String, _ advice: String) -> RPCError {
         RPCError(
             code: responseTooLarge.code,
-            message: "\(responseTooLarge.message): more than \(count) \(what) (\(limit)): \(advice)")
+            message: "\(responseTooLarge.message): more than \(count.grouped) \(what) (\(limit)): \(advice)")
     }
 }

@@ -1,3 +1,5 @@
+import Primitives
+
 /// An error object of JSON-RPC: what a caller gets instead of a result.
 ///
 /// Codes and words are those of geth, because libraries match on them. A caller's own mistake is
@@ -20,15 +22,16 @@ public struct RPCError: Error, Equatable, Sendable {
     static let nonArrayArguments = RPCError(code: -32602, message: "non-array args")
     static let timeout = RPCError(code: -32002, message: "request timed out")
     static let responseTooLarge = RPCError(code: -32003, message: "response too large")
-    static let busy = RPCError(code: -32005, message: "too many requests are waiting, try again")
+    static let busy = RPCError(code: -32005, message: "too many requests are queued; try again")
 
     static func tooManyConnections(limit: Int, name: String) -> RPCError {
         RPCError(
-            code: busy.code, message: "too many connections: \(limit) are open (\(name)), close some or try again")
+            code: busy.code,
+            message: "too many connections: the limit is \(limit.grouped) (\(name)); close some or try again")
     }
 
     static func requestTooLarge(limit: Int) -> RPCError {
-        RPCError(code: -32600, message: "request too large: more than \(limit) bytes")
+        RPCError(code: -32600, message: "request too large: more than \(limit.counted("byte"))")
     }
 
     static func parse(_ error: JSONError) -> RPCError {

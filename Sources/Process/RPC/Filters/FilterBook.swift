@@ -59,14 +59,16 @@ struct FilterBook {
         precondition(entries[id] == nil, "the id of a filter is drawn from 2^128")
         expire(at: now)
         guard entries.count < limits.filtersMax else {
-            throw .server("too many filters: at most \(limits.filtersMax); uninstall some")
+            throw .server("too many filters: the limit is \(limits.filtersMax.grouped); uninstall some")
         }
         if let owner, entries.values.count(where: { $0.owner == owner }) >= limits.filtersPerConnectionMax {
             throw .server(
-                "too many filters on this connection: at most \(limits.filtersPerConnectionMax); uninstall some")
+                "too many filters on this connection: the limit is \(limits.filtersPerConnectionMax.grouped); "
+                    + "uninstall some")
         }
         guard termCount + subject.terms <= limits.filterTermsMax else {
-            throw .server("filters have too many addresses and topics together: at most \(limits.filterTermsMax)")
+            throw .server(
+                "too many addresses and topics across all filters: the limit is \(limits.filterTermsMax.grouped)")
         }
         termCount += subject.terms
         entries[id] = Entry(subject: subject, owner: owner, lastAsked: now, rewindCount: rewindCount)

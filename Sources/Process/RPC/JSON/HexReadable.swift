@@ -90,7 +90,7 @@ extension LogsBloom: HexReadable {
 
 /// A quantity. Some nodes write it with leading zeros, or zero as "0x".
 extension UInt64: HexReadable {
-    static var form: String { "a hex number of 64 bits" }
+    static var form: String { "a 64-bit hex number" }
 
     @unsafe init?(digits: UnsafeBufferPointer<UInt8>) {
         self = 0
@@ -102,7 +102,7 @@ extension UInt64: HexReadable {
 }
 
 extension UInt256: HexReadable {
-    static var form: String { "a hex number of 256 bits" }
+    static var form: String { "a 256-bit hex number" }
 
     @unsafe init?(digits: UnsafeBufferPointer<UInt8>) {
         if digits.count == 64 {

@@ -21,8 +21,8 @@ public enum JSONError: Error, Equatable, Sendable, CustomStringConvertible {
         case .invalidUTF8(let offset): "invalid UTF-8 in the string at offset \(offset)"
         case .trailingBytes(let offset): "trailing bytes at offset \(offset)"
         case .tooDeep(let limit): "nested deeper than \(limit) levels"
-        case .tooManyValues(let limit): "more than \(limit) values"
-        case .numberTooLong(let limit): "number longer than \(limit) digits"
+        case .tooManyValues(let limit): "more than \(limit.counted("value"))"
+        case .numberTooLong(let limit): "number longer than \(limit.counted("digit"))"
         }
     }
 }

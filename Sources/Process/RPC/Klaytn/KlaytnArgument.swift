@@ -55,7 +55,7 @@ struct KlaytnArgument {
     }
 
     private static func check(_ found: UInt64, is chainID: UInt64) throws(ArgumentError) {
-        guard found == chainID else { throw ArgumentError("it is for chain \(found), this is chain \(chainID)") }
+        guard found == chainID else { throw ArgumentError("wrong chain id: expected \(chainID), found \(found)") }
     }
 
     /// What only some types have, Ethereum's among them.
@@ -97,7 +97,7 @@ extension KlaytnType {
         }
         if (0...4).contains(number) || (0x7801...0x7804).contains(number) { return nil }
         guard let type = UInt8(exactly: number).flatMap(KlaytnType.init(rawValue:)) else {
-            throw ArgumentError("typeInt: there is no type \(number)")
+            throw ArgumentError("typeInt: unknown transaction type \(number)")
         }
         self = type
     }
@@ -112,7 +112,7 @@ extension JSONObject {
 private func signatureArgument(_ value: JSONValue) throws(ArgumentError) -> WrittenSignature {
     let parts: [JSONValue] = value.array ?? ["V", "R", "S"].compactMap { value[$0] ?? value[$0.lowercased()] }
     guard parts.count == 3, let v = try paddedArgument(parts[0]).asUInt64 else {
-        throw ArgumentError("expected V, R and S of a signature")
+        throw ArgumentError("expected a signature with V, R and S")
     }
     return WrittenSignature(v: v, r: try paddedArgument(parts[1]), s: try paddedArgument(parts[2]))
 }

@@ -11,7 +11,7 @@ func klaytnBlockMethods(_ context: RPCContext, of family: String) -> [RPCMethod]
     [
         RPCMethod(
             "\(family)_getBlockWithConsensusInfoByNumber",
-            "The block at that height with its whole transactions, proposer and committee.",
+            "Returns a block by number, with full transactions, proposer and committee.",
             [.required("block", .block)], result: "object or null",
             .asking { arguments, writer throws(RPCError) in
                 let block = try context.block(arguments.block(0))
@@ -19,7 +19,7 @@ func klaytnBlockMethods(_ context: RPCContext, of family: String) -> [RPCMethod]
             }),
         RPCMethod(
             "\(family)_getBlockWithConsensusInfoByHash",
-            "The block with that hash with its whole transactions, proposer and committee.",
+            "Returns a block by hash, with full transactions, proposer and committee.",
             [.required("hash", .hash)], result: "object or null",
             .asking { arguments, writer throws(RPCError) in
                 let block = try context.block(.hash(arguments.hash(0)))
@@ -27,14 +27,15 @@ func klaytnBlockMethods(_ context: RPCContext, of family: String) -> [RPCMethod]
             }),
         RPCMethod(
             "\(family)_getBlockWithConsensusInfoByNumberRange",
-            "The same for at most \(rangeMax) blocks, by their numbers.",
+            "Returns up to \(rangeMax) blocks keyed by number, each with full transactions, proposer and committee.",
             [.required("first", .block), .required("last", .block)], result: "object",
             .asking { arguments, writer throws(RPCError) in
                 let (first, last) = (
                     try context.stateHeight(arguments.block(0)), try context.stateHeight(arguments.block(1))
                 )
                 guard first <= last, last - first < rangeMax else {
-                    throw .invalidParameters("expected 1 to \(rangeMax) blocks, found \(first) to \(last)")
+                    throw .invalidParameters(
+                        "expected a range of 1 to \(rangeMax) blocks, found blocks \(first) to \(last)")
                 }
                 writer.beginObject()
                 for height in first...last {
@@ -44,13 +45,13 @@ func klaytnBlockMethods(_ context: RPCContext, of family: String) -> [RPCMethod]
                 writer.endObject()
             }),
         RPCMethod(
-            "\(family)_getHeaderByNumber", "The header of the block at that height.", [.required("block", .block)],
+            "\(family)_getHeaderByNumber", "Returns a block header by number.", [.required("block", .block)],
             result: "header or null",
             .reading { arguments, writer throws(RPCError) in
                 writer.headerOrNull(try context.block(arguments.block(0)))
             }),
         RPCMethod(
-            "\(family)_getHeaderByHash", "The header of the block with that hash.", [.required("hash", .hash)],
+            "\(family)_getHeaderByHash", "Returns a block header by hash.", [.required("hash", .hash)],
             result: "header or null",
             .reading { arguments, writer throws(RPCError) in
                 writer.headerOrNull(try context.block(.hash(arguments.hash(0))))
@@ -66,7 +67,7 @@ extension RPCContext {
         let height = block.header.number
         let found = try reading { () throws(ChainReadError) in try chain.certificate(at: height) }
         let committee = height == 0 ? nil : await node.sealers(at: height)?.committee
-        writer.mayGrow(largeAnswers, "ask for the block and its receipts apart")
+        writer.mayGrow(largeAnswers, "request the block and its receipts separately")
         try writer.block(block, hydrated: true, asReceipts: profile.hasKlaytnTransactions) { writer in
             writer.name("round")
             if let found { writer.number(Int(clamping: found.round)) } else { writer.null() }

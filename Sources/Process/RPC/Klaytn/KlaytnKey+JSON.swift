@@ -41,7 +41,7 @@ extension JSONWriter {
 func accountKeyArgument(_ value: JSONValue) throws(ArgumentError) -> KlaytnKey {
     guard value.object != nil else {
         let encoding = try dataArgument(value)
-        do { return try KlaytnKey(encoding: encoding) } catch { throw ArgumentError("no account key: \(error)") }
+        do { return try KlaytnKey(encoding: encoding) } catch { throw ArgumentError("invalid account key: \(error)") }
     }
     switch try required(value, "keyType", countArgument) {
     case 0: return .unchanged

@@ -10,45 +10,49 @@ func klaytnKeyMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
     let block = Parameter.optional("block", .blockOrHash)
     return [
         RPCMethod(
-            "\(family)_getAccount", "An account with its key; accType is 2 for a contract, else 1.",
+            "\(family)_getAccount",
+            "Returns an account with its account key. accType is 2 for a contract and 1 otherwise.",
             [.required("address", .address), block], result: "object or null",
             context.onState(1) { state, height, arguments, writer throws(RPCError) in
                 try state.write(account: arguments.address(0), at: height, to: &writer)
             }),
         RPCMethod(
-            "\(family)_getAccountKey", "Who may sign for an account.", [.required("address", .address), block],
+            "\(family)_getAccountKey", "Returns the account key, which defines who can sign for an account.",
+            [.required("address", .address), block],
             result: "object or null",
             context.onState(1) { state, height, arguments, writer throws(RPCError) in
                 guard let found = try state.keyedAccount(arguments.address(0), at: height) else { return writer.null() }
                 writer.accountKey(found.key)
             }),
         RPCMethod(
-            "\(family)_encodeAccountKey", "An account key as an account update carries it.",
+            "\(family)_encodeAccountKey", "Encodes an account key for use in an account update transaction.",
             [.required("key", .accountKey)],
             result: "bytes",
             .reading { arguments, writer throws(RPCError) in
                 writer.hex(try arguments.read(0, validKeyArgument).encoding)
             }),
         RPCMethod(
-            "\(family)_decodeAccountKey", "What the encoding of an account key says.", [.required("key", .data)],
+            "\(family)_decodeAccountKey", "Decodes an RLP-encoded account key.", [.required("key", .data)],
             result: "object",
             .reading { arguments, writer throws(RPCError) in writer.accountKey(try arguments.read(0, validKeyArgument))
             }),
         RPCMethod(
             "\(family)_recoverFromTransaction",
-            "The sender of a transaction, if its keys have signed it; a fee payer need not have signed yet.",
+            "Returns the sender of a transaction if the signatures match its account key. The fee payer's signature "
+                + "is not required.",
             [.required("transaction", .data), block], result: "address",
             context.onState(1) { state, height, arguments, writer throws(RPCError) in
                 writer.hex(try state.sender(of: arguments.data(0), at: height))
             }),
         RPCMethod(
             "\(family)_recoverFromMessage",
-            "Who has signed a text with Ethereum's or Klaytn's prefix, if that is one of the account's keys for transactions.",
+            "Returns the signer of a message with the Ethereum or Klaytn prefix, if it is one of the account's "
+                + "transaction keys.",
             [.required("address", .address), .required("message", .data), .required("signature", .data), block],
             result: "address",
             context.onState(3) { state, height, arguments, writer throws(RPCError) in
                 guard let signature = AccountSignature(packed: try arguments.data(2), evenV: 27) else {
-                    throw .invalidArgument(2, "expected 65 bytes: r, s, and 27 or 28")
+                    throw .invalidArgument(2, "expected 65 bytes: r, s and v (27 or 28)")
                 }
                 writer.hex(try state.signer(of: arguments.data(1), signature, for: arguments.address(0), at: height))
             }),
@@ -161,6 +165,6 @@ extension RPCContext {
                 return signer.address
             }
         }
-        throw .server("invalid signature: none of the keys that \(account) has for transactions has made it")
+        throw .server("invalid signature: it matches none of the transaction keys of \(account)")
     }
 }

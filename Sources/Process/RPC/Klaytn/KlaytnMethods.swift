@@ -34,7 +34,7 @@ func klaytnMethods(_ context: RPCContext, besides table: [RPCMethod]) -> [RPCMet
 extension RPCMethod {
     /// The same under another name.
     fileprivate func alias(_ name: String) -> RPCMethod {
-        RPCMethod(name, "As \(self.name). \(summary)", parameters, result: result, body)
+        RPCMethod(name, "Alias of \(self.name). \(summary)", parameters, result: result, body)
     }
 }
 
@@ -43,41 +43,45 @@ private func councilMethods(_ context: RPCContext, of family: String) -> [RPCMet
     let block: [Parameter] = [.optional("block", .block)]
     return [
         RPCMethod(
-            "\(family)_getCouncil", "The addresses of the council that seals a height.", block,
+            "\(family)_getCouncil", "Returns the addresses of the council at a block.", block,
             result: "array of addresses or null",
             .asking { arguments, writer throws(RPCError) in
                 let sealers = try await context.sealers(arguments)
                 writer.addressesOrNull(sealers?.council.members.map(\.address))
             }),
         RPCMethod(
-            "\(family)_getCouncilSize", "How many seats the council has.", block, result: "number or null",
+            "\(family)_getCouncilSize", "Returns the number of validators in the council.", block,
+            result: "number or null",
             .asking { arguments, writer throws(RPCError) in
                 let sealers = try await context.sealers(arguments)
                 if let sealers { writer.number(sealers.council.members.count) } else { writer.null() }
             }),
         RPCMethod(
-            "\(family)_getCommittee", "The addresses of the committee that is drawn from the council for a height.",
+            "\(family)_getCommittee",
+            "Returns the addresses of the committee that is drawn from the council for a block.",
             block, result: "array of addresses or null",
             .asking { arguments, writer throws(RPCError) in
                 let sealers = try await context.sealers(arguments)
                 writer.addressesOrNull(sealers?.committee.members.map(\.address))
             }),
         RPCMethod(
-            "\(family)_getCommitteeSize", "How many members the committee of a height has.", block,
+            "\(family)_getCommitteeSize", "Returns the number of validators in the committee of a block.", block,
             result: "number or null",
             .asking { arguments, writer throws(RPCError) in
                 let sealers = try await context.sealers(arguments)
                 if let sealers { writer.number(sealers.committee.members.count) } else { writer.null() }
             }),
         RPCMethod(
-            "\(family)_nodeAddress", "The address of this node's key.", result: "address or null",
+            "\(family)_nodeAddress", "Returns the address of this node's key.", result: "address or null",
             .immediate { _, writer in
                 if let identity = context.identity { writer.hex(identity.address) } else { writer.null() }
             }),
         RPCMethod(
-            "\(family)_rewardbase", "The account that is paid when this node proposes a block.", result: "address",
+            "\(family)_rewardbase", "Returns the account that receives this node's block rewards.", result: "address",
             .asking { _, writer throws(RPCError) in
-                guard let seat = await context.seat() else { throw .server("rewardbase is not set: no seat") }
+                guard let seat = await context.seat() else {
+                    throw .server("rewardbase is not set: this node is not a validator")
+                }
                 writer.hex(seat.rewardAddress)
             }),
     ]
@@ -87,14 +91,14 @@ private func councilMethods(_ context: RPCContext, of family: String) -> [RPCMet
 private func istanbulMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "istanbul_getValidators", "The addresses of the council that seals a height.",
+            "istanbul_getValidators", "Returns the addresses of the council at a block.",
             [.optional("block", .block)], result: "array of addresses or null",
             .asking { arguments, writer throws(RPCError) in
                 let sealers = try await context.sealers(arguments)
                 writer.addressesOrNull(sealers?.council.members.map(\.address))
             }),
         RPCMethod(
-            "istanbul_getValidatorsAtHash", "The addresses of the council that sealed the block with that hash.",
+            "istanbul_getValidatorsAtHash", "Returns the addresses of the council at a block, by block hash.",
             [.required("hash", .hash)], result: "array of addresses or null",
             .asking { arguments, writer throws(RPCError) in
                 guard let height = try context.height(of: .hash(arguments.hash(0))) else {
@@ -104,14 +108,15 @@ private func istanbulMethods(_ context: RPCContext) -> [RPCMethod] {
             }),
         RPCMethod(
             "istanbul_getDemotedValidators",
-            "Members without a say for lack of stake: nobody, since none is asked for.",
+            "Returns the validators demoted for insufficient stake. Always empty: validators are never demoted.",
             [.optional("block", .block)], result: "array of addresses",
             .immediate { _, writer in writer.addresses([]) }),
         RPCMethod(
-            "istanbul_getDemotedValidatorsAtHash", "The same at the block with that hash.", [.required("hash", .hash)],
+            "istanbul_getDemotedValidatorsAtHash", "Same as istanbul_getDemotedValidators, by block hash.",
+            [.required("hash", .hash)],
             result: "array of addresses", .immediate { _, writer in writer.addresses([]) }),
         RPCMethod(
-            "istanbul_getTimeout", "How long the first round of a height may take, in milliseconds.",
+            "istanbul_getTimeout", "Returns the timeout of the first consensus round, in milliseconds.",
             result: "number or null",
             .immediate { _, writer in
                 if let rhythm = context.rhythm {
@@ -128,14 +133,14 @@ private func klaytnAccountMethods(_ context: RPCContext, of family: String) -> [
     let parameters: [Parameter] = [.required("address", .address), .optional("block", .blockOrHash)]
     return [
         RPCMethod(
-            "\(family)_accountCreated", "Whether the state has an account at the address.", parameters,
+            "\(family)_accountCreated", "Returns whether an account exists in the state.", parameters,
             result: "true or false",
             .reading { arguments, writer throws(RPCError) in
                 let height = try context.stateHeight(arguments.blockOrHash(1))
                 writer.bool(try context.account(arguments.address(0), at: height) != nil)
             }),
         RPCMethod(
-            "\(family)_isContractAccount", "Whether the account has code.", parameters, result: "true or false",
+            "\(family)_isContractAccount", "Returns whether an account has code.", parameters, result: "true or false",
             .reading { arguments, writer throws(RPCError) in
                 let height = try context.stateHeight(arguments.blockOrHash(1))
                 writer.bool(try context.account(arguments.address(0), at: height)?.hasCode == true)

@@ -10,7 +10,9 @@ func klaytnRewardMethods(_ context: RPCContext, of family: String) -> [RPCMethod
     let range: [Parameter] = [.required("first", .block), .required("last", .block)]
     return [
         RPCMethod(
-            "\(family)_getRewards", "What a block made and took, and who was paid; the head by default.",
+            "\(family)_getRewards",
+            "Returns the KLAY minted and the fees collected in a block, and their recipients. Defaults to the "
+                + "latest block.",
             [.optional("block", .blockOrHash)], result: "object",
             .reading { arguments, writer throws(RPCError) in
                 guard let block = try context.block(arguments.blockOrHash(0)) else { throw .server("unknown block") }
@@ -18,13 +20,14 @@ func klaytnRewardMethods(_ context: RPCContext, of family: String) -> [RPCMethod
             }),
         RPCMethod(
             "\(family)_getRewardsAccumulated",
-            "The same added up over some blocks, at most \(RewardReport.blocksMax).", range, result: "object",
+            "Returns the rewards summed over a range of up to \(RewardReport.blocksMax.grouped) blocks.", range,
+            result: "object",
             .reading { arguments, writer throws(RPCError) in
                 try context.accumulated(from: try arguments.block(0), to: try arguments.block(1), &writer)
             }),
         RPCMethod(
             "\(family)_getStakingInfo",
-            "What each member of the council has at stake after a block, in whole KLAY; the head by default.",
+            "Returns each validator's stake after a block, in whole KLAY. Defaults to the latest block.",
             [.optional("block", .block)], result: "object",
             .reading { arguments, writer throws(RPCError) in
                 guard let height = try context.height(of: arguments.block(0)) else { throw .server("unknown block") }
@@ -36,7 +39,7 @@ func klaytnRewardMethods(_ context: RPCContext, of family: String) -> [RPCMethod
             : [
                 RPCMethod(
                     "\(family)_getTotalSupply",
-                    "All KLAY there is after a block, and what was made and burnt since the genesis, in peb.",
+                    "Returns the total supply after a block, and the amounts minted and burned since genesis, in peb.",
                     [.optional("block", .blockOrHash)], result: "object",
                     .reading { arguments, writer throws(RPCError) in
                         guard let height = try context.height(of: arguments.blockOrHash(0)) else {
@@ -82,7 +85,9 @@ struct RewardReport {
 
 extension RPCContext {
     private func ownRules() throws(RPCError) -> ChainRules {
-        guard case .own(let chain) = profile.rules else { throw .server("this chain divides no rewards") }
+        guard case .own(let chain) = profile.rules else {
+            throw .server("this chain does not distribute block rewards")
+        }
         return chain.rules
     }
 
@@ -110,7 +115,7 @@ extension RPCContext {
     ) throws(RPCError) -> RewardReport {
         let question = BlockPayments.question(of: proposer, fees: report.fees)
         guard let answer = BlockPayments(answer: try ask(SystemAddress.rewards, question, at: height)) else {
-            throw .server("the rewards of block \(height) cannot be told")
+            throw .server("the rewards of block \(height) are not available")
         }
         var report = report
         (report.minted, report.burnt, report.stakers) = (answer.minted, answer.burnt, answer.toStakers)
@@ -125,9 +130,13 @@ extension RPCContext {
         from first: BlockReference, to last: BlockReference, _ writer: inout JSONWriter
     ) throws(RPCError) {
         guard let low = try height(of: first), let high = try height(of: last) else { throw .server("unknown block") }
-        guard low <= high else { throw .server("the first block, \(low), is above the last, \(high)") }
+        guard low <= high else {
+            throw .server("invalid block range: the first block (\(low)) is after the last (\(high))")
+        }
         guard high - low < RewardReport.blocksMax else {
-            throw .server("\(high - low + 1) blocks; at most \(RewardReport.blocksMax) are added up")
+            throw .server(
+                "block range too large: expected at most \(RewardReport.blocksMax.grouped) blocks, found "
+                    + "\((high - low + 1).grouped)")
         }
         var (sum, times) = (RewardReport.nothing, [UInt64]())
         for height in low...high {
@@ -148,7 +157,9 @@ extension RPCContext {
 
     fileprivate func stakingInfo(at height: Height, _ writer: inout JSONWriter) throws(RPCError) {
         let rules = try ownRules()
-        guard rules.economy != nil else { throw .server("this chain has no stakes: it was made without an economy") }
+        guard rules.economy != nil else {
+            throw .server("this chain has no staking: it was created without an economy")
+        }
         let stakes = try stakes(at: height)
         writer.object { writer in
             writer.name("blockNum")
@@ -176,7 +187,7 @@ extension RPCContext {
 
     fileprivate func totalSupply(at height: Height, _ writer: inout JSONWriter) throws(RPCError) {
         guard try ownRules().economy != nil else {
-            throw .server("this chain keeps no account of its supply: it was made without an economy")
+            throw .server("this chain does not track its total supply: it was created without an economy")
         }
         let supply = try supply(at: height)
         writer.object { writer in

@@ -9,7 +9,7 @@ func klaytnSendingMethods(_ context: RPCContext, of family: String) -> [RPCMetho
     let transaction: [Parameter] = [.required("transaction", .klaytnTransaction)]
     return [
         RPCMethod(
-            "\(family)_signTransaction", "Signs a transaction of any type as its sender, and does not send it.",
+            "\(family)_signTransaction", "Signs a transaction of any type as its sender, without sending it.",
             transaction,
             result: "object: raw, tx",
             .asking { arguments, writer throws(RPCError) in
@@ -20,7 +20,8 @@ func klaytnSendingMethods(_ context: RPCContext, of family: String) -> [RPCMetho
             }),
         RPCMethod(
             "\(family)_sendTransaction",
-            "Fills in what is left open, signs as sender, and as fee payer where the type has one, and sends.",
+            "Fills in missing fields, signs as the sender (and as the fee payer for fee-delegated types), and sends "
+                + "the transaction.",
             transaction,
             result: "transaction hash",
             .asking { arguments, writer throws(RPCError) in
@@ -32,25 +33,26 @@ func klaytnSendingMethods(_ context: RPCContext, of family: String) -> [RPCMetho
                 writer.hex(try await context.send(argument, as: lacksPayer ? [.sender, .feePayer] : [.sender]))
             }),
         RPCMethod(
-            "\(family)_signTransactionAsFeePayer", "Signs a transaction as its fee payer, and does not send it.",
+            "\(family)_signTransactionAsFeePayer", "Signs a transaction as its fee payer, without sending it.",
             transaction,
             result: "object: raw, tx",
             .asking { arguments, writer throws(RPCError) in
                 writer.signed(try await context.signed(context.feeDelegated(arguments), as: [.feePayer]))
             }),
         RPCMethod(
-            "\(family)_sendTransactionAsFeePayer", "Signs as fee payer what its sender has signed, and sends it.",
+            "\(family)_sendTransactionAsFeePayer",
+            "Adds the fee payer's signature to a sender-signed transaction and sends it.",
             transaction,
             result: "transaction hash",
             .asking { arguments, writer throws(RPCError) in
                 let argument = try context.feeDelegated(arguments)
                 guard !argument.transaction.signatures.isEmpty else {
-                    throw .invalidArgument(0, "signatures is required: those of the sender")
+                    throw .invalidArgument(0, "signatures is required: the sender must sign first")
                 }
                 writer.hex(try await context.send(argument, as: [.feePayer]))
             }),
         RPCMethod(
-            "\(family)_estimateGas", "The least gas limit with which a transaction of any type succeeds.",
+            "\(family)_estimateGas", "Returns the lowest gas limit at which a transaction of any type succeeds.",
             callParameters,
             result: "quantity",
             .asking { arguments, writer throws(RPCError) in
@@ -58,7 +60,7 @@ func klaytnSendingMethods(_ context: RPCContext, of family: String) -> [RPCMetho
                 if let gas = try context.klaytnEstimate(arguments) { return writer.quantity(gas) }
                 let request = try arguments.read(0, CallRequest.init)
                 guard request.feePayer == nil else {
-                    throw .invalidArgument(0, "typeInt is required with a feePayer")
+                    throw .invalidArgument(0, "typeInt is required if feePayer is set")
                 }
                 writer.quantity(try context.estimate(context.run(request, arguments)))
             }),
@@ -125,7 +127,7 @@ extension RPCContext {
     {
         var transaction = argument.transaction
         if let open = argument.open.first, !(transaction.signatures + transaction.feePayerSignatures).isEmpty {
-            throw .invalidArgument(0, "\(open) is required: somebody has signed it already")
+            throw .invalidArgument(0, "\(open) is required because the transaction is already signed")
         }
         if argument.open.contains("nonce") { transaction.nonce = try await nextNonce(of: transaction.from) }
         if argument.open.contains("gasPrice") {

@@ -7,39 +7,45 @@ func klaytnTransactionMethods(_ context: RPCContext, of family: String) -> [RPCM
     return [
         RPCMethod(
             "\(family)_getTransactionBySenderTxHash",
-            "The sealed transaction that has this hash without its fee payer's part.",
+            "Returns a sealed transaction by its sender transaction hash, which excludes the fee payer's fields.",
             hash, result: "transaction or null",
             .reading { arguments, writer throws(RPCError) in
                 guard let found = try context.sealed(arguments.hash(0), as: \.senderHash) else { return writer.null() }
                 try writer.sealedTransaction(found)
             }),
         RPCMethod(
-            "\(family)_getTransactionReceiptBySenderTxHash", "What came of it, whoever has paid.", hash,
+            "\(family)_getTransactionReceiptBySenderTxHash",
+            "Returns a receipt by sender transaction hash, regardless of who paid the fee.", hash,
             result: "receipt or null",
             .reading { arguments, writer throws(RPCError) in
                 guard let found = try context.sealed(arguments.hash(0), as: \.senderHash) else { return writer.null() }
-                writer.mayGrow(context.largeAnswers, "ask for the logs of its block by address or topic")
+                writer.mayGrow(context.largeAnswers, "use eth_getLogs on its block and filter by address or topic")
                 try writer.receipt(at: found.index, of: found.block)
             }),
         RPCMethod(
-            "\(family)_isSenderTxHashIndexingEnabled", "Whether transactions are found by that hash: always.",
+            "\(family)_isSenderTxHashIndexingEnabled",
+            "Returns whether transactions are indexed by sender transaction hash. Always true.",
             result: "true",
             .immediate { _, writer in writer.bool(true) }),
         RPCMethod(
-            "\(family)_getDecodedAnchoringTransactionByHash", "What a sealed ChainDataAnchoring says of another chain.",
+            "\(family)_getDecodedAnchoringTransactionByHash",
+            "Decodes the anchoring data of a sealed ChainDataAnchoring transaction.",
             hash,
             result: "JSON or null",
             .reading { arguments, writer throws(RPCError) in
                 guard let found = try context.sealed(arguments.hash(0))?.transaction else { return writer.null() }
                 guard found.klaytn?.fields.type.purpose == .chainDataAnchoring else {
-                    throw .server("invalid transaction type: it is no ChainDataAnchoring")
+                    throw .server("invalid transaction type: expected ChainDataAnchoring")
                 }
-                guard let anchor = Anchor(found.data) else { throw .server("its input is no anchor of a known form") }
+                guard let anchor = Anchor(found.data) else {
+                    throw .server("the transaction's input is not in a known anchoring format")
+                }
                 writer.anchor(anchor)
             }),
         RPCMethod(
             "\(family)_sendRawTransactions",
-            "Gives signed transactions to the pool. Where one is refused, the error has the hashes of the others as its data.",
+            "Submits several signed transactions. If one is rejected, the error's data field contains the hashes of "
+                + "the others.",
             [.required("transactions", .transactions)], result: "array of hashes",
             .asking { arguments, writer throws(RPCError) in
                 writer.array(try await context.submitAll(arguments.required(0))) { $0.hex($1) }
@@ -53,7 +59,7 @@ extension RPCContext {
 
     fileprivate func submitAll(_ argument: JSONValue) async throws(RPCError) -> [Hash32] {
         guard let envelopes = argument.array, envelopes.count <= Self.sentAtOnceMax else {
-            throw .invalidArgument(0, "expected an array of at most \(Self.sentAtOnceMax) transactions")
+            throw .invalidArgument(0, "expected an array of at most \(Self.sentAtOnceMax.grouped) transactions")
         }
         let fates = await submit(envelopes.map { Arguments(values: [$0]) })
         let hashes: [Hash32?] = fates.map { try? $0.get() }

@@ -8,35 +8,39 @@ func subbridgeMethods(_ context: RPCContext) -> [RPCMethod] {
     }
     return [
         RPCMethod(
-            "subbridge_getAnchoring", "Whether this node commits to the blocks of its chain at the parent.",
+            "subbridge_getAnchoring", "Returns whether this node submits checkpoints to the parent chain.",
             result: "true or false", .immediate { _, writer in writer.bool(context.parent?.relayAccount != nil) }),
         RPCMethod(
-            "subbridge_getAnchoringPeriod", "Blocks from one commitment to the next, where no letter waits.",
+            "subbridge_getAnchoringPeriod",
+            "Returns the number of blocks between checkpoints when no cross-chain message is pending.",
             result: "number",
             .immediate { _, writer throws(RPCError) in writer.number(Int(clamping: try context.knownParent().period)) }),
         RPCMethod(
-            "subbridge_getLatestAnchoredBlockNumber", "The last block that this chain has committed to at its parent.",
+            "subbridge_getLatestAnchoredBlockNumber",
+            "Returns the number of the last block checkpointed on the parent chain.",
             result: "number",
             .asking { _, writer throws(RPCError) in
                 let parent = try context.knownParent()
                 do {
                     writer.number(Int(clamping: try await parent.committedHeight()))
                 } catch {
-                    throw .server("the chain above: \(error)")
+                    throw .server("cannot query the parent chain: \(error)")
                 }
             }),
         RPCMethod(
-            "subbridge_getParentOperatorAddr", "The account by which this node pays for what it carries to the parent.",
+            "subbridge_getParentOperatorAddr",
+            "Returns the account that pays for this node's transactions on the parent chain.",
             result: "address or null", relayAccount),
         RPCMethod(
-            "subbridge_getChildOperatorAddr", "The account by which this node pays for what it brings from the parent.",
+            "subbridge_getChildOperatorAddr",
+            "Returns the account that pays for relaying messages from the parent chain to this chain.",
             result: "address or null", relayAccount),
     ]
 }
 
 extension RPCContext {
     fileprivate func knownParent() throws(RPCError) -> any ParentService {
-        guard let parent else { throw .server("this node knows of no chain above its own") }
+        guard let parent else { throw .server("this node has no parent chain configured") }
         return parent
     }
 }

@@ -53,7 +53,9 @@ extension RPCContext {
             try isEarlier(account(address, at: head - distance))
         }
         if let distance { return try blocks.block(at: head - distance + 1) }
-        guard oldest == 0 else { throw .server("that was in block \(oldest) or before, whose states are not known") }
+        guard oldest == 0 else {
+            throw .server("that happened in block \(oldest) or earlier, and the state of those blocks is not available")
+        }
         return nil
     }
 

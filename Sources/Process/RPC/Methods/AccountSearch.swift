@@ -30,7 +30,7 @@ struct AccountSearch {
         (self.address, self.context, self.isForward, self.pageSize) = (address, context, isForward, pageSize)
         let oldest = context.chain.oldestState
         known = oldest...max(oldest, context.chain.headHeight)
-        if oldest > 0 { notice = "nothing is known of what blocks up to \(oldest) did" }
+        if oldest > 0 { notice = "blocks up to \(oldest) were not searched: their history is not available" }
     }
 
     /// - Parameter height: The search begins beside it; with 0 at the end of the chain that it goes away from.
@@ -52,7 +52,7 @@ struct AccountSearch {
             if readsAll, count >= blocksMax || nearTime.isOver {
                 readsAll = false
                 let limit = count >= blocksMax ? "searchBlocksMax" : "searchTimeout"
-                notice = "beyond block \(current) only blocks that changed the account were read (\(limit))"
+                notice = "beyond block \(current), only blocks that changed the account were searched (\(limit))"
             }
             next = readsAll ? neighbour(of: current) : try change(beyond: current)
         }
@@ -62,11 +62,12 @@ struct AccountSearch {
     private mutating func stop(at height: Height, after start: Height) throws(RPCError) {
         guard !Task.isCancelled else { throw .timeout }
         let time = "\(context.limits.searchTimeout.goText) (searchTimeout)"
-        notice = "the search ended at block \(height) after \(time)"
+        notice = "the search timed out at block \(height) after \(time)"
         guard found.isEmpty else { return }
         let further = isForward ? height - 1 : height + 1
         throw .server(
-            "no transaction of \(address) found from block \(start) on in \(time): go on with blockNumber \(further)")
+            "no transaction of \(address) found within \(time), starting at block \(start): continue with "
+                + "blockNumber \(further)")
     }
 
     private func neighbour(of height: Height) -> Height? {
@@ -90,7 +91,7 @@ struct AccountSearch {
         let header = try reading { () throws(ChainReadError) in try context.chain.header(at: height) }
         guard header?.transactionsRoot != Header.emptyTrieRoot else { return [] }
         guard let block = try context.blocks.block(at: height) else {
-            throw .internalError("block \(height) is not there")
+            throw .internalError("block \(height) is missing")
         }
         let (senders, receipts) = (try block.senders(), try block.receipts())
         let mayHaveLogs = block.header.logsBloom.mayContain(address)
@@ -115,7 +116,7 @@ struct AccountSearch {
                 }
             } catch {
                 guard error.code == RPCError.responseTooLarge.code else { throw error }
-                notice = "what contracts did in block \(height) is too much to look through (traceCallsMax)"
+                notice = "block \(height) has too many internal calls to search (traceCallsMax)"
             }
         }
         return places.sorted(by: >).map { SealedTransaction(block: block, index: $0) }

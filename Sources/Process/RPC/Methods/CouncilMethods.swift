@@ -11,7 +11,7 @@ import Validation
 func councilMethods(_ context: RPCContext) -> [RPCMethod] {
     sealMethods(context) + [
         RPCMethod(
-            "council_members", "The council and the committee that seal a height; the next one by default.",
+            "council_members", "Returns the council and the committee for a block. Defaults to the next block.",
             [.optional("block", .block)], result: "object or null",
             .asking { arguments, writer throws(RPCError) in
                 let height = try context.sealedHeight(arguments, 0)
@@ -19,7 +19,8 @@ func councilMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.sealers(sealers, at: height)
             }),
         RPCMethod(
-            "council_proposer", "Who proposes at a height and round; the next height and its round by default.",
+            "council_proposer",
+            "Returns the proposer for a height and round. Defaults to the next height and its current round.",
             [.optional("block", .block), .optional("round", .quantity)], result: "object or null",
             .asking { arguments, writer throws(RPCError) in
                 let height = try context.sealedHeight(arguments, 0)
@@ -36,7 +37,7 @@ func councilMethods(_ context: RPCContext) -> [RPCMethod] {
                 }
             }),
         RPCMethod(
-            "council_contracts", "The contracts that are part of the chain itself: name, address, abi.",
+            "council_contracts", "Returns the name, address and ABI of each native contract.",
             result: "array of objects",
             .immediate { _, writer in
                 guard case .own(let chain) = context.profile.rules else { return writer.array([Int]()) { _, _ in } }
@@ -52,7 +53,8 @@ func councilMethods(_ context: RPCContext) -> [RPCMethod] {
                 }
             }),
         RPCMethod(
-            "council_roundSummary", "What this node saw of the rounds at a height; the next one by default.",
+            "council_roundSummary",
+            "Returns the consensus rounds that this node observed at a height. Defaults to the next height.",
             [.optional("block", .block)], result: "object or null",
             .asking { arguments, writer throws(RPCError) in
                 let height = try context.sealedHeight(arguments, 0)
@@ -66,7 +68,7 @@ func councilMethods(_ context: RPCContext) -> [RPCMethod] {
 private func sealMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "council_certificate", "The seals of a block: who sealed it and who is missing.",
+            "council_certificate", "Returns the commit seals of a block: which validators signed it and which did not.",
             [.required("block", .blockOrHash)], result: "object or null",
             .asking { arguments, writer throws(RPCError) in
                 guard let height = try context.height(of: arguments.blockOrHash(0)) else { return writer.null() }
@@ -76,7 +78,8 @@ private func sealMethods(_ context: RPCContext) -> [RPCMethod] {
             }),
         RPCMethod(
             "council_sealedBlock",
-            "The RLP of a block with its extension and its certificate, as peers are sent it; null for the genesis.",
+            "Returns the RLP of a block with its extension and certificate, as sent to peers. Null for the genesis "
+                + "block.",
             [.required("block", .blockOrHash)], result: "data or null",
             .reading { arguments, writer throws(RPCError) in
                 guard let height = try context.height(of: arguments.blockOrHash(0)),
@@ -87,7 +90,7 @@ private func sealMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.hex(block)
             }),
         RPCMethod(
-            "council_genesis", "The RLP of what the chain began with; null where that is a genesis of Ethereum.",
+            "council_genesis", "Returns the RLP of the chain's genesis. Null if the chain has an Ethereum genesis.",
             result: "data or null",
             .asking { _, writer in
                 guard case .own(let chain) = context.profile.rules else { return writer.null() }
@@ -95,8 +98,8 @@ private func sealMethods(_ context: RPCContext) -> [RPCMethod] {
             }),
         RPCMethod(
             "council_decision",
-            "The RLP of the decision by which the block at that height came about, with its signatures; null where the "
-                + "chain has not gone on from a block of its past before.",
+            "Returns the RLP of the signed recovery record that started the era of a block. Null if the chain was "
+                + "not rolled back before that block.",
             [.required("block", .block)], result: "data or null",
             .asking { arguments, writer throws(RPCError) in
                 let height = try context.sealedHeight(arguments, 0)
@@ -105,7 +108,8 @@ private func sealMethods(_ context: RPCContext) -> [RPCMethod] {
             }),
         RPCMethod(
             "council_history",
-            "The RLP of the sealed headers below a height that changed the council: what a fault bundle carries.",
+            "Returns the RLP of the sealed headers before a block that changed the council, as included in a fault "
+                + "bundle.",
             [.optional("block", .block)], result: "data",
             .asking { arguments, writer throws(RPCError) in
                 let height = try context.sealedHeight(arguments, 0)

@@ -7,7 +7,7 @@ import Primitives
 func debugBlockMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "debug_getBadBlocks", "The last blocks that this node found against the rules, newest first.",
+            "debug_getBadBlocks", "Returns the most recent invalid blocks that this node has seen, newest first.",
             result: "array of objects: block, hash, rlp",
             .asking { _, writer throws(RPCError) in
                 writer.beginArray()
@@ -18,7 +18,7 @@ func debugBlockMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.endArray()
             }),
         RPCMethod(
-            "debug_executionWitness", "What it takes to execute a block without the rest of the state.",
+            "debug_executionWitness", "Returns the witness needed to execute a block without the full state.",
             [.required("block", .blockOrHash)], result: "object: headers, codes, state, keys",
             .reading { arguments, writer throws(RPCError) in
                 try context.witness(arguments.blockOrHash(0), to: &writer)
@@ -31,7 +31,7 @@ func badBlockMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
             "ranger_getBadBlocks",
-            "What is wrong with the last blocks that this node found against the rules, newest first.",
+            "Returns the most recent invalid blocks that this node has seen and why each was rejected, newest first.",
             result: "array of objects: hash, number, reason, proposer, round",
             .asking { _, writer in
                 writer.beginArray()
@@ -53,7 +53,7 @@ extension RPCContext {
         // The parent, and whatever leads from it to the oldest block that code asked for.
         for number in stride(from: height - 1, through: min(witness.oldestBlock ?? height, height - 1), by: -1) {
             guard let header = try reading({ () throws(ChainReadError) in try chain.header(at: number) }) else {
-                throw .internalError("block \(number) is not there")
+                throw .internalError("block \(number) is missing")
             }
             writer.beginObject()
             writer.header(header, hash: header.hash)

@@ -7,19 +7,19 @@ func debugRawMethods(_ context: RPCContext) -> [RPCMethod] {
     let block: [Parameter] = [.required("block", .blockOrHash)]
     return [
         RPCMethod(
-            "debug_getRawHeader", "The encoding of a header, whose Keccak-256 is the block's hash.", block,
+            "debug_getRawHeader", "Returns the RLP of a header. Its Keccak-256 hash is the block hash.", block,
             result: "bytes",
             .reading { arguments, writer throws(RPCError) in
                 writer.hex(try context.existingBlock(arguments, "header").header.rlp)
             }),
         RPCMethod(
-            "debug_getRawBlock", "The encoding of a block: [header, transactions, ommers, withdrawals].", block,
+            "debug_getRawBlock", "Returns the RLP of a block: [header, transactions, ommers, withdrawals].", block,
             result: "bytes",
             .reading { arguments, writer throws(RPCError) in
                 writer.hex(try context.existingBlock(arguments, "block").block.rlp)
             }),
         RPCMethod(
-            "debug_getRawReceipts", "The encodings of a block's receipts, as the receipts root commits to them.", block,
+            "debug_getRawReceipts", "Returns the receipts of a block, encoded as in the receipts trie.", block,
             result: "array of bytes or null",
             .reading { arguments, writer throws(RPCError) in
                 guard let block = try context.block(arguments.blockOrHash(0)) else { return writer.null() }
@@ -31,7 +31,8 @@ func debugRawMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.endArray()
             }),
         RPCMethod(
-            "debug_getRawTransaction", "The encoding of a transaction, sealed or waiting; nothing if there is none.",
+            "debug_getRawTransaction",
+            "Returns the encoding of a sealed or pending transaction. Empty if the transaction is unknown.",
             [.required("hash", .hash)], result: "bytes",
             .asking { arguments, writer throws(RPCError) in
                 writer.hex(try await context.envelope(of: arguments.hash(0)) ?? [])

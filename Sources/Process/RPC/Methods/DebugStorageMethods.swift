@@ -10,7 +10,7 @@ func debugStorageMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
             "debug_storageRangeAt",
-            "What an account stores before a transaction of a block, in the order of the slots' hashes.",
+            "Returns a range of an account's storage before a transaction of a block, ordered by slot hash.",
             [
                 .required("block", .blockOrHash), .required("index", .count), .required("address", .address),
                 .required("start", .data), .required("limit", .count),

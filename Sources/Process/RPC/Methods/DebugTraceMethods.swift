@@ -9,8 +9,9 @@ import Validation
 func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "debug_traceTransaction", "Runs a sealed transaction again and says what it did.",
-            [.required("hash", .hash), .optional("options", .traceOptions)], result: "trace, as its tracer makes it",
+            "debug_traceTransaction", "Re-executes a sealed transaction and returns its trace.",
+            [.required("hash", .hash), .optional("options", .traceOptions)],
+            result: "trace in the format of the selected tracer",
             .reading { arguments, writer throws(RPCError) in
                 let hash = try arguments.hash(0)
                 writer.mayGrow(context.largeAnswers, smallerTrace)
@@ -18,7 +19,7 @@ func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
                 try context.trace(transaction: hash, options, to: &writer)
             }),
         RPCMethod(
-            "debug_traceBlockByNumber", "Runs all transactions of the block at that height again.",
+            "debug_traceBlockByNumber", "Re-executes all transactions of a block, by number, and returns their traces.",
             [.required("block", .block), .optional("options", .traceOptions)],
             result: "array of objects: txHash, result",
             .reading { arguments, writer throws(RPCError) in
@@ -28,7 +29,7 @@ func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
                 try context.trace(context.tracedBlock(reference), options, to: &writer)
             }),
         RPCMethod(
-            "debug_traceBlockByHash", "Runs all transactions of the block with that hash again.",
+            "debug_traceBlockByHash", "Re-executes all transactions of a block, by hash, and returns their traces.",
             [.required("hash", .hash), .optional("options", .traceOptions)],
             result: "array of objects: txHash, result",
             .reading { arguments, writer throws(RPCError) in
@@ -38,9 +39,10 @@ func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
                 try context.trace(context.tracedBlock(reference), options, to: &writer)
             }),
         RPCMethod(
-            "debug_traceCall", "Runs a transaction that nobody sends on the state of a block and says what it does.",
+            "debug_traceCall",
+            "Executes a call on the state of a block, without sending a transaction, and returns its trace.",
             [.required("transaction", .call), .optional("block", .blockOrHash), .optional("options", .traceOptions)],
-            result: "trace, as its tracer makes it",
+            result: "trace in the format of the selected tracer",
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(arguments.blockOrHash(1))
                 writer.mayGrow(context.largeAnswers, smallerTrace)
@@ -51,8 +53,8 @@ func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
 }
 
 private let smallerTrace =
-    "leave out enableMemory and enableReturnData, set disableStack and disableStorage, "
-    + "ask for fewer opcodes with limit, or for calls alone with callTracer"
+    "omit enableMemory and enableReturnData, set disableStack and disableStorage, reduce the number of opcodes with "
+    + "limit, or use callTracer to trace only calls"
 
 extension Height {
     var checkedParent: Height? { self == 0 ? nil : self - 1 }

@@ -48,22 +48,23 @@ private func timeMethods(_ context: RPCContext) -> [RPCMethod] {
     }
     return methods(
         ["evm_increaseTime", "anvil_increaseTime"],
-        "Puts the chain's clock forward by so many seconds, and tells by how many it is ahead then.",
+        "Advances the chain's clock by a number of seconds and returns the total offset.",
         [.required("seconds", .count)], result: "number",
         .asking { arguments, writer throws(RPCError) in
             let seconds = try arguments.read(0, looseQuantity).addingReportingOverflow(try context.secondsAhead())
-            guard !seconds.overflow else { throw .server("that is too far ahead") }
+            guard !seconds.overflow else { throw .server("the time offset is too large") }
             let height = try await context.carryOut([.increaseTime(seconds: seconds.partialValue)])
             writer.number(Int(clamping: try context.clockWord(DevelopmentOrder.aheadSlot, at: height) / 1_000))
         })
         + ordering(
             context, ["evm_setNextBlockTimestamp", "anvil_setNextBlockTimestamp"],
-            "The next block with a transaction has this time, in seconds since 1970; later ones go on from there.",
+            "Sets the timestamp, in Unix seconds, of the next block that contains a transaction. Later blocks "
+                + "continue from that time.",
             [.required("timestamp", .count)]
         ) { arguments throws(RPCError) in .setNextTimestamp(seconds: try arguments.read(0, looseQuantity)) }
         + [
             RPCMethod(
-                "evm_mine", "Makes a block at once, with this time if one is given.",
+                "evm_mine", "Mines a block immediately, optionally with the given timestamp.",
                 [.optional("timestamp", .miningOptions)], result: "text",
                 .asking { arguments, writer throws(RPCError) in
                     let (timestamp, blocks) = try arguments.readOptional(0, miningOptions) ?? (nil, 1)
@@ -73,15 +74,18 @@ private func timeMethods(_ context: RPCContext) -> [RPCMethod] {
                 })
         ]
         + methods(
-            ["hardhat_mine", "anvil_mine"], "Makes so many blocks at once, so many seconds apart.",
+            ["hardhat_mine", "anvil_mine"],
+            "Mines a number of blocks immediately, with the given number of seconds between their timestamps.",
             [.optional("blocks", .count), .optional("secondsBetween", .count)], result: "true", mining)
         + ordering(
             context, ["evm_setAutomine", "anvil_setAutomine"],
-            "Whether a block comes as soon as a transaction waits, and only then. Without, blocks come when they are ordered.",
+            "Turns automine on or off. If on, a block is mined as soon as a transaction is pending, and only then. "
+                + "If off, blocks are mined on request.",
             [.required("automine", .flag)]
         ) { arguments throws(RPCError) in .setRhythm(try arguments.read(0, booleanArgument) ? .onDemand : .byHand) }
         + methods(
-            ["anvil_getAutomine"], "Whether a block comes as soon as a transaction waits, and only then.",
+            ["anvil_getAutomine"],
+            "Returns whether automine is on: a block is mined as soon as a transaction is pending, and only then.",
             result: "boolean",
             .reading { _, writer throws(RPCError) in
                 let rhythm = try context.clockWord(DevelopmentOrder.rhythmSlot, at: context.chain.headHeight)
@@ -89,7 +93,7 @@ private func timeMethods(_ context: RPCContext) -> [RPCMethod] {
             })
         + ordering(
             context, ["evm_setIntervalMining", "anvil_setIntervalMining"],
-            "Milliseconds from one block to the next; 0: blocks come when they are ordered.",
+            "Sets the block interval in milliseconds. With 0, blocks are mined only on request.",
             [.required("milliseconds", .count)]
         ) { arguments throws(RPCError) in
             let milliseconds = try arguments.read(0, looseQuantity)
@@ -100,13 +104,13 @@ private func timeMethods(_ context: RPCContext) -> [RPCMethod] {
 private func stateMethods(_ context: RPCContext) -> [RPCMethod] {
     func names(_ name: String) -> [String] { ["hardhat_\(name)", "anvil_\(name)"] }
     return ordering(
-        context, names("setBalance"), "Sets what an account has, in peb.",
+        context, names("setBalance"), "Sets the balance of an account, in peb.",
         [.required("address", .address), .required("balance", .wideQuantity)]
     ) { arguments throws(RPCError) in
         .setBalance(try arguments.address(0), try arguments.read(1, looseWideQuantity))
     }
         + ordering(
-            context, ["anvil_addBalance"], "Gives an account so much peb more.",
+            context, ["anvil_addBalance"], "Adds to the balance of an account, in peb.",
             [.required("address", .address), .required("amount", .wideQuantity)]
         ) { arguments throws(RPCError) in
             .addBalance(try arguments.address(0), try arguments.read(1, looseWideQuantity))
@@ -118,11 +122,11 @@ private func stateMethods(_ context: RPCContext) -> [RPCMethod] {
             .setNonce(try arguments.address(0), try arguments.read(1, looseQuantity))
         }
         + ordering(
-            context, names("setCode"), "Puts code at an address.",
+            context, names("setCode"), "Sets the code of an account.",
             [.required("address", .address), .required("code", .data)]
         ) { arguments throws(RPCError) in .setCode(try arguments.address(0), try arguments.data(1)) }
         + ordering(
-            context, names("setStorageAt"), "Writes a word into the storage of a contract.",
+            context, names("setStorageAt"), "Sets the value of a storage slot of a contract.",
             [.required("address", .address), .required("slot", .storageKey), .required("value", .storageKey)]
         ) { arguments throws(RPCError) in
             .setStorage(
@@ -135,19 +139,21 @@ private func impersonationMethods(_ context: RPCContext) -> [RPCMethod] {
     func names(_ name: String) -> [String] { ["hardhat_\(name)", "anvil_\(name)"] }
     let address: [Parameter] = [.required("address", .address)]
     return methods(
-        names("impersonateAccount"), "Lets eth_sendTransaction of this node send from this account without its key.",
+        names("impersonateAccount"),
+        "Lets eth_sendTransaction on this node send from an account without its private key.",
         address, result: "true",
         .immediate { arguments, writer throws(RPCError) in
             try context.impersonation.begin(arguments.address(0))
             writer.bool(true)
         })
         + methods(
-            names("stopImpersonatingAccount"), "Ends that.", address, result: "true",
+            names("stopImpersonatingAccount"), "Stops impersonating an account.", address, result: "true",
             .immediate { arguments, writer throws(RPCError) in
                 writer.bool(context.impersonation.end(try arguments.address(0)))
             })
         + methods(
-            ["anvil_autoImpersonateAccount"], "Whether that holds for all accounts.", [.required("enabled", .flag)],
+            ["anvil_autoImpersonateAccount"], "Turns impersonation of all accounts on or off.",
+            [.required("enabled", .flag)],
             result: "null",
             .immediate { arguments, writer throws(RPCError) in
                 context.impersonation.setAll(try arguments.read(0, booleanArgument))
@@ -159,8 +165,8 @@ private func metadataMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
             "hardhat_metadata",
-            "What kind of chain this is: clientVersion, chainId, instanceId, latestBlockNumber, "
-                + "latestBlockHash.", result: "object",
+            "Returns chain metadata: clientVersion, chainId, instanceId, latestBlockNumber, latestBlockHash.",
+            result: "object",
             .reading { _, writer throws(RPCError) in
                 let head = try context.head()
                 writer.object { writer in
@@ -178,7 +184,7 @@ private func metadataMethods(_ context: RPCContext) -> [RPCMethod] {
             }),
         RPCMethod(
             "anvil_nodeInfo",
-            "The chain and its head as anvil tells them: currentBlockNumber, currentBlockTimestamp, "
+            "Returns node information in anvil's format: currentBlockNumber, currentBlockTimestamp, "
                 + "currentBlockHash, hardFork, transactionOrder, environment.", result: "object",
             .reading { _, writer throws(RPCError) in
                 let head = try context.head()
@@ -211,7 +217,7 @@ private func metadataMethods(_ context: RPCContext) -> [RPCMethod] {
 
 /// Clients write these numbers in both ways.
 private func looseQuantity(_ value: JSONValue) throws(ArgumentError) -> UInt64 {
-    guard let number = try looseWideQuantity(value).asUInt64 else { throw ArgumentError("expected less than 2^64") }
+    guard let number = try looseWideQuantity(value).asUInt64 else { throw ArgumentError("expected a value below 2^64") }
     return number
 }
 
@@ -219,7 +225,7 @@ private func looseQuantity(_ value: JSONValue) throws(ArgumentError) -> UInt64 {
 private func looseWideQuantity(_ value: JSONValue) throws(ArgumentError) -> UInt256 {
     if case .number(let digits) = value {
         guard let number = try? UInt256(decimal: digits) else {
-            throw ArgumentError("expected a whole number from 0 to 2^256 - 1, found \(digits)")
+            throw ArgumentError("expected an integer from 0 to 2^256 - 1, found \(digits)")
         }
         return number
     }
@@ -248,7 +254,7 @@ final class Impersonation: Sendable {
             state.accounts.insert(address)
             return true
         }
-        guard isKept else { throw .server("too many impersonated accounts: at most \(Self.accountsMax)") }
+        guard isKept else { throw .server("too many impersonated accounts: the limit is \(Self.accountsMax.grouped)") }
     }
 
     func end(_ address: Address) -> Bool { state.withLock { $0.accounts.remove(address) != nil } }
@@ -325,7 +331,7 @@ extension RPCContext {
             }
             throw RPCError(code: refusal.code, message: refusal.message)
         }
-        throw .internalError("no order was sent")
+        throw .internalError("no cheat code transaction was sent")
     }
 
     private func inclusion(of hash: Hash32) async throws(RPCError) -> Height {
@@ -345,14 +351,14 @@ extension RPCContext {
     private func refusal(of place: TransactionLocation, in block: LoadedBlock) throws(RPCError) -> RPCError {
         var replay = try replay(before: SealedTransaction(block: block, index: place.index))
         let call = try replay.stage.calls(of: replay.message(place.index), limits)
-        return .server(RevertReason(call.output).map { "\($0)" } ?? "the chain refused that")
+        return .server(RevertReason(call.output).map { "\($0)" } ?? "the chain rejected the cheat code")
     }
 
     private func pause(since start: ContinuousClock.Instant, for what: String) async throws(RPCError) {
         guard ContinuousClock.now - start < Self.orderPatience, !Task.isCancelled else {
             throw .server(
-                "\(what) did not come within \(Self.orderPatience): does the council work? The order still waits, and is "
-                    + "carried out once blocks come")
+                "timed out after \(Self.orderPatience.goText) waiting for \(what): check that the chain is live. The "
+                    + "cheat code is still pending and takes effect when block production resumes")
         }
         // It fails only where this task is cancelled, which the next turn tells.
         try? await Task.sleep(for: Self.orderInterval)

@@ -3,10 +3,11 @@
 /// - Parameter table: All other rows.
 func discoveryMethods(_ context: RPCContext, documenting table: [RPCMethod]) -> [RPCMethod] {
     let modules = MethodDescription(
-        name: "rpc_modules", summary: "The families of methods, each with its version.", parameters: [],
-        result: "object of texts")
+        name: "rpc_modules", summary: "Returns the available method namespaces and their versions.", parameters: [],
+        result: "object of strings")
     let discover = MethodDescription(
-        name: "rpc.discover", summary: "This document: every method with its parameters and result (OpenRPC 1.3).",
+        name: "rpc.discover",
+        summary: "Returns the OpenRPC 1.3 document that describes every method with its parameters and result.",
         parameters: [], result: "object")
     let methods = (table.map(\.description) + [modules, discover]).sorted { $0.name < $1.name }
     let families = Set(methods.map { $0.name.prefix { $0 != "_" && $0 != "." } }).sorted()
@@ -27,7 +28,7 @@ private func openRPC(_ methods: [MethodDescription], version: String) -> JSONVal
         "openrpc": "1.3.2",
         "info": [
             "title": "Firetower JSON-RPC", "version": .string(version),
-            "description": "Ethereum's methods, Klaytn's names for them, and those of the council and its rangers.",
+            "description": "The Ethereum JSON-RPC API, its Klaytn aliases, and methods for the council and rangers.",
         ],
         "methods": .array(methods.map(\.openRPC)),
         "components": [

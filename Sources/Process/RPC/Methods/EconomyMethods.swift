@@ -10,7 +10,7 @@ func economyMethods(_ context: RPCContext, _ economy: EconomyRules) -> [RPCMetho
     [
         RPCMethod(
             "economy_status",
-            "The epoch, all KLAY there is, and what each member has at stake and in its account, in peb.",
+            "Returns the current epoch, the total supply, and each validator's stake and balance, in peb.",
             result: "object",
             .reading { _, writer throws(RPCError) in
                 let height = context.chain.headHeight
@@ -44,7 +44,8 @@ func economyMethods(_ context: RPCContext, _ economy: EconomyRules) -> [RPCMetho
             }),
         RPCMethod(
             "economy_contributions",
-            "Whom an epoch has paid, for what, and how much in peb; the last one that is over by default.",
+            "Returns the rewards paid for an epoch: recipients, reasons and amounts in peb. Defaults to the last "
+                + "completed epoch.",
             [.optional("epoch", .quantity)], result: "object or null",
             .reading { arguments, writer throws(RPCError) in
                 let next = context.chain.headHeight / economy.epochLength

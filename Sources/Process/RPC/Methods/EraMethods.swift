@@ -24,9 +24,9 @@ func eraMethods(_ context: RPCContext, _ eras: any EraService) -> [RPCMethod] {
         }
     }
     let (taking, going) = (
-        "Remembers this moment of the whole network, for evm_revert.",
-        "Takes the whole network back to a moment of evm_snapshot, as often as you like: blocks since then are left out, "
-            + "and transactions that wait are forgotten. False where that block is not in the chain any more."
+        "Takes a snapshot of the whole network and returns its id for evm_revert.",
+        "Rolls the whole network back to a snapshot, discarding later blocks and pending transactions. A snapshot "
+            + "can be reused. Returns false if its block is no longer in the chain."
     )
     let id: [Parameter] = [.required("snapshot", .wideQuantity)]
     return [
@@ -35,7 +35,7 @@ func eraMethods(_ context: RPCContext, _ eras: any EraService) -> [RPCMethod] {
         RPCMethod("evm_revert", going, id, result: "true or false", revert),
         RPCMethod("anvil_revert", going, id, result: "true or false", revert),
         RPCMethod(
-            "debug_setHead", "Takes the whole network back to the block at that height.",
+            "debug_setHead", "Rolls the whole network back to the given block.",
             [.required("block", .block)], result: "null",
             .asking { arguments, writer throws(RPCError) in
                 guard let head = try context.block(arguments.block(0)) else { throw context.noBlock }
@@ -45,8 +45,9 @@ func eraMethods(_ context: RPCContext, _ eras: any EraService) -> [RPCMethod] {
             }),
         RPCMethod(
             "testnet_goOn",
-            "Lets the whole network go on from a block of the past: {block, without?, keepTransactions?}. Members in "
-                + "without lose their seats; keepTransactions puts what the left blocks held back into the pool.",
+            "Rolls the whole network back to a block and resumes from there: {block, without?, keepTransactions?}. "
+                + "Validators listed in without are removed from the council. keepTransactions returns the "
+                + "transactions of the discarded blocks to the pool.",
             [.required("order", .continuation)], result: "object: era, height, hash",
             .asking { arguments, writer throws(RPCError) in
                 switch await eras.goOn(by: try context.order(arguments)) {
@@ -98,7 +99,7 @@ private final class Serial: Sendable {
 }
 
 extension RPCContext {
-    fileprivate var noBlock: RPCError { .server("there is no such block; the latest is \(chain.headHeight)") }
+    fileprivate var noBlock: RPCError { .server("block not found: the latest block is \(chain.headHeight)") }
 
     /// The hash of the block at which `snapshot` was taken; nil where another one is there.
     fileprivate func block(of snapshot: ChainMoment) throws(RPCError) -> Hash32? {

@@ -13,18 +13,20 @@ func ethAccountMethods(_ context: RPCContext) -> [RPCMethod] {
     let typedParameters: [Parameter] = [.required("address", .address), .required("data", .typedData)]
     return [
         RPCMethod(
-            "eth_accounts", "The development accounts that this node signs for; none outside test networks.",
+            "eth_accounts",
+            "Returns the development accounts that this node can sign for. Empty outside test networks.",
             result: "array of addresses",
             .immediate { _, writer in writer.addresses(context.accounts.addresses) }),
         RPCMethod(
-            "eth_sign", "Signs a text with a development account (EIP-191).",
+            "eth_sign", "Signs a message with a development account (EIP-191).",
             [.required("address", .address), .required("message", .data)], result: "65 bytes",
             .reading { arguments, writer throws(RPCError) in
                 let key = try context.accounts.key(of: arguments.address(0))
                 writer.hex(key.signPersonal(try arguments.data(1)))
             }),
         RPCMethod(
-            "personal_sign", "Signs a text with a development account (EIP-191), as wallets do.",
+            "personal_sign",
+            "Signs a message with a development account (EIP-191), with the parameter order that wallets use.",
             [.required("message", .data), .required("address", .address), .optional("password", .text)],
             result: "65 bytes",
             .reading { arguments, writer throws(RPCError) in
@@ -32,19 +34,20 @@ func ethAccountMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.hex(key.signPersonal(try arguments.data(0)))
             }),
         RPCMethod(
-            "eth_signTypedData_v4", "Signs a structured message with a development account (EIP-712).",
+            "eth_signTypedData_v4", "Signs typed structured data with a development account (EIP-712).",
             typedParameters, result: "65 bytes", typedData),
         RPCMethod(
-            "eth_signTypedData", "eth_signTypedData_v4 by the name that some libraries call.", typedParameters,
+            "eth_signTypedData", "Alias of eth_signTypedData_v4.", typedParameters,
             result: "65 bytes", typedData),
         RPCMethod(
-            "eth_signTransaction", "Signs a transaction with a development account and does not send it.",
+            "eth_signTransaction", "Signs a transaction with a development account, without sending it.",
             [.required("transaction", .call)], result: "signed transaction",
             .asking { arguments, writer throws(RPCError) in
                 try await context.signTransaction(arguments, &writer)
             }),
         RPCMethod(
-            "eth_sendTransaction", "Fills in what is left open, signs with a development account, and sends.",
+            "eth_sendTransaction",
+            "Fills in missing fields, signs the transaction with a development account, and sends it.",
             [.required("transaction", .call)], result: "transaction hash",
             .asking { arguments, writer throws(RPCError) in
                 writer.hex(try await context.sendTransaction(arguments))

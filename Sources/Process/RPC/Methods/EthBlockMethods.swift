@@ -6,7 +6,7 @@ import Primitives
 func ethBlockMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_getBlockByNumber", "The block at that height.",
+            "eth_getBlockByNumber", "Returns a block by number.",
             [.required("block", .block), .optional("hydrated", .flag)], result: "block or null",
             .asking { arguments, writer throws(RPCError) in
                 let hydrated = try arguments.flag(1) ?? false
@@ -21,14 +21,14 @@ func ethBlockMethods(_ context: RPCContext) -> [RPCMethod] {
                 try writer.pendingBlock(after: head, baseFee: context.nextBaseFee(after: head.header))
             }),
         RPCMethod(
-            "eth_getBlockByHash", "The block with that hash.",
+            "eth_getBlockByHash", "Returns a block by hash.",
             [.required("hash", .hash), .optional("hydrated", .flag)], result: "block or null",
             .reading { arguments, writer throws(RPCError) in
                 let hydrated = try arguments.flag(1) ?? false
                 try writer.blockOrNull(context.block(.hash(arguments.hash(0))), hydrated: hydrated)
             }),
         RPCMethod(
-            "eth_getHeaderByNumber", "The header of the block at that height.", [.required("block", .block)],
+            "eth_getHeaderByNumber", "Returns a block header by number.", [.required("block", .block)],
             result: "header or null",
             .asking { arguments, writer throws(RPCError) in
                 let reference = try arguments.block(0)
@@ -38,13 +38,13 @@ func ethBlockMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.headerObject(try await context.pendingBlock()?.header ?? next, hash: nil)
             }),
         RPCMethod(
-            "eth_getHeaderByHash", "The header of the block with that hash.", [.required("hash", .hash)],
+            "eth_getHeaderByHash", "Returns a block header by hash.", [.required("hash", .hash)],
             result: "header or null",
             .reading { arguments, writer throws(RPCError) in
                 try writer.headerOrNull(context.block(.hash(arguments.hash(0))))
             }),
         RPCMethod(
-            "eth_getBlockTransactionCountByNumber", "How many transactions the block at that height has.",
+            "eth_getBlockTransactionCountByNumber", "Returns the number of transactions in a block, by block number.",
             [.required("block", .block)], result: "quantity or null",
             .asking { arguments, writer throws(RPCError) in
                 let reference = try arguments.block(0)
@@ -52,18 +52,18 @@ func ethBlockMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.quantity(try await context.pendingBlock()?.block.transactions.count ?? 0)
             }),
         RPCMethod(
-            "eth_getBlockTransactionCountByHash", "How many transactions the block with that hash has.",
+            "eth_getBlockTransactionCountByHash", "Returns the number of transactions in a block, by block hash.",
             [.required("hash", .hash)], result: "quantity or null",
             .reading { arguments, writer throws(RPCError) in
                 try writer.transactionCount(context.block(.hash(arguments.hash(0))))
             }),
         RPCMethod(
-            "eth_getBlockReceipts", "The receipts of all transactions of a block.",
+            "eth_getBlockReceipts", "Returns the receipts of all transactions in a block.",
             [.required("block", .blockOrHash)], result: "array of receipts or null",
             .asking { arguments, writer throws(RPCError) in
                 let reference = try arguments.blockOrHash(0)
                 guard let block = try await context.at(reference).block(reference) else { return writer.null() }
-                writer.mayGrow(context.largeAnswers, "ask for one receipt at a time with eth_getTransactionReceipt")
+                writer.mayGrow(context.largeAnswers, "request one receipt at a time with eth_getTransactionReceipt")
                 try writer.receipts(of: block)
             }),
     ]

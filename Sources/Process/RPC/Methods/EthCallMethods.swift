@@ -14,7 +14,7 @@ let callParameters: [Parameter] = [
 func ethCallMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_call", "Runs a transaction on the state of a block without sending it.", callParameters,
+            "eth_call", "Executes a call on the state of a block, without sending a transaction.", callParameters,
             result: "bytes",
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(arguments.blockOrHash(1))
@@ -24,7 +24,7 @@ func ethCallMethods(_ context: RPCContext) -> [RPCMethod] {
                     try answering(context.limits, "") { () throws(CallError) in try run.answer(gas: gas) })
             }),
         RPCMethod(
-            "eth_estimateGas", "The least gas limit with which a transaction succeeds.", callParameters,
+            "eth_estimateGas", "Returns the lowest gas limit at which a transaction succeeds.", callParameters,
             result: "quantity",
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(arguments.blockOrHash(1))
@@ -32,7 +32,7 @@ func ethCallMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.quantity(try context.estimate(context.run(arguments)))
             }),
         RPCMethod(
-            "eth_createAccessList", "The access list that makes a transaction cheapest to foresee (EIP-2930).",
+            "eth_createAccessList", "Returns an access list for a transaction and the gas used with it (EIP-2930).",
             Array(callParameters.prefix(3)), result: "object: accessList, gasUsed, error if it fails",
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(arguments.blockOrHash(1))

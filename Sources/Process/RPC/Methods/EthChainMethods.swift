@@ -6,13 +6,13 @@ import Primitives
 func ethChainMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_chainId", "The chain id that transactions are signed for (EIP-695).", result: "quantity",
+            "eth_chainId", "Returns the chain id used to sign transactions (EIP-695).", result: "quantity",
             .immediate { _, writer in writer.quantity(context.profile.chainID) }),
         RPCMethod(
-            "eth_blockNumber", "The height of the last sealed block.", result: "quantity",
+            "eth_blockNumber", "Returns the number of the latest sealed block.", result: "quantity",
             .immediate { _, writer in writer.quantity(context.chain.headHeight) }),
         RPCMethod(
-            "eth_syncing", "How far this node is behind, or false.", result: "object or false",
+            "eth_syncing", "Returns the sync progress, or false if the node is not syncing.", result: "object or false",
             .asking { _, writer in
                 guard let report = await context.node.syncing() else { return writer.bool(false) }
                 writer.sync(report)

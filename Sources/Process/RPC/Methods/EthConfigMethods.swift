@@ -8,11 +8,11 @@ import Primitives
 func ethConfigMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_config", "The rules of this fork, the next and the last one that is planned (EIP-7910).",
+            "eth_config", "Returns the configuration of the current, next and last scheduled forks (EIP-7910).",
             result: "object",
             .reading { _, writer throws(RPCError) in
                 let genesis = try reading { () throws(ChainReadError) in try context.chain.hash(ofBlockAt: 0) }
-                guard let genesis else { throw .internalError("the genesis is not there") }
+                guard let genesis else { throw .internalError("the genesis block is missing") }
                 let plan = context.profile.forkPlan(at: try context.head().header, genesis: genesis)
                 writer.object { writer in
                     writer.name("current")
@@ -24,7 +24,8 @@ func ethConfigMethods(_ context: RPCContext) -> [RPCMethod] {
                 }
             }),
         RPCMethod(
-            "eth_capabilities", "How far back this node can answer, by kind of question.", result: "object",
+            "eth_capabilities", "Returns how much history this node can serve, for each kind of data.",
+            result: "object",
             .reading { _, writer throws(RPCError) in
                 let head = try context.head()
                 writer.object { writer in

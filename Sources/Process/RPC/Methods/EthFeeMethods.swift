@@ -7,23 +7,25 @@ import Primitives
 func ethFeeMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_gasPrice", "The suggested tip, and the base fee of the head or of the next block: the higher.",
+            "eth_gasPrice",
+            "Returns the suggested priority fee plus the base fee of the latest or the next block, whichever is "
+                + "higher.",
             result: "quantity", .reading { _, writer throws(RPCError) in writer.quantity(try context.gasPrice()) }),
         RPCMethod(
-            "eth_maxPriorityFeePerGas", "The suggested tip.", result: "quantity",
+            "eth_maxPriorityFeePerGas", "Returns the suggested priority fee (tip).", result: "quantity",
             .reading { _, writer throws(RPCError) in try writer.quantity(context.tips.suggestion(context)) }),
         RPCMethod(
-            "eth_baseFee", "The base fee of the next block.", result: "quantity",
+            "eth_baseFee", "Returns the base fee of the next block.", result: "quantity",
             .reading { _, writer throws(RPCError) in
                 try writer.quantity(context.nextBaseFee(after: try context.head().header))
             }),
         RPCMethod(
-            "eth_blobBaseFee", "What one blob gas costs in the head (EIP-4844).", result: "quantity",
+            "eth_blobBaseFee", "Returns the blob base fee of the latest block (EIP-4844).", result: "quantity",
             .reading { _, writer throws(RPCError) in
                 writer.quantity(context.profile.blobBaseFee(of: try context.head().header))
             }),
         RPCMethod(
-            "eth_feeHistory", "Base fees, fullness and tips of past blocks (EIP-1559).",
+            "eth_feeHistory", "Returns the base fees, gas used ratios and priority fees of past blocks (EIP-1559).",
             [
                 .required("blockCount", .quantity), .required("newestBlock", .block),
                 .optional("percentiles", .percentiles),
@@ -52,7 +54,7 @@ extension RPCContext {
         for height in heights {
             // Not the blocks: a thousand full ones take seconds.
             guard let header = try reading({ () throws(ChainReadError) in try chain.header(at: height) }) else {
-                throw .internalError("block \(height) is not there")
+                throw .internalError("block \(height) is missing")
             }
             headers.append(header)
         }
@@ -102,7 +104,7 @@ extension RPCContext {
         var rewards: [[UInt256]] = []
         for height in heights {
             guard let block = try blocks.block(at: height) else {
-                throw .internalError("block \(height) is not there")
+                throw .internalError("block \(height) is missing")
             }
             rewards.append(try self.rewards(of: block, at: percentiles))
         }

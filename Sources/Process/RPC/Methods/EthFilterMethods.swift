@@ -7,7 +7,7 @@ func ethFilterMethods(_ context: RPCContext) -> [RPCMethod] {
     let id: [Parameter] = [.required("filterId", .wideQuantity)]
     return [
         RPCMethod(
-            "eth_newFilter", "Installs a filter of logs; it expires when nobody asks for it.",
+            "eth_newFilter", "Creates a log filter. The filter expires if it is not polled.",
             [.required("filter", .logFilter)], result: "filter id",
             .immediate { arguments, writer throws(RPCError) in
                 let filter = try arguments.read(0, LogFilter.init)
@@ -17,13 +17,13 @@ func ethFilterMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.quantity(try context.filters.install(subject, of: arguments.caller))
             }),
         RPCMethod(
-            "eth_newBlockFilter", "Installs a filter of sealed blocks.", result: "filter id",
+            "eth_newBlockFilter", "Creates a filter for new blocks.", result: "filter id",
             .immediate { arguments, writer throws(RPCError) in
                 let subject = FilterBook.Subject.blocks(next: context.chain.headHeight + 1)
                 writer.quantity(try context.filters.install(subject, of: arguments.caller))
             }),
         RPCMethod(
-            "eth_newPendingTransactionFilter", "Installs a filter of transactions that wait in the pool and could run.",
+            "eth_newPendingTransactionFilter", "Creates a filter for new executable transactions in the pool.",
             [.optional("hydrated", .flag)], result: "filter id",
             .immediate { arguments, writer throws(RPCError) in
                 let hydrated = try arguments.flag(0) ?? false
@@ -35,13 +35,14 @@ func ethFilterMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.bool(context.filters.uninstall(try arguments.read(0, wideQuantityArgument)))
             }),
         RPCMethod(
-            "eth_getFilterChanges", "What is new since the filter was asked before: hashes, transactions or logs.", id,
+            "eth_getFilterChanges",
+            "Returns the hashes, transactions or logs that are new since the filter was last polled.", id,
             result: "array of hashes, transactions or logs",
             .asking { arguments, writer throws(RPCError) in
                 try await context.changes(of: arguments.read(0, wideQuantityArgument), &writer)
             }),
         RPCMethod(
-            "eth_getFilterLogs", "All logs that match a filter of logs.", id, result: "array of logs",
+            "eth_getFilterLogs", "Returns all logs that match a log filter.", id, result: "array of logs",
             .reading { arguments, writer throws(RPCError) in
                 let filter = try context.filters.logFilter(try arguments.read(0, wideQuantityArgument))
                 try context.logs(of: filter, to: &writer)
@@ -82,7 +83,7 @@ extension RPCContext {
         writer.beginArray()
         for height in heights {
             let found = try reading { () throws(ChainReadError) in try chain.hash(ofBlockAt: height) }
-            guard let hash = found else { throw .internalError("block \(height) is not there") }
+            guard let hash = found else { throw .internalError("block \(height) is missing") }
             writer.hex(hash)
         }
         writer.endArray()

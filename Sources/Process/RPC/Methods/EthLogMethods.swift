@@ -7,7 +7,7 @@ import Primitives
 func ethLogMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_getLogs", "The logs of a block or a range of blocks that match a filter.",
+            "eth_getLogs", "Returns the logs in a block or block range that match a filter.",
             [.required("filter", .logFilter)], result: "array of logs",
             .reading { arguments, writer throws(RPCError) in
                 try context.logs(of: arguments.read(0, LogFilter.init), to: &writer)
@@ -35,7 +35,7 @@ extension RPCContext {
         }
         let first = heights.lowerBound
         let isOneBlock = heights.count == 1
-        if isOneBlock { writer.mayGrow(largeAnswers, "name addresses or topics") }
+        if isOneBlock { writer.mayGrow(largeAnswers, "filter by address or topic") }
         writer.beginArray()
         let rest = try logs(
             of: filter, from: LogPlace(height: first), through: heights.upperBound,
@@ -65,9 +65,9 @@ extension RPCContext {
             // Whoever waited for the answer has been told that it does not come.
             guard !Task.isCancelled else { throw .timeout }
             let header = try reading { () throws(ChainReadError) in try chain.header(at: height) }
-            guard let header else { throw .internalError("block \(height) is not there") }
+            guard let header else { throw .internalError("block \(height) is missing") }
             guard filter.mayMatch(header.logsBloom), header.logsBloom != .empty else { continue }
-            guard let block = try blocks.block(at: height) else { throw .internalError("block \(height) is not there") }
+            guard let block = try blocks.block(at: height) else { throw .internalError("block \(height) is missing") }
             let inclusion = Inclusion(block)
             var logIndex = 0
             for (index, receipt) in try block.receipts().enumerated() {

@@ -6,20 +6,22 @@ import Primitives
 func ethRawTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_getRawTransactionByHash", "The envelope of the transaction with that hash, sealed or waiting.",
+            "eth_getRawTransactionByHash", "Returns the encoding of a sealed or pending transaction, by hash.",
             [.required("hash", .hash)], result: "bytes",
             .asking { arguments, writer throws(RPCError) in
                 writer.hex(try await context.envelope(of: arguments.hash(0)) ?? [])
             }),
         RPCMethod(
-            "eth_getRawTransactionByBlockHashAndIndex", "The envelope at that place of the block with that hash.",
+            "eth_getRawTransactionByBlockHashAndIndex",
+            "Returns the encoding of a transaction, by block hash and index.",
             [.required("hash", .hash), .required("index", .quantity)], result: "bytes",
             .reading { arguments, writer throws(RPCError) in
                 let index = try arguments.quantity(1)
                 writer.hex(try context.block(.hash(arguments.hash(0)))?.envelope(at: index) ?? [])
             }),
         RPCMethod(
-            "eth_getRawTransactionByBlockNumberAndIndex", "The envelope at that place of the block at that height.",
+            "eth_getRawTransactionByBlockNumberAndIndex",
+            "Returns the encoding of a transaction, by block number and index.",
             [.required("block", .block), .required("index", .quantity)], result: "bytes",
             .reading { arguments, writer throws(RPCError) in
                 let index = try arguments.quantity(1)

@@ -6,45 +6,45 @@ import Primitives
 func ethSealingMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_protocolVersion", "The version of the protocol that nodes talk with each other.",
+            "eth_protocolVersion", "Returns the version of the peer-to-peer protocol.",
             result: "quantity or null",
             .immediate { _, writer in
                 if let identity = context.identity { writer.quantity(identity.protocolVersion) } else { writer.null() }
             }),
         RPCMethod(
-            "eth_coinbase", "The account that is paid when this node proposes a block.", result: "address",
+            "eth_coinbase", "Returns the account that receives this node's block rewards.", result: "address",
             .asking { _, writer throws(RPCError) in
                 guard let seat = await context.seat() else { throw .server("etherbase must be explicitly specified") }
                 writer.hex(seat.rewardAddress)
             }),
         RPCMethod(
-            "eth_mining", "Whether this node has a seat in the council, and so takes its turns to propose.",
+            "eth_mining", "Returns whether this node is a validator and therefore proposes blocks.",
             result: "true or false",
             .asking { _, writer in writer.bool(await context.seat() != nil) }),
         RPCMethod(
-            "eth_hashrate", "Always zero: nothing is mined.", result: "quantity",
+            "eth_hashrate", "Returns zero: there is no proof of work.", result: "quantity",
             .immediate { _, writer in writer.quantity(0) }),
         RPCMethod(
-            "eth_getUncleCountByBlockHash", "How many uncles the block with that hash has.",
+            "eth_getUncleCountByBlockHash", "Returns the number of uncles in a block, by block hash.",
             [.required("hash", .hash)], result: "quantity or null",
             .reading { arguments, writer throws(RPCError) in
                 try writer.uncleCount(context.block(.hash(arguments.hash(0))))
             }),
         RPCMethod(
-            "eth_getUncleCountByBlockNumber", "How many uncles the block at that height has.",
+            "eth_getUncleCountByBlockNumber", "Returns the number of uncles in a block, by block number.",
             [.required("block", .block)], result: "quantity or null",
             .reading { arguments, writer throws(RPCError) in
                 try writer.uncleCount(context.block(arguments.block(0)))
             }),
         RPCMethod(
-            "eth_getUncleByBlockHashAndIndex", "The uncle at that place of the block with that hash.",
+            "eth_getUncleByBlockHashAndIndex", "Returns an uncle by block hash and index.",
             [.required("hash", .hash), .required("index", .quantity)], result: "header or null",
             .reading { arguments, writer throws(RPCError) in
                 let index = try arguments.quantity(1)
                 try writer.uncle(at: index, of: context.block(.hash(arguments.hash(0))))
             }),
         RPCMethod(
-            "eth_getUncleByBlockNumberAndIndex", "The uncle at that place of the block at that height.",
+            "eth_getUncleByBlockNumberAndIndex", "Returns an uncle by block number and index.",
             [.required("block", .block), .required("index", .quantity)], result: "header or null",
             .reading { arguments, writer throws(RPCError) in
                 let index = try arguments.quantity(1)

@@ -5,7 +5,7 @@ import Primitives
 func ethSimulationMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_simulateV1", "Runs blocks of transactions on the state of a block without sending them.",
+            "eth_simulateV1", "Simulates blocks of transactions on the state of a block, without sending them.",
             [.required("payload", .simulation), .optional("block", .blockOrHash)],
             result: "array of blocks with calls",
             .reading { arguments, writer throws(RPCError) in
@@ -23,7 +23,7 @@ func ethSimulationMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.endArray()
             }),
         RPCMethod(
-            "eth_fillTransaction", "Names nonce, gas and fees where a transaction does not, ready to be signed.",
+            "eth_fillTransaction", "Fills in the missing nonce, gas and fees of a transaction and returns it unsigned.",
             [.required("transaction", .call)], result: "object: raw, tx",
             .asking { arguments, writer throws(RPCError) in
                 let filled = try await context.filled(arguments.read(0, CallArgument.init))

@@ -7,7 +7,7 @@ import Primitives
 func ethStateMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_getBalance", "The balance of an account, in peb.",
+            "eth_getBalance", "Returns the balance of an account, in peb.",
             [.required("address", .address), .optional("block", .blockOrHash)], result: "quantity",
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(arguments.blockOrHash(1))
@@ -15,7 +15,8 @@ func ethStateMethods(_ context: RPCContext) -> [RPCMethod] {
             }
         ).recalling { context.knownAccount($0)?.balance },
         RPCMethod(
-            "eth_getTransactionCount", "The nonce of an account; with pending, after what waits in the pool.",
+            "eth_getTransactionCount",
+            "Returns the nonce of an account. With the pending tag, transactions in the pool are included.",
             [.required("address", .address), .optional("block", .blockOrHash)], result: "quantity",
             .asking { arguments, writer throws(RPCError) in
                 guard try arguments.blockOrHash(1) == .pending else {
@@ -25,14 +26,14 @@ func ethStateMethods(_ context: RPCContext) -> [RPCMethod] {
             }
         ).recalling { context.knownAccount($0).map { UInt256($0.nonce) } },
         RPCMethod(
-            "eth_getCode", "The code of an account.",
+            "eth_getCode", "Returns the code of an account.",
             [.required("address", .address), .optional("block", .blockOrHash)], result: "bytes",
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(arguments.blockOrHash(1))
                 writer.hex(try context.code(of: context.account(arguments)))
             }),
         RPCMethod(
-            "eth_getStorageAt", "The word in a storage slot of an account.",
+            "eth_getStorageAt", "Returns the value of a storage slot of an account.",
             [.required("address", .address), .required("key", .storageKey), .optional("block", .blockOrHash)],
             result: "32 bytes",
             .asking { arguments, writer throws(RPCError) in
@@ -47,11 +48,13 @@ func ethStateMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.hex(word.hash)
             }),
         RPCMethod(
-            "eth_getStorageValues", "The words in storage slots of several accounts.",
-            [.required("requests", .storageRequests), .optional("block", .blockOrHash)], result: "object of 32 bytes",
+            "eth_getStorageValues", "Returns the values of storage slots of several accounts.",
+            [.required("requests", .storageRequests), .optional("block", .blockOrHash)],
+            result: "object of 32-byte values",
             .reading { arguments, writer throws(RPCError) in try context.storageValues(arguments, &writer) }),
         RPCMethod(
-            "eth_getProof", "Merkle proof of an account and its slots against the state root (EIP-1186).",
+            "eth_getProof",
+            "Returns the Merkle proof of an account and its storage slots against the state root (EIP-1186).",
             [.required("address", .address), .required("keys", .storageKeys), .optional("block", .blockOrHash)],
             result: "proof",
             .reading { arguments, writer throws(RPCError) in try context.proof(arguments, &writer) }),
@@ -149,7 +152,7 @@ extension RPCContext {
         let proof = try reading { () throws(ChainReadError) in
             try chain.proof(of: address, slots: slots.map(\.slot), at: height)
         }
-        guard proof.slots.count == slots.count else { throw .internalError("a slot has no proof") }
+        guard proof.slots.count == slots.count else { throw .internalError("the proof of a storage slot is missing") }
         writer.beginObject()
         writer.name("address")
         writer.hex(address)

@@ -8,16 +8,16 @@ func ethSyncSendMethods(_ context: RPCContext) -> [RPCMethod] {
     return [
         RPCMethod(
             "eth_sendRawTransactionSync",
-            "Gives a signed transaction to the pool and waits for its receipt, for so many milliseconds at most.",
+            "Submits a signed transaction and waits for its receipt. The timeout is in milliseconds.",
             [.required("transaction", .data), .optional("timeout", .milliseconds)], result: "receipt",
             .asking { arguments, writer throws(RPCError) in
                 let limit = context.limits.synchronousSendTimeout
                 let timeout = try arguments.readOptional(1, millisecondsArgument).map { min($0, limit) } ?? limit
-                guard room.enter() else { throw .server("too many calls wait for their receipts, try again") }
+                guard room.enter() else { throw .server("too many calls are waiting for receipts; try again") }
                 defer { room.leave() }
                 let envelope = Arguments(values: [try arguments.required(0)])
                 guard let sent = await context.submit([envelope]).first else {
-                    throw .internalError("no answer from the pool")
+                    throw .internalError("the transaction pool did not respond")
                 }
                 try await context.awaitReceipt(of: sent.get(), for: timeout, &writer)
             })
@@ -48,12 +48,12 @@ private final class Room: Sendable {
 private func millisecondsArgument(_ value: JSONValue) throws(ArgumentError) -> Duration {
     let count: UInt64
     if let number = value.int64 {
-        guard number > 0 else { throw ArgumentError("expected milliseconds above zero") }
+        guard number > 0 else { throw ArgumentError("expected a positive number of milliseconds") }
         count = UInt64(number)
     } else {
         count = try quantityArgument(value)
     }
-    guard count > 0 else { throw ArgumentError("expected milliseconds above zero") }
+    guard count > 0 else { throw ArgumentError("expected a positive number of milliseconds") }
     return .milliseconds(Int64(clamping: count))
 }
 
@@ -82,7 +82,7 @@ extension RPCContext {
         guard try !receipt(of: hash, to: &writer) else { return }
         throw RPCError(
             code: 4,
-            message: "The transaction was added to the transaction pool but wasn't processed within \(timeout).",
+            message: "The transaction was added to the transaction pool but wasn't processed within \(timeout.goText).",
             data: .string(hash.hex))
     }
 }

@@ -8,18 +8,18 @@ import Validation
 func ethTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "eth_sendRawTransaction", "Gives a signed transaction to the pool.",
+            "eth_sendRawTransaction", "Submits a signed transaction to the transaction pool.",
             [.required("transaction", .data)], result: "transaction hash",
             .together { calls in await context.submit(calls) }),
         RPCMethod(
-            "eth_getTransactionByHash", "The transaction with that hash, sealed or waiting.",
+            "eth_getTransactionByHash", "Returns a sealed or pending transaction by hash.",
             [.required("hash", .hash)], result: "transaction or null",
             .asking { arguments, writer throws(RPCError) in
                 let hash = try arguments.hash(0)
                 if try await !context.knownTransaction(hash, to: &writer) { writer.null() }
             }),
         RPCMethod(
-            "eth_getTransactionByBlockNumberAndIndex", "The transaction at that place of the block at that height.",
+            "eth_getTransactionByBlockNumberAndIndex", "Returns a transaction by block number and index.",
             [.required("block", .block), .required("index", .quantity)], result: "transaction or null",
             .asking { arguments, writer throws(RPCError) in
                 let index = try arguments.quantity(1)
@@ -34,17 +34,17 @@ func ethTransactionMethods(_ context: RPCContext) -> [RPCMethod] {
                     pending.block.transactions[place], sender: try pending.senders()[place], in: nil, at: nil)
             }),
         RPCMethod(
-            "eth_getTransactionByBlockHashAndIndex", "The transaction at that place of the block with that hash.",
+            "eth_getTransactionByBlockHashAndIndex", "Returns a transaction by block hash and index.",
             [.required("hash", .hash), .required("index", .quantity)], result: "transaction or null",
             .reading { arguments, writer throws(RPCError) in
                 let index = try arguments.quantity(1)
                 try writer.transaction(at: index, of: context.block(.hash(arguments.hash(0))))
             }),
         RPCMethod(
-            "eth_getTransactionReceipt", "What came of a sealed transaction.",
+            "eth_getTransactionReceipt", "Returns the receipt of a sealed transaction.",
             [.required("hash", .hash)], result: "receipt or null",
             .reading { arguments, writer throws(RPCError) in
-                writer.mayGrow(context.largeAnswers, "ask for the logs of its block by address or topic")
+                writer.mayGrow(context.largeAnswers, "use eth_getLogs on its block and filter by address or topic")
                 if try !context.receipt(of: arguments.hash(0), to: &writer) { writer.null() }
             }),
     ]
@@ -87,7 +87,7 @@ extension RPCContext {
         guard let location, visible(location.height) != nil, let block = try blocks.block(at: location.height)
         else { return nil }
         guard block.block.transactions.indices.contains(location.index) else {
-            throw .internalError("transaction \(hash) is not where the index says")
+            throw .internalError("transaction \(hash) is missing from its indexed location")
         }
         guard name(block.block.transactions[location.index]) == hash else { return nil }
         return SealedTransaction(block: block, index: location.index)
@@ -140,7 +140,9 @@ extension RPCContext {
         var next = fates.makeIterator()
         return decoded.map { transaction in
             if case .failure(let error) = transaction { return .failure(error) }
-            guard let fate = next.next() else { return .failure(.internalError("no answer from the pool")) }
+            guard let fate = next.next() else {
+                return .failure(.internalError("the transaction pool did not respond"))
+            }
             return fate.mapError { RPCError(code: $0.code, message: $0.message) }
         }
     }

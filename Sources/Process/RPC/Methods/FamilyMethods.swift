@@ -9,8 +9,8 @@ func familyMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
             "council_parent",
-            "The chain above this one, a node there that this one asks, how many letters have left for it and come from it, "
-                + "and what is wrong between the two; null where there is none above.",
+            "Returns the parent chain, the parent node that this node uses, the number of cross-chain messages sent "
+                + "and received, and any problem between the two chains. Null if there is no parent chain.",
             result: "object or null",
             .reading { _, writer throws(RPCError) in
                 guard case .own(let chain) = context.profile.rules, let parent = chain.rules.parent else {
@@ -29,9 +29,9 @@ func familyMethods(_ context: RPCContext) -> [RPCMethod] {
             }),
         RPCMethod(
             "council_children",
-            "The chains below this one: to which block each has committed and which is final, how many letters have left for it "
-                + "and come from it, what it has at stake and what is kept for its people, in peb. Where somebody has asked for "
-                + "a block, also which is missing, and until which block here it can be shown.",
+            "Returns each child chain's last checkpointed and finalized blocks, the number of cross-chain messages "
+                + "sent and received, and its bond and user deposits in peb. If a block has been demanded, also "
+                + "returns the missing block and the deadline for publishing it, as a height of this chain.",
             result: "array of objects",
             .asking { _, writer throws(RPCError) in
                 guard case .own(let chain) = context.profile.rules, chain.rules.canHaveChildren else {
@@ -67,7 +67,7 @@ extension RPCContext {
     ) throws(RPCError) -> (sent: UInt64, received: UInt64, held: UInt256) {
         let lane = try ask(SystemAddress.mailbox, MailboxCall.lane(to: neighbour), at: height)
         guard let counts = MailboxCall.counts(in: lane) else {
-            throw .server("the mailbox does not tell of chain \(neighbour)")
+            throw .server("the mailbox contract returned no data for chain \(neighbour)")
         }
         return counts
     }
@@ -78,7 +78,7 @@ extension RPCContext {
         }
         let counts = try letters(to: id, at: height)
         guard let standing = RegistryCall.standing(in: try registry(RegistryCall.child(id))) else {
-            throw .server("the registry does not tell of chain \(id)")
+            throw .server("the registry contract returned no data for chain \(id)")
         }
         return ChildReport(
             chainID: id, standing: standing,

@@ -13,8 +13,8 @@ func governanceMethods(_ context: RPCContext) -> [RPCMethod] {
     motionMethods(context) + [
         RPCMethod(
             "istanbul_propose",
-            "Votes that a node gets a seat in the council, or loses it. Who proposes a new one first names the account that "
-                + "is paid for its blocks.",
+            "Votes to add a validator to the council or to remove one. The first vote for a new validator must give "
+                + "its reward address.",
             [.required("node", .address), .required("joins", .flag), .optional("rewardAddress", .address)],
             result: "null",
             .asking { arguments, writer throws(RPCError) in
@@ -26,7 +26,7 @@ func governanceMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.null()
             }),
         RPCMethod(
-            "istanbul_discard", "Takes back what this node's member has proposed about a node.",
+            "istanbul_discard", "Withdraws this validator's vote to add or remove a node.",
             [.required("node", .address)], result: "null",
             .asking { arguments, writer throws(RPCError) in
                 let node = try arguments.address(0)
@@ -37,7 +37,7 @@ func governanceMethods(_ context: RPCContext) -> [RPCMethod] {
             }),
         RPCMethod(
             "governance_vote",
-            "Votes for a parameter of the chain, or for who comes or goes, and answers the transaction's hash.",
+            "Votes to change a chain parameter or the council's membership. Returns the transaction hash.",
             [.required("name", .text), .required("value", .parameterValue), .optional("height", .quantity)],
             result: "transaction hash",
             .asking { arguments, writer throws(RPCError) in
@@ -55,23 +55,24 @@ private func motionMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
             "istanbul_candidates",
-            "By node, what this node's member has proposed and the council has not decided: true for a seat.",
-            result: "object of true or false",
+            "Returns this validator's open membership votes by node: true to add, false to remove.",
+            result: "object of booleans",
             .reading { _, writer throws(RPCError) in
                 let seats = try context.ownMotions().compactMap(\.decision.seat)
                 writer.value(.object(JSONObject(seats.map { JSONObject.Member($0.node.hex, .bool($0.joins)) })))
             }),
         RPCMethod(
-            "governance_votes", "All that the council votes on now, and who agrees.", result: "array of objects",
+            "governance_votes", "Returns all open proposals and the validators that voted for each.",
+            result: "array of objects",
             .reading { _, writer throws(RPCError) in writer.motions(try context.motions()) }),
         RPCMethod(
-            "governance_myVotes", "What this node's member has voted for and the council has not decided.",
+            "governance_myVotes", "Returns the open proposals that this validator has voted for.",
             result: "array of objects",
             .reading { _, writer throws(RPCError) in writer.motions(try context.ownMotions()) }),
     ]
         + ["governance", "klay", "kaia"].map { family in
             RPCMethod(
-                "\(family)_getParams", "The parameters of the chain at a height; the head by default.",
+                "\(family)_getParams", "Returns the chain parameters at a block. Defaults to the latest block.",
                 [.optional("block", .block)], result: "object",
                 .reading { arguments, writer throws(RPCError) in
                     let height = try context.height(of: arguments.blockOrHash(0)) ?? context.chain.headHeight
@@ -85,7 +86,7 @@ private func motionMethods(_ context: RPCContext) -> [RPCMethod] {
 extension RPCContext {
     private func requireMotions() throws(RPCError) {
         guard case .own(let chain) = profile.rules, chain.rules.hasParameterVotes else {
-            throw .server("this chain was made before its council could vote on that")
+            throw .server("this chain was created with older rules that do not support this vote")
         }
     }
 
@@ -125,14 +126,14 @@ extension RPCContext {
 
     /// Sends the vote of this node's member.
     fileprivate func vote(for decision: CouncilDecision, agrees: Bool) async throws(RPCError) -> Hash32 {
-        guard let node = identity?.address else { throw .server("this node has no seat in the council") }
+        guard let node = identity?.address else { throw .server("this node is not a validator") }
         guard let voter = try seats().first(where: { $0.node == node })?.voter else {
-            throw .server("this node has no seat in the council")
+            throw .server("this node is not a validator")
         }
         guard let key = accounts.voterKey(of: voter) else {
             throw .server(
-                "this node does not have the key of \(voter), which votes for it: send the vote from there to the council's "
-                    + "contract, \(SystemAddress.council)")
+                "this node does not have the private key of its voting account \(voter): send the vote from that "
+                    + "account to the council contract at \(SystemAddress.council)")
         }
         let request = CallRequest(
             from: voter, to: SystemAddress.council, data: decision.vote(agrees: agrees), gas: Self.voteGas)
@@ -150,14 +151,14 @@ extension RPCContext {
         for case .add(let key, let known) in try motions().map(\.decision)
         where key.address == node && known == reward ?? known { return .add(key, rewardAddress: known) }
         guard let peer = await self.node.peers().first(where: { $0.node == node }), let key = peer.publicKey else {
-            throw .server("no node \(node) is connected to this one, and nobody has proposed it yet")
+            throw .server("unknown node \(node): it is not connected to this node and has not been proposed yet")
         }
         guard let reward else {
             throw .server(
                 try seats().contains { $0.node == node }
-                    ? "\(node) is a member already"
-                    : "nobody has proposed \(node) yet: name the account that is paid for its blocks as well, as third "
-                        + "parameter of istanbul_propose")
+                    ? "\(node) is already a validator"
+                    : "\(node) has not been proposed yet: pass its reward address as the third parameter of "
+                        + "istanbul_propose")
         }
         return .add(key, rewardAddress: reward)
     }
@@ -167,15 +168,15 @@ extension RPCContext {
     ) async throws(RPCError) -> CouncilDecision {
         let (adds, removes) = ("governance.addvalidator", "governance.removevalidator")
         if [adds, removes].contains(name.lowercased()) {
-            guard let node = try? Address(hex: value) else { throw .server("\(value) is no address") }
+            guard let node = try? Address(hex: value) else { throw .server("expected an address, found \(value)") }
             return try await decision(on: node, joins: name.lowercased() == adds, paying: nil)
         }
         guard let parameter = ChainParameter(name: name) else {
             let names = (ChainParameter.allCases.map(\.name) + [adds, removes]).joined(separator: ", ")
-            throw .server("the council votes on no \(name); it does on \(names)")
+            throw .server("unknown parameter \(name): expected one of \(names)")
         }
         guard let values = parameter.values(named: value) else {
-            throw .server("\(parameter.name) is \(parameter.meaning); \(value) is not")
+            throw .server("invalid value \(value) for \(parameter.name) (\(parameter.meaning))")
         }
         return .set(parameter, values, from: height)
     }
@@ -184,7 +185,7 @@ extension RPCContext {
 /// "0x0f", 15, "15" or "34/54/12", as text.
 private func parameterArgument(_ value: JSONValue) throws(ArgumentError) -> String {
     if case .number(let digits) = value { return digits }
-    guard let text = value.string else { throw ArgumentError("expected a text or a number, found \(value.kind)") }
+    guard let text = value.string else { throw ArgumentError("expected a string or a number, found \(value.kind)") }
     // An address stays what it is.
     guard text.hasPrefix("0x"), text.count < 42, let number = try? UInt256(hex: text) else { return text }
     return number.description

@@ -7,19 +7,19 @@ import Primitives
 func netMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "web3_clientVersion", "Name and version of this node.", result: "text",
+            "web3_clientVersion", "Returns the client name and version.", result: "text",
             .immediate { _, writer in writer.string(context.clientVersion) }),
         RPCMethod(
-            "web3_sha3", "Keccak-256 of the data.", [.required("data", .data)], result: "32 bytes",
+            "web3_sha3", "Returns the Keccak-256 hash of the data.", [.required("data", .data)], result: "32 bytes",
             .reading { arguments, writer throws(RPCError) in writer.hex(keccak256(try arguments.data(0))) }),
         RPCMethod(
-            "net_version", "The chain id as a decimal text.", result: "text",
+            "net_version", "Returns the chain id as a decimal string.", result: "text",
             .immediate { _, writer in writer.string(String(context.profile.chainID)) }),
         RPCMethod(
-            "net_listening", "Whether this node accepts connections.", result: "true",
+            "net_listening", "Returns whether this node accepts peer connections.", result: "true",
             .immediate { _, writer in writer.bool(true) }),
         RPCMethod(
-            "net_peerCount", "How many nodes are connected to this one.", result: "quantity",
+            "net_peerCount", "Returns the number of connected peers.", result: "quantity",
             .asking { _, writer in writer.quantity(await context.node.peers().count) }),
     ]
 }

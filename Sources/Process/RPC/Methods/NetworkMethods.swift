@@ -6,8 +6,8 @@ import Primitives
 func networkMethods(_ network: any NetworkService, commanding isCommanding: Bool) -> [RPCMethod] {
     let state = RPCMethod(
         "testnet_network",
-        "The nodes of this test network (name, role, address, account, url, process: running, paused, stopped or null), the "
-            + "links that are disturbed, and whether testnet_command works.",
+        "Returns the nodes of this test network (name, role, address, account, url, and process: running, paused, "
+            + "stopped or null), the links with injected failures, and whether testnet_command is available.",
         result: "object",
         .asking { _, writer in
             let nodes = await network.nodes()
@@ -24,8 +24,8 @@ func networkMethods(_ network: any NetworkService, commanding isCommanding: Bool
         })
     let command = RPCMethod(
         "testnet_command",
-        "Does what `firetower` does with these words: inject, partition, delay, heal, pause, resume, kill, stop or "
-            + "start, with their arguments. exitCode is null where it takes longer than a request may.",
+        "Runs a `firetower` command with its arguments: inject, partition, delay, heal, pause, resume, kill, stop or "
+            + "start. exitCode is null if the command is still running when the request times out.",
         [.required("words", .words)], result: "object: exitCode, text",
         .asking { arguments, writer throws(RPCError) in
             switch await network.run(try arguments.read(0, commandWords)) {
@@ -54,17 +54,19 @@ private let wordsMax = 256
 
 private func commandWords(_ value: JSONValue) throws(ArgumentError) -> [String] {
     guard let items = value.array else { throw ArgumentError("expected an array, found \(value.kind)") }
-    guard (1...wordsMax).contains(items.count) else { throw ArgumentError("expected 1 to \(wordsMax) words") }
+    guard (1...wordsMax).contains(items.count) else {
+        throw ArgumentError("expected an array of 1 to \(wordsMax) strings")
+    }
     var words: [String] = []
     for item in items {
-        guard let word = item.string else { throw ArgumentError("expected a text, found \(item.kind)") }
+        guard let word = item.string else { throw ArgumentError("expected a string, found \(item.kind)") }
         guard !word.hasPrefix("-") || options.contains(word) else {
-            throw ArgumentError("of the options only \(options.joined(separator: ", ")) are taken")
+            throw ArgumentError("unsupported option: expected one of \(options.joined(separator: ", "))")
         }
         words.append(word)
     }
     guard commands.contains(words[0]) else {
-        throw ArgumentError("the first word must be one of \(commands.joined(separator: ", "))")
+        throw ArgumentError("the command must be one of \(commands.joined(separator: ", "))")
     }
     return words
 }

@@ -7,13 +7,13 @@ import Primitives
 func otterscanMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "erigon_getHeaderByNumber", "As eth_getHeaderByNumber; Otterscan asks for it before anything else.",
+            "erigon_getHeaderByNumber", "Alias of eth_getHeaderByNumber. Otterscan calls it first when it connects.",
             [.required("block", .looseBlock)], result: "header or null",
             .reading { arguments, writer throws(RPCError) in
                 try writer.headerOrNull(context.block(arguments.looseBlock(0)))
             }),
         RPCMethod(
-            "ots_getApiLevel", "Which level of Otterscan's methods this node has: 8.", result: "number",
+            "ots_getApiLevel", "Returns the supported Otterscan API level: 8.", result: "number",
             .immediate { _, writer in writer.number(8) }),
     ] + blockMethods(context) + transactionMethods(context) + accountMethods(context)
 }
@@ -21,19 +21,20 @@ func otterscanMethods(_ context: RPCContext) -> [RPCMethod] {
 private func blockMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "ots_getBlockDetails", "A block without its transactions, what it made, and what they paid.",
+            "ots_getBlockDetails", "Returns a block without its transactions, with its issuance and total fees.",
             [.required("block", .looseBlock)], result: "object or null",
             .reading { arguments, writer throws(RPCError) in
                 try context.details(of: context.block(arguments.looseBlock(0)), to: &writer)
             }),
         RPCMethod(
-            "ots_getBlockDetailsByHash", "The same of the block with that hash.", [.required("hash", .hash)],
+            "ots_getBlockDetailsByHash", "Same as ots_getBlockDetails, by block hash.", [.required("hash", .hash)],
             result: "object or null",
             .reading { arguments, writer throws(RPCError) in
                 try context.details(of: context.block(.hash(arguments.hash(0))), to: &writer)
             }),
         RPCMethod(
-            "ots_getBlockTransactions", "A page of a block's transactions and receipts; page 0 has the last ones.",
+            "ots_getBlockTransactions",
+            "Returns a page of a block's transactions and receipts. Page 0 contains the last transactions.",
             [.required("block", .looseBlock), .required("page", .count), .required("pageSize", .count)],
             result: "object or null",
             .reading { arguments, writer throws(RPCError) in
@@ -48,7 +49,8 @@ private func transactionMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
             "ots_getInternalOperations",
-            "What contracts sent, created and destroyed in a transaction, but for what was reverted.",
+            "Returns the internal transfers, contract creations and self-destructs of a transaction, excluding "
+                + "reverted ones.",
             [.required("hash", .hash)], result: "array of objects: type, from, to, value",
             .reading { arguments, writer throws(RPCError) in
                 let call = try context.outermostCall(of: context.tracedTransaction(arguments.hash(0)))
@@ -57,7 +59,7 @@ private func transactionMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.endArray()
             }),
         RPCMethod(
-            "ots_getTransactionError", "The bytes that a transaction reverted with; none where it did not.",
+            "ots_getTransactionError", "Returns the revert data of a transaction. Empty if it did not revert.",
             [.required("hash", .hash)], result: "bytes",
             .reading { arguments, writer throws(RPCError) in
                 let found = try context.tracedTransaction(arguments.hash(0))
@@ -66,11 +68,12 @@ private func transactionMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.hex(call.status == .reverted ? call.output : [])
             }),
         RPCMethod(
-            "ots_traceTransaction", "The calls of a transaction in their order, each with its depth.",
+            "ots_traceTransaction", "Returns the calls made by a transaction, in order, each with its depth.",
             [.required("hash", .hash)], result: "array of objects: type, depth, from, to, value, input, output",
             .reading { arguments, writer throws(RPCError) in
                 let found = try context.tracedTransaction(arguments.hash(0))
-                writer.mayGrow(context.largeAnswers, "ask for the outermost call alone with debug_traceTransaction")
+                writer.mayGrow(
+                    context.largeAnswers, "use debug_traceTransaction with onlyTopCall to get only the top-level call")
                 let call = try context.outermostCall(of: found)
                 writer.beginArray()
                 try writer.otterscanCall(call, depth: 0, context.profile.fork(of: found.block.header))
@@ -82,7 +85,7 @@ private func transactionMethods(_ context: RPCContext) -> [RPCMethod] {
 private func accountMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "ots_hasCode", "Whether an account has code.",
+            "ots_hasCode", "Returns whether an account has code.",
             [.required("address", .address), .optional("block", .looseBlock)], result: "true or false",
             .reading { arguments, writer throws(RPCError) in
                 let height = try context.stateHeight(arguments.looseBlock(1))
@@ -90,12 +93,14 @@ private func accountMethods(_ context: RPCContext) -> [RPCMethod] {
             }),
         searchMethod(
             "ots_searchTransactionsBefore",
-            "The last transactions of an account below a height, or of all where it is 0; newest first.", context),
+            "Returns a page of an account's transactions before a block, newest first. Block 0 means the end of the "
+                + "chain.", context),
         searchMethod(
-            "ots_searchTransactionsAfter", "The first transactions of an account above a height; newest first.",
+            "ots_searchTransactionsAfter", "Returns a page of an account's transactions after a block, newest first.",
             context, isForward: true),
         RPCMethod(
-            "ots_getTransactionBySenderAndNonce", "The sealed transaction of an account with that nonce.",
+            "ots_getTransactionBySenderAndNonce",
+            "Returns the hash of the sealed transaction with the given sender and nonce.",
             [.required("sender", .address), .required("nonce", .count)], result: "transaction hash or null",
             .reading { arguments, writer throws(RPCError) in
                 let nonce = UInt64(try arguments.read(1, countArgument))
@@ -103,7 +108,7 @@ private func accountMethods(_ context: RPCContext) -> [RPCMethod] {
                 if let hash { writer.hex(hash) } else { writer.null() }
             }),
         RPCMethod(
-            "ots_getContractCreator", "Who created a contract, and in which transaction.",
+            "ots_getContractCreator", "Returns the creator of a contract and the transaction that created it.",
             [.required("address", .address)], result: "object or null",
             .reading { arguments, writer throws(RPCError) in
                 guard let found = try context.creation(of: arguments.address(0)) else { return writer.null() }
@@ -132,8 +137,8 @@ extension Arguments {
     fileprivate func pageSize(_ index: Int, _ limits: RPCLimits) throws(RPCError) -> Int {
         let size = try read(index, countArgument)
         guard (1...limits.pageTransactionsMax).contains(size) else {
-            let allowed = "1 to \(limits.pageTransactionsMax) transactions (pageTransactionsMax)"
-            throw .invalidArgument(index, "a page has \(allowed), not \(size)")
+            let allowed = "1 to \(limits.pageTransactionsMax.grouped) transactions (pageTransactionsMax)"
+            throw .invalidArgument(index, "invalid page size: expected \(allowed), found \(size.grouped)")
         }
         return size
     }

@@ -10,7 +10,7 @@ import Validation
 func rangerMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "ranger_getFaults", "The faults that are proven, oldest first.",
+            "ranger_getFaults", "Returns the proven faults, oldest first.",
             [.optional("start", .quantity), .optional("limit", .quantity)], result: "array of faults",
             .asking { arguments, writer throws(RPCError) in
                 let (start, limit) = try context.listed(arguments)
@@ -24,7 +24,8 @@ func rangerMethods(_ context: RPCContext) -> [RPCMethod] {
             }),
         RPCMethod(
             "ranger_getFault",
-            "One fault with its proof, and as evidence the file by which anybody can check it who knows the genesis.",
+            "Returns a fault with its proof. The evidence field is a file that anyone can verify with the genesis "
+                + "file.",
             [.required("id", .hash)], result: "fault or null",
             .asking { arguments, writer throws(RPCError) in
                 guard let found = await context.node.fault(try arguments.hash(0)) else { return writer.null() }
@@ -32,7 +33,8 @@ func rangerMethods(_ context: RPCContext) -> [RPCMethod] {
             }),
         RPCMethod(
             "ranger_findings",
-            "What does not agree on a network that this node follows from outside, oldest first; null on other nodes.",
+            "Returns the discrepancies found on an external network that this node follows, oldest first. Null on "
+                + "other nodes.",
             [.optional("start", .quantity), .optional("limit", .quantity)], result: "array of findings or null",
             .asking { arguments, writer throws(RPCError) in
                 let (start, limit) = try context.listed(arguments)
@@ -47,7 +49,7 @@ func rangerMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.endArray()
             }),
         RPCMethod(
-            "ranger_verdict", "What this node found when it executed a block.",
+            "ranger_verdict", "Returns this node's verdict from re-executing a block.",
             [.required("block", .blockOrHash)], result: "object or null",
             .asking { arguments, writer throws(RPCError) in
                 // Also above the head: a ranger follows headers past a block that it refused.
@@ -58,7 +60,7 @@ func rangerMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.verdict(await context.node.verdict(at: height))
             }),
         RPCMethod(
-            "ranger_status", "How far this node has checked the chain.", result: "object",
+            "ranger_status", "Returns how far this node has validated the chain.", result: "object",
             .asking { _, writer in
                 writer.ranger(await context.node.rangerStatus(), await context.node.watchReport())
             }),

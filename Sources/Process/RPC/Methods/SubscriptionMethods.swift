@@ -4,7 +4,7 @@ import Primitives
 func subscriptionMethods(_ context: RPCContext) -> [RPCMethod] {
     ethSubscriptionMethods(context, of: "eth") + [
         RPCMethod(
-            "ranger_subscribe", "Tells of proven faults, or of this node's verdicts, over WebSocket.",
+            "ranger_subscribe", "Subscribes to proven faults or to this node's verdicts (WebSocket only).",
             [.required("subscription", .rangerSubscription)], result: "subscription id",
             .subscribing { arguments, caller, writer throws(RPCError) in
                 let topic: Topic =
@@ -17,7 +17,7 @@ func subscriptionMethods(_ context: RPCContext) -> [RPCMethod] {
             }),
         RPCMethod(
             "council_subscribe",
-            "Tells how each round of the council ended, or of each vote as this node hears it, over WebSocket.",
+            "Subscribes to the results of consensus rounds or to votes as this node receives them (WebSocket only).",
             [.required("subscription", .councilSubscription)], result: "subscription id",
             .subscribing { arguments, caller, writer throws(RPCError) in
                 let topic: Topic =
@@ -36,7 +36,7 @@ func subscriptionMethods(_ context: RPCContext) -> [RPCMethod] {
 func ethSubscriptionMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
     [
         RPCMethod(
-            "\(family)_subscribe", "Tells of new heads, matching logs or transactions, over WebSocket.",
+            "\(family)_subscribe", "Subscribes to new heads, matching logs or pending transactions (WebSocket only).",
             [.required("subscription", .subscription), .optional("options", .subscriptionOptions)],
             result: "subscription id",
             .subscribing { arguments, caller, writer throws(RPCError) in
@@ -49,7 +49,7 @@ func ethSubscriptionMethods(_ context: RPCContext, of family: String) -> [RPCMet
 
 private func unsubscribe(_ name: String) -> RPCMethod {
     RPCMethod(
-        name, "Ends a subscription of this connection.", [.required("id", .quantity)], result: "true",
+        name, "Cancels a subscription of this connection.", [.required("id", .quantity)], result: "true",
         .subscribing { arguments, caller, writer throws(RPCError) in
             try caller.unsubscribe(try arguments.read(0, wideQuantityArgument))
             writer.bool(true)
@@ -65,11 +65,14 @@ private func ethTopic(_ arguments: Arguments, of family: String, limits: RPCLimi
         guard arguments[1] != nil else { return .logs(try arguments.logFilterOfAll()) }
         let filter = try arguments.read(1, LogFilter.init)
         // What is told is new whatever the range says; Go's clients say 0 to latest where nobody asked for a range.
-        if case .block = filter.span { throw .invalidArgument(1, "a subscription tells of new logs: no block hash") }
+        if case .block = filter.span {
+            throw .invalidArgument(1, "blockHash is not allowed: a subscription reports only new logs")
+        }
         try filter.checkRange()
         let wanted = filter.topics.reduce(filter.addresses.count) { $0 + $1.count }
         guard wanted <= limits.subscriptionFilterMax else {
-            throw .invalidArgument(1, "exceed max addresses and topics together: \(limits.subscriptionFilterMax)")
+            throw .invalidArgument(
+                1, "too many addresses and topics: the limit is \(limits.subscriptionFilterMax.grouped) in total")
         }
         return .logs(filter)
     case let name: throw .unknownSubscription(name, in: family)
@@ -83,6 +86,6 @@ extension Arguments {
 }
 
 func textArgument(_ value: JSONValue) throws(ArgumentError) -> String {
-    guard let text = value.string else { throw ArgumentError("expected a text, found \(value.kind)") }
+    guard let text = value.string else { throw ArgumentError("expected a string, found \(value.kind)") }
     return text
 }

@@ -11,7 +11,9 @@ import Validation
 func testingMethods(_ context: RPCContext, under rules: EthereumRules) -> [RPCMethod] {
     [
         RPCMethod(
-            "testing_buildBlockV1", "Builds a block of the given transactions after a block, as an execution payload.",
+            "testing_buildBlockV1",
+            "Builds a block from the given transactions on top of a parent block and returns it as an execution "
+                + "payload.",
             [
                 .required("parentBlockHash", .hash), .required("payloadAttributes", .payloadAttributes),
                 .optional("transactions", .transactions), .optional("extraData", .data),
@@ -82,7 +84,7 @@ extension RPCContext {
         let limit = parent.header.gasLimit
         let phase = rules.phase(at: attributes.timestamp)
         guard phase.activation <= attributes.timestamp, phase.fork >= .cancun else {
-            throw .server("blocks are built from Cancun on")
+            throw .server("building blocks requires the Cancun fork or later")
         }
         var header = EthereumHeader(
             parentHash: parent.hash, stateRoot: .zero, number: parent.header.number + 1,

@@ -4,7 +4,7 @@ import Primitives
 func testnetMethods(_ context: RPCContext, _ testnet: any TestnetService) -> [RPCMethod] {
     [
         RPCMethod(
-            "testnet_listFaults", "The faults that this node can be told to commit.", result: "array of objects",
+            "testnet_listFaults", "Returns the faults that can be injected into this node.", result: "array of objects",
             .asking { _, writer in
                 let catalogue = await testnet.faultCatalogue()
                 writer.array(catalogue) { writer, fault in
@@ -28,9 +28,9 @@ func testnetMethods(_ context: RPCContext, _ testnet: any TestnetService) -> [RP
             }),
         RPCMethod(
             "testnet_inject",
-            "Tells this node to commit a fault: {fault, level?, height?, round?, seed?, node?, check?}; "
-                + "with check it says only what would come of the order.",
-            [.required("fault", .fault)], result: "the fault as it is armed",
+            "Injects a fault into this node: {fault, level?, height?, round?, seed?, node?, check?}. With check, "
+                + "only reports what would happen.",
+            [.required("fault", .fault)], result: "the scheduled fault",
             .asking { arguments, writer throws(RPCError) in
                 let (request, onlyChecking) = try context.faultRequest(arguments)
                 switch await testnet.inject(request, onlyChecking: onlyChecking) {
@@ -40,18 +40,18 @@ func testnetMethods(_ context: RPCContext, _ testnet: any TestnetService) -> [RP
             }),
         RPCMethod(
             "testnet_injections",
-            "What became of the faults that this node was told to commit: waiting, bystander, applied or missed.",
+            "Returns the status of each fault injected into this node: waiting, bystander, applied or missed.",
             result: "array of objects",
             .asking { _, writer in
                 let statuses = await testnet.injections()
                 writer.array(statuses) { writer, status in writer.object { $0.status(status) } }
             }),
         RPCMethod(
-            "testnet_callOff", "Withdraws every fault that this node was told to commit and that has not begun.",
-            result: "the number of faults", .asking { _, writer in writer.quantity(await testnet.callOff()) }),
+            "testnet_callOff", "Cancels all injected faults on this node that have not started yet.",
+            result: "the number of canceled faults", .asking { _, writer in writer.quantity(await testnet.callOff()) }),
         RPCMethod(
             "testnet_drill",
-            "Has this member of the council hold a drill soon: a block that is wrong on purpose, for rangers alone.",
+            "Schedules a drill on this validator: a deliberately invalid block that is sent only to rangers.",
             result: "null",
             .asking { _, writer throws(RPCError) in
                 if let refusal = await testnet.holdDrill() { throw .server(refusal.message) }
@@ -59,8 +59,9 @@ func testnetMethods(_ context: RPCContext, _ testnet: any TestnetService) -> [RP
             }),
         RPCMethod(
             "testnet_setLinks",
-            "Disturbs these links of this node and no others: [{node, cut?, delay?, jitter?, loss?}], seed?. Delays are in milliseconds, loss in percent; an empty list heals.",
-            [.required("links", .links), .optional("seed", .quantity)], result: "the number of connections concerned",
+            "Replaces the injected failures on this node's links: [{node, cut?, delay?, jitter?, loss?}], seed?. "
+                + "Delay and jitter are in milliseconds, loss in percent. An empty list restores all links.",
+            [.required("links", .links), .optional("seed", .quantity)], result: "the number of affected connections",
             .asking { arguments, writer throws(RPCError) in
                 let orders = try arguments.read(0, linkOrders)
                 let seed = try arguments.readOptional(1, quantityArgument) ?? 0
@@ -75,11 +76,11 @@ func testnetMethods(_ context: RPCContext, _ testnet: any TestnetService) -> [RP
 private func linkOrders(_ value: JSONValue) throws(ArgumentError) -> [LinkOrder] {
     guard let items = value.array else { throw ArgumentError("expected an array, found \(value.kind)") }
     guard items.count <= LinkOrder.ordersMax else {
-        throw ArgumentError("expected at most \(LinkOrder.ordersMax) links, found \(items.count)")
+        throw ArgumentError("expected at most \(LinkOrder.ordersMax.grouped) links, found \(items.count.grouped)")
     }
     var orders: [LinkOrder] = []
     for item in items { orders.append(try linkOrder(item)) }
-    guard Set(orders.map(\.node)).count == orders.count else { throw ArgumentError("a node is named twice") }
+    guard Set(orders.map(\.node)).count == orders.count else { throw ArgumentError("a node is listed more than once") }
     return orders
 }
 
@@ -87,9 +88,9 @@ private func linkOrder(_ value: JSONValue) throws(ArgumentError) -> LinkOrder {
     guard let object = value.object else { throw ArgumentError("expected an object, found \(value.kind)") }
     let known = ["node", "cut", "delay", "jitter", "loss"]
     if let stranger = object.members.first(where: { !known.contains($0.name) }) {
-        throw ArgumentError("unknown member \(stranger.name.prefix(RPCError.echoedTextMax))")
+        throw ArgumentError("unknown field \(stranger.name.prefix(RPCError.echoedTextMax))")
     }
-    guard let node = object["node"] else { throw ArgumentError("the link has no node") }
+    guard let node = object["node"] else { throw ArgumentError("node is missing") }
     var isCut = false
     if let cut = object["cut"].present {
         guard case .bool(let flag) = cut else { throw ArgumentError("cut must be true or false") }
@@ -99,7 +100,7 @@ private func linkOrder(_ value: JSONValue) throws(ArgumentError) -> LinkOrder {
     let jitter = try object["jitter"].present.map(quantityArgument) ?? 0
     let loss = try object["loss"].present.map(quantityArgument) ?? 0
     guard delay <= LinkOrder.delayMillisecondsMax, jitter <= LinkOrder.delayMillisecondsMax - delay else {
-        throw ArgumentError("delay and jitter: expected at most \(LinkOrder.delayMillisecondsMax) ms together")
+        throw ArgumentError("delay and jitter: expected at most \(LinkOrder.delayMillisecondsMax.grouped) ms in total")
     }
     guard loss <= 100 else { throw ArgumentError("loss: expected at most 100 percent") }
     return LinkOrder(
@@ -118,9 +119,11 @@ extension RPCContext {
             guard let object = value.object else { throw ArgumentError("expected an object, found \(value.kind)") }
             let known = ["fault", "level", "height", "round", "seed", "node", "check"]
             if let stranger = object.members.first(where: { !known.contains($0.name) }) {
-                throw ArgumentError("unknown member \(stranger.name.prefix(RPCError.echoedTextMax))")
+                throw ArgumentError("unknown field \(stranger.name.prefix(RPCError.echoedTextMax))")
             }
-            guard let fault = object["fault"]?.string else { throw ArgumentError("the fault has no name") }
+            guard let fault = object["fault"]?.string else {
+                throw ArgumentError("fault is missing: expected the name of a fault")
+            }
             let request = FaultRequest(
                 fault: fault, level: try levelArgument(object["level"]),
                 height: try heightArgument(object["height"], head: head),

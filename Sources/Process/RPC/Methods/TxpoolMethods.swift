@@ -6,7 +6,9 @@ import Primitives
 func txpoolMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
-            "txpool_status", "How many transactions wait: pending ones could run now, queued ones miss a nonce.",
+            "txpool_status",
+            "Returns the number of transactions in the pool: pending (executable now) and queued (behind a nonce "
+                + "gap).",
             result: "object",
             .asking { _, writer throws(RPCError) in
                 let count = await context.node.poolCount()
@@ -18,7 +20,7 @@ func txpoolMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.endObject()
             }),
         RPCMethod(
-            "txpool_content", "All transactions that wait, by sender and nonce.", result: "object",
+            "txpool_content", "Returns all transactions in the pool, by sender and nonce.", result: "object",
             .asking { _, writer throws(RPCError) in
                 try writer.poolContent(await context.node.poolContent(of: nil)) {
                     (writer: inout JSONWriter, transaction, sender) throws(RPCError) in
@@ -26,7 +28,7 @@ func txpoolMethods(_ context: RPCContext) -> [RPCMethod] {
                 }
             }),
         RPCMethod(
-            "txpool_contentFrom", "The transactions of one sender that wait, by nonce.",
+            "txpool_contentFrom", "Returns one sender's transactions in the pool, by nonce.",
             [.required("address", .address)], result: "object",
             .asking { arguments, writer throws(RPCError) in
                 let address = try arguments.address(0)
@@ -41,7 +43,7 @@ func txpoolMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.endObject()
             }),
         RPCMethod(
-            "txpool_inspect", "All transactions that wait, by sender and nonce, each in a line of text.",
+            "txpool_inspect", "Returns a one-line summary of each transaction in the pool, by sender and nonce.",
             result: "object",
             .asking { _, writer throws(RPCError) in
                 try writer.poolContent(await context.node.poolContent(of: nil)) {

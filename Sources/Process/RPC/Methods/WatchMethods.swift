@@ -9,8 +9,8 @@ func watchMethods(_ context: RPCContext) -> [RPCMethod] {
     [
         RPCMethod(
             "council_status",
-            "Whether this node goes on, and if not, why, who signed it and what to do; who it is connected to, and "
-                + "who it keeps away from.",
+            "Returns whether this node is live and, if it has stopped, the reason, the signers at fault and what to "
+                + "do. Also lists its connected and banned peers.",
             result: "object",
             .asking { _, writer in
                 let report = await context.node.watchReport()
@@ -33,21 +33,23 @@ func watchMethods(_ context: RPCContext) -> [RPCMethod] {
                 }
             }),
         RPCMethod(
-            "council_scores", "How each validator has done its work over the latest sealed blocks.",
+            "council_scores", "Returns each validator's performance over the latest sealed blocks.",
             result: "array of objects",
             .asking { _, writer in
                 let report = await context.node.watchReport()
                 writer.array(report.scores) { writer, score in writer.score(score) }
             }),
         RPCMethod(
-            "ranger_explainFault", "What a fault is, in words: where execution parted from the block, who signed.",
+            "ranger_explainFault",
+            "Explains a fault in plain text: where execution diverged from the block, and who signed it.",
             [.required("id", .hash)], result: "object or null",
             .asking { arguments, writer throws(RPCError) in
                 let id = try arguments.hash(0)
                 guard var explanation = await context.node.explanation(of: id) else { return writer.null() }
                 if let fault = await context.node.fault(id), context.isDrill(fault) == true {
                     explanation.advice = [
-                        "Nothing: this was a drill. The block was wrong on purpose, and its author has said so."
+                        "No action is needed: this was a drill. The block was invalid on purpose, and its author has "
+                            + "disclosed that."
                     ]
                 }
                 writer.explanation(explanation)

@@ -44,7 +44,7 @@ final class PendingBlocks: Sendable {
         case .changed(let next):
             // The node may have sealed a block since.
             let parent = try next.parent == head.header.number ? head : context.block(.height(next.parent))
-            guard let parent else { throw .internalError("block \(next.parent) is not there") }
+            guard let parent else { throw .internalError("block \(next.parent) is missing") }
             return try make(next, after: parent, in: context)
         }
     }

@@ -76,7 +76,7 @@ struct PendingChain: ChainReader {
     func proof(
         of address: Address, slots: [UInt256], at height: Height
     ) throws(ChainReadError) -> AccountProof {
-        guard !isPending(height) else { throw .notRetained("there are no proofs of the pending state") }
+        guard !isPending(height) else { throw .notRetained("proofs are not available for the pending state") }
         return try base.proof(of: address, slots: slots, at: height)
     }
 }

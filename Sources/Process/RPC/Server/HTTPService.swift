@@ -80,7 +80,7 @@ final class HTTPService: Sendable {
     var full: HTTPAnswer { full(limits.connectionsMax, "connectionsMax") }
     var fullOfWebSockets: HTTPAnswer { full(limits.webSocketsMax, "webSocketsMax") }
     /// What a report is told that the node does not answer for.
-    var silent: HTTPAnswer { .text(.serviceUnavailable, "the node does not answer") }
+    var silent: HTTPAnswer { .text(.serviceUnavailable, "the node is not responding") }
     /// 200, since a gateway's 5xx makes clients send again what may still be running.
     var timedOut: HTTPAnswer { .json(.ok, dispatcher.answer(.timeout)) }
 
@@ -96,10 +96,10 @@ final class HTTPService: Sendable {
     func malformed(_ error: HTTPParserError) -> HTTPAnswer {
         switch error {
         case .headerOverflow:
-            let most = "\(limits.headerBytesMax) bytes in \(limits.headerFieldsMax) fields"
+            let most = "\(limits.headerBytesMax.counted("byte")) in \(limits.headerFieldsMax.counted("field"))"
             return .text(.badRequest, "the headers are too large: at most \(most) (headerBytesMax, headerFieldsMax)")
-        case .invalidVersion: return .text(.badRequest, "only HTTP/1.1 and HTTP/1.0 are spoken here")
-        default: return .text(.badRequest, "this is no request of HTTP/1.1: \(error)")
+        case .invalidVersion: return .text(.badRequest, "unsupported HTTP version: use HTTP/1.1 or HTTP/1.0")
+        default: return .text(.badRequest, "malformed HTTP request: \(error)")
         }
     }
 

@@ -22,14 +22,14 @@ func humanPage(_ page: HumanPage) -> String {
         <h1>Firetower</h1>
         <p>A node of a local, Klaytn-like network: <code>\(escaped(page.clientVersion))</code>,
         chain \(page.chainID), block \(page.headHeight).</p>
-        <p>This address speaks Ethereum JSON-RPC 2.0 by POST. Point web3.py, ethers, viem,
+        <p>This endpoint serves Ethereum JSON-RPC 2.0 over HTTP POST. Point web3.py, ethers, viem,
         cast or MetaMask at it, or:</p>
         <pre>curl -H 'content-type: application/json' \\
           -d '{"jsonrpc":"2.0","id":1,"method":"eth_blockNumber"}' http://\(escaped(page.host))</pre>
-        <p>The same, and subscriptions, over WebSocket: <code>ws://\(escaped(page.host))</code>\(other).</p>
-        <p>For those who look after it: <a href="/health">health</a>, <a href="/ready">ready</a>,
-        <a href="/metrics">metrics</a> (Prometheus). <code>rpc.discover</code> describes all methods to programs.</p>
-        <p>It answers:</p><ul>
+        <p>WebSocket, which also supports subscriptions: <code>ws://\(escaped(page.host))</code>\(other).</p>
+        <p>Monitoring: <a href="/health">health</a>, <a href="/ready">ready</a>,
+        <a href="/metrics">metrics</a> (Prometheus). <code>rpc.discover</code> returns all methods as an OpenRPC document.</p>
+        <p>Methods:</p><ul>
         \(rows.joined(separator: "\n"))
         </ul></html>
 

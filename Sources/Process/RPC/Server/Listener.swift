@@ -62,7 +62,7 @@ struct Listener {
                 }
                 .bind(host: host, port: port).get()
         } catch {
-            throw .cannotListen(host: host, port: port, reason: "\(error)")
+            throw .cannotListen(host: host, port: port, reason: listenFailure(error))
         }
     }
 
@@ -72,6 +72,18 @@ struct Listener {
         decoder.maxHeaderListSize = service.limits.headerBytesMax
         decoder.maxHeaderFieldCount = service.limits.headerFieldsMax
         return decoder
+    }
+}
+
+/// The cause of a failed bind, without the name of the NIO function or error case.
+private func listenFailure(_ error: any Error) -> String {
+    switch error {
+    case let error as IOError:
+        // NIO's format is "<reason>: <strerror>) (errno: <code>)".
+        let text = IOError(errnoCode: error.errnoCode, reason: "").description
+        return String(text.drop { !$0.isLetter }.prefix { $0 != ")" && $0 != "(" })
+    case is SocketAddressError, is SocketAddressError.UnknownHost: return "the host name cannot be resolved"
+    default: return "\(error)"
     }
 }
 

@@ -57,7 +57,7 @@ struct Reporter: Sendable {
         }
         if let halted = watch.haltedBecause { reasons.append("halted: \(halted)") }
         if let sync = await context.node.syncing() {
-            reasons.append("catching up: at \(sync.currentHeight) of \(sync.highestHeight)")
+            reasons.append("catching up: at block \(sync.currentHeight) of \(sync.highestHeight)")
         }
         // Whoever has stopped or is behind has said why no block comes.
         if reasons.isEmpty, let standstill = await standstill(by: watch) { reasons.append(standstill) }
@@ -70,7 +70,7 @@ struct Reporter: Sendable {
         guard let rhythm = context.rhythm, !watch.clock.rhythm.waits else { return nil }
         let head = context.chain.headHeight
         do {
-            guard let header = try context.chain.header(at: head) else { return "there is no block \(head)" }
+            guard let header = try context.chain.header(at: head) else { return "block \(head) is missing" }
             let round = await context.node.rounds(at: head + 1)?.currentRound
             let made = header.timestamp - min(header.timestamp, watch.clock.aheadMilliseconds / 1_000)
             return rhythm.standstill(after: head, since: max(made, watch.wentBackAt ?? 0), round: round)
@@ -106,38 +106,50 @@ struct Reporter: Sendable {
         let watch = await context.node.watchReport()
         let ranger = await context.node.rangerStatus()
         let peers = await context.node.peers()
-        text.gauge("firetower_head_height", "Height of the last sealed block.", head)
-        text.gauge("firetower_validated_height", "Height up to which this node has executed.", ranger.validatedHeight)
-        text.gauge("firetower_followed_height", "Height of the last sealed header seen.", ranger.followedHeight)
+        text.gauge("firetower_head_height", "Height of the latest sealed block.", head)
+        text.gauge(
+            "firetower_validated_height", "Height of the latest block that this node has executed.",
+            ranger.validatedHeight)
+        text.gauge(
+            "firetower_followed_height", "Height of the latest sealed header that this node has seen.",
+            ranger.followedHeight)
         if let rounds = await context.node.rounds(at: head + 1) {
-            text.gauge("firetower_round", "Round of the height that is being sealed.", rounds.currentRound)
+            text.gauge("firetower_round", "Current consensus round.", rounds.currentRound)
         }
-        text.metric("firetower_peers", "gauge", "Connected nodes, by kind of link.")
+        text.metric("firetower_peers", "gauge", "Connected peers, by link type.")
         text.sample("firetower_peers", [("link", "council")], UInt64(peers.count(where: \.isCouncilLink)))
         text.sample("firetower_peers", [("link", "other")], UInt64(peers.count { !$0.isCouncilLink }))
-        text.gauge("firetower_syncing", "1 while the node catches up.", await context.node.syncing() == nil ? 0 : 1)
-        text.gauge("firetower_stopped", "1 where the chain is at fault.", watch.stopped == nil ? 0 : 1)
-        text.gauge("firetower_halted", "1 where the node itself cannot go on.", watch.haltedBecause == nil ? 0 : 1)
+        text.gauge("firetower_syncing", "1 while the node is syncing.", await context.node.syncing() == nil ? 0 : 1)
+        text.gauge(
+            "firetower_stopped", "1 if the node has stopped because of a fault in the chain.",
+            watch.stopped == nil ? 0 : 1)
+        text.gauge(
+            "firetower_halted", "1 if the node has halted because of a local error.", watch.haltedBecause == nil ? 0 : 1
+        )
         text.gauge("firetower_faults", "Proven faults.", UInt64(ranger.faultCount))
-        text.counter("firetower_rejected_reports_total", "Reports that did not verify.", UInt64(ranger.rejectedReports))
-        text.counter("firetower_penalised_peers_total", "Peers cut off for misconduct.", UInt64(ranger.penalisedPeers))
+        text.counter(
+            "firetower_rejected_reports_total", "Fault reports that failed verification.",
+            UInt64(ranger.rejectedReports))
+        text.counter(
+            "firetower_penalised_peers_total", "Peers disconnected for misbehavior.", UInt64(ranger.penalisedPeers))
     }
 
     private func server(_ text: inout MetricsText) async {
         let load = await load()
         let pool = await context.node.poolCount()
-        text.metric("firetower_pool_transactions", "gauge", "Transactions that wait for a block.")
+        text.metric("firetower_pool_transactions", "gauge", "Transactions in the transaction pool.")
         text.sample("firetower_pool_transactions", [("state", "pending")], UInt64(pool.pending))
         text.sample("firetower_pool_transactions", [("state", "queued")], UInt64(pool.queued))
         text.counter(
-            "firetower_pool_entered_total", "Transactions that the pool has taken in.", context.events.nextTransaction)
-        text.metric("firetower_rpc_connections", "gauge", "Open connections of clients.")
+            "firetower_pool_entered_total", "Transactions accepted into the transaction pool.",
+            context.events.nextTransaction)
+        text.metric("firetower_rpc_connections", "gauge", "Open client connections.")
         text.sample("firetower_rpc_connections", [("protocol", "http")], UInt64(load.connections))
         text.sample("firetower_rpc_connections", [("protocol", "websocket")], UInt64(load.webSockets))
         text.gauge(
-            "firetower_rpc_waiting", "Requests that workers have and that are not answered.", UInt64(load.waiting))
+            "firetower_rpc_waiting", "Requests queued or running on worker threads.", UInt64(load.waiting))
         text.counter(
-            "firetower_rpc_dropped_readers_total", "WebSocket clients cut off because they did not read.",
+            "firetower_rpc_dropped_readers_total", "WebSocket clients disconnected for reading too slowly.",
             UInt64(load.droppedReaders))
     }
 
@@ -145,13 +157,13 @@ struct Reporter: Sendable {
         let (rows, invalid) = dispatcher.metrics.snapshot
         let names = dispatcher.table.map(\.name) + ["unknown"]
         let used = zip(names, rows).filter { $0.1.calls > 0 }
-        text.counter("firetower_rpc_invalid_total", "Requests answered with an error before there was a call.", invalid)
-        text.metric("firetower_rpc_requests_total", "counter", "Calls answered, by method.")
+        text.counter("firetower_rpc_invalid_total", "Requests rejected before a method was called.", invalid)
+        text.metric("firetower_rpc_requests_total", "counter", "JSON-RPC calls, by method.")
         for (name, row) in used { text.sample("firetower_rpc_requests_total", [("method", name)], row.calls) }
-        text.metric("firetower_rpc_errors_total", "counter", "Calls answered with an error, by method.")
+        text.metric("firetower_rpc_errors_total", "counter", "JSON-RPC calls that returned an error, by method.")
         for (name, row) in used { text.sample("firetower_rpc_errors_total", [("method", name)], row.errors) }
         let duration = "firetower_rpc_duration_seconds"
-        text.metric(duration, "histogram", "Time from a call's beginning to its answer, by method.")
+        text.metric(duration, "histogram", "JSON-RPC call duration, by method.")
         for (name, row) in used {
             var count: UInt64 = 0
             for (bound, latency) in zip(RequestMetrics.latencyBounds, row.latencies) {

@@ -23,7 +23,8 @@ extension HTTPService {
         if head.method == .OPTIONS, target.path == "*" { return .answered(options(.page)) }
         if let file = pageFile(head, at: target.path) { return .answered(file) }
         guard let report = Report(rawValue: target.path) else {
-            return .answered(.text(.notFound, "there are only /, /methods, /health, /ready and /metrics"))
+            return .answered(
+                .text(.notFound, "not found: the available paths are /, /methods, /health, /ready and /metrics"))
         }
         switch head.method {
         case .POST where report == .page:
@@ -31,7 +32,7 @@ extension HTTPService {
         case .GET, .HEAD: return .report(report)
         case .OPTIONS: return .answered(preflight(head, report))
         default:
-            let advice = report == .page ? "POST a JSON-RPC request" : "GET a report"
+            let advice = report == .page ? "use POST for JSON-RPC requests" : "use GET for this path"
             var answer = HTTPAnswer.text(.methodNotAllowed, advice)
             answer.headers = options(report).headers
             return .answered(answer)
@@ -53,7 +54,9 @@ extension HTTPService {
     private func refusal(ofHost host: String?) -> HTTPAnswer? {
         guard let host, !access.allows(host: host) else { return nil }
         // Names are allowed at every port.
-        let reason = access.hostName(host).map { advice(to: "rpcHostNames", allow: $0) } ?? "it is no name and port"
+        let reason =
+            access.hostName(host).map { advice(to: "rpcHostNames", allow: $0) }
+            ?? "expected a host name and an optional port"
         return .text(.forbidden, "invalid host specified: \(reason)")
     }
 
@@ -117,14 +120,16 @@ extension HTTPService {
             return refusal(ofOrigin: origin).closing
         }
         guard head.headers[canonicalForm: "sec-websocket-version"] == ["13"] else {
-            var answer = HTTPAnswer.text(.upgradeRequired, "only WebSocket version 13 is spoken here").closing
+            var answer = HTTPAnswer.text(.upgradeRequired, "only WebSocket version 13 is supported").closing
             answer.headers = [("sec-websocket-version", "13")]
             return answer
         }
         return head.headers[canonicalForm: "sec-websocket-key"].count == 1 ? nil : noHandshake
     }
 
-    var noHandshake: HTTPAnswer { .text(.badRequest, "no WebSocket handshake: it needs one sec-websocket-key").closing }
+    var noHandshake: HTTPAnswer {
+        .text(.badRequest, "invalid WebSocket handshake: expected exactly one sec-websocket-key header").closing
+    }
 
     /// What the answer to a handshake says beside what it must.
     func handshakeHeaders(to head: HTTPRequestHead) -> HTTPHeaders {

@@ -103,7 +103,7 @@ final class EventFeed: Sendable {
         for height in first...height {
             do throws(RPCError) {
                 guard let block = try context.blocks.block(at: height) else {
-                    throw .internalError("no block \(height)")
+                    throw .internalError("block \(height) is missing")
                 }
                 piece.add(listeners) { writer in writer.headerObject(block.header, hash: block.hash) }
                 try logs(of: block, filters, &piece)

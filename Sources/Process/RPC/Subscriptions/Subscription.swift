@@ -117,7 +117,7 @@ extension RPCError {
     static let subscriptionNotFound = server("subscription not found")
 
     static func tooManySubscriptions(limit: Int, _ whose: String) -> RPCError {
-        server("too many subscriptions: at most \(limit) for \(whose)")
+        server("too many subscriptions: the limit is \(limit.grouped) for \(whose)")
     }
 
     static func unknownSubscription(_ name: String, in namespace: String) -> RPCError {

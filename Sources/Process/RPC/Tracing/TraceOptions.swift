@@ -58,9 +58,9 @@ struct TraceOptions {
         let given = try arguments.readOptional(index, Given.init) ?? Given()
         guard let watcher = given.watcher else {
             throw .server(
-                "tracer \(given.tracer.prefix(RPCError.echoedTextMax)) is not supported: there are callTracer, "
-                    + "flatCallTracer, prestateTracer, 4byteTracer, erc7562Tracer, noopTracer, muxTracer of these, and "
-                    + "the struct logger without a name")
+                "tracer \(given.tracer.prefix(RPCError.echoedTextMax)) is not supported: use callTracer, "
+                    + "flatCallTracer, prestateTracer, 4byteTracer, erc7562Tracer, noopTracer or a muxTracer of "
+                    + "these, or omit tracer for the struct logger")
         }
         self.watcher = watcher
         (stateOverrides, blockOverrides) = (given.stateOverrides, given.blockOverrides)
@@ -148,7 +148,7 @@ private struct Given {
     private static func structLogger(_ options: JSONObject) throws(ArgumentError) -> StructLogger.Options {
         let limit = try member(options, "limit") { value throws(ArgumentError) in
             guard let limit = value.int64, limit >= 0 else {
-                throw ArgumentError("expected a whole number, found \(value.kind)")
+                throw ArgumentError("expected an integer, found \(value.kind)")
             }
             return Int(limit)
         }

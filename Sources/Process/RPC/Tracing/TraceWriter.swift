@@ -165,25 +165,25 @@ extension CallTracer? {
 extension RPCError {
     fileprivate static func tooManyOpcodes(_ limits: RPCLimits) -> RPCError {
         answerTooLarge(
-            limits.traceStepsMax, "opcodes, or \(limits.traceBytesMax) bytes with one of them",
+            limits.traceStepsMax, "opcodes, or \(limits.traceBytesMax.grouped) bytes for a single opcode",
             limit: "traceStepsMax, traceBytesMax",
-            "ask for fewer with limit, leave out enableMemory, or ask for calls alone with callTracer")
+            "reduce the number of opcodes with limit, omit enableMemory, or use callTracer to trace only calls")
     }
 
     fileprivate static func tooManyCalls(_ limits: RPCLimits) -> RPCError {
         answerTooLarge(
-            limits.traceCallsMax, "calls, or \(limits.traceBytesMax) bytes of their inputs, outputs and logs",
-            limit: "traceCallsMax, traceBytesMax", "leave out withLog, or ask for the outermost call with onlyTopCall")
+            limits.traceCallsMax, "calls, or \(limits.traceBytesMax.grouped) bytes of inputs, outputs and logs",
+            limit: "traceCallsMax, traceBytesMax", "omit withLog, or set onlyTopCall to trace only the top-level call")
     }
 
     fileprivate static func tooMuchTouched(_ limits: RPCLimits) -> RPCError {
         answerTooLarge(
-            limits.traceAccountsMax, "accounts, or \(limits.traceSlotsMax) slots",
-            limit: "traceAccountsMax, traceSlotsMax", "ask for calls alone with callTracer")
+            limits.traceAccountsMax, "accounts, or \(limits.traceSlotsMax.grouped) slots",
+            limit: "traceAccountsMax, traceSlotsMax", "use callTracer to trace only calls")
     }
 
     fileprivate static func tooManySelectors(_ limits: RPCLimits) -> RPCError {
         answerTooLarge(
-            limits.traceSelectorsMax, "functions", limit: "traceSelectorsMax", "ask for calls alone with callTracer")
+            limits.traceSelectorsMax, "functions", limit: "traceSelectorsMax", "use callTracer to trace only calls")
     }
 }
