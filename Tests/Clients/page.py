@@ -71,8 +71,8 @@ def search(page, text, expected):
 
 def blocks_appear(page):
     def height():
-        found = re.match(r"block ([\d\s]+),", page.text("#pulse"))
-        return int(re.sub(r"\D", "", found[1])) if found else 0
+        found = re.match(r"block (\d+),", page.text("#pulse"))
+        return int(found[1]) if found else 0
     first = page.wait("a block", height)
     page.wait("the next block", lambda: height() > first)
     page.wait("a vote in the ring", lambda: page.run("document.querySelectorAll('.member.committed').length >= 3"))
@@ -94,18 +94,18 @@ def drills_accuse_nobody(page, node):
         return
     node.ask("testnet_drill")
     said = page.wait("a drill", lambda: page.text(".card.drill"))
-    expect("Nobody is guilty" in said and "Signed by" not in said, said)
+    expect("No validator is at fault" in said and "Signed by" not in said, said)
     page.wait("nobody is red", lambda: not page.text(".member.bad .name"))
 
 
 def views_hold_text_only(page, node, account):
     receipt = send(node, account, {"to": account.address, "value": 999_999_998_765_257_135})
-    view = search(page, receipt["transactionHash"].to_0x_hex(), "It is final.")
-    expect("0.999999998765257135 KLAY" in view, f"the amount is not exact: {view}")
+    view = search(page, receipt["transactionHash"].to_0x_hex(), "Succeeded and final.")
+    expect("0.9999 KLAY (999,999,998,765,257,135 peb)" in view, f"the amount is not exact: {view}")
     token = deploy(node, account, MALICIOUS, HOSTILE)
     search(page, token.address, HOSTILE[:100])
     refused = send(node, account, token.functions.refuse())
-    view = search(page, refused["transactionHash"].to_0x_hex(), "It failed")
+    view = search(page, refused["transactionHash"].to_0x_hex(), "Failed:")
     expect(HOSTILE in view, f"the reason is missing: {view}")
     search(page, str(receipt["blockNumber"]), "Signed by")
     search(page, "<b>nothing</b>", "“<b>nothing</b>”")
@@ -119,9 +119,9 @@ def views_keep_up(page, node, account):
     fields = {"to": account.address, "value": 1, "gas": 21000, "chainId": node.eth.chain_id} | fees(node)
     earlier, later = (account.sign_transaction(fields | {"nonce": nonce + step}) for step in range(2))
     node.eth.send_raw_transaction(later.raw_transaction)
-    search(page, later.hash.to_0x_hex(), "It waits for a block.")
+    search(page, later.hash.to_0x_hex(), "Pending:")
     node.eth.send_raw_transaction(earlier.raw_transaction)
-    page.wait("the view is told", lambda: "It is final." in page.text("#view"))
+    page.wait("the view is told", lambda: "Succeeded and final." in page.text("#view"))
     node.reach(node.receipt(later.hash)["blockNumber"] + 12)  # More than the list of blocks has.
     page.run("location.hash = '#/'")
     for transaction in (earlier, later):
@@ -137,8 +137,8 @@ def own_node_is_missed(page):
     """The page goes on with another node once the one that served it is killed, and says where to find it."""
     own = page.run("document.querySelector('#node').value")
     press(page, "Kill")
-    said = page.wait("where to go on", lambda: (words := page.text("#incidents")).count("This page came from") and words)
-    expect(f"came from {own}" in said and page.run("document.querySelector('.card.absent a').href"), said)
+    said = page.wait("where to go on", lambda: (words := page.text("#incidents")).count("was loaded from") and words)
+    expect(f"loaded from {own}" in said and page.run("document.querySelector('.card.absent a').href"), said)
     expect("killed" in page.text("output.done"), page.text("output"))
     press(page, f"Start {own}")
     page.wait("no trouble any more", lambda: page.text(".calm"))
@@ -148,15 +148,15 @@ def own_node_is_missed(page):
 
 def halves_are_mended(page):
     page.run("document.querySelector('#node').value = 'rn1'")
-    press(page, "Cut it off")
-    page.wait("who checks no more", lambda: "rn1 is cut off" in page.text(".card.absent"))
-    press(page, "Mend the links")
+    press(page, "Isolate")
+    page.wait("who checks no more", lambda: "rn1 is isolated" in page.text(".card.absent"))
+    press(page, "Heal the partition")
     page.wait("no trouble any more", lambda: page.text(".calm"))
-    press(page, "Cut the council in half")
+    press(page, "Partition the council")
     said = page.wait("a standstill", lambda: page.text(".card.stands"))
-    expect("cut the network into 2 parts" in said, said)
+    expect("partitioned into 2 groups" in said, said)
     page.picture(PICTURES / "partition.png")
-    press(page, "Mend the links")
+    press(page, "Heal the partition")
     page.wait("no trouble any more", lambda: page.text(".calm"))
 
 
@@ -233,16 +233,17 @@ def chain_is_repaired(page, node):
     paused = page.wait("who is paused", lambda: page.text(".card.stands button"))
     press(page, paused)
     page.wait("the way out", lambda: "firetower recover" in page.text(".card.fault"))
-    press(page, "Go on with everybody")
-    page.wait("it was repaired", lambda: "has gone on from block" in page.text(".card.settled"))
+    press(page, "Recover with all validators")
+    page.wait("it was repaired", lambda: "resumed from block" in page.text(".card.settled"))
     blocks_appear(page)
     page.wait("the old story is over", lambda: not page.text(".member.bad .name") and not page.text(".card.fault"))
     if "economy" in node.ask("rpc_modules"):
         return  # There the guilty lose their seats all the same, and too few are left to be caught.
     page.run("document.querySelector('#fault').value = 'overspend'")
     page.click("#inject")
-    said = page.wait("the evidence", lambda: (words := page.text(".card.fault .evidence")).count("Its sender has") and words)
-    expect("--genesis .testnet/genesis.json" in said and "What was signed" not in said, said)
+    said = page.wait("the evidence", lambda: (words := page.text(".card.fault .evidence")).count("Sender's balance") and words)
+    labels = page.run("[...document.querySelectorAll('.card.fault .evidence dt')].map((label) => label.textContent)")
+    expect("--genesis .testnet/genesis.json" in said and "Signed" not in labels, said)
     page.wait("the way out", lambda: "firetower recover" in page.text(".card.fault"))
     guilty = page.run("[...document.querySelectorAll('.card.fault .chip.bad')].map((chip) => chip.textContent)")
     page.click(".card.fault .buttons button")  # The first: without them.

@@ -3,10 +3,10 @@
 import { answers, decode, decodeCall, decodeEvent, declarations, natives } from "./abi.js";
 import { recent } from "./figures.js";
 import { byAddress, call, nameOf, network, on } from "./nodes.js";
-import { ago, amount, el, facts, grouped, hex, klay, number, plural, short, table } from "./text.js";
+import { ago, amount, el, exactAmount, facts, grouped, hex, number, plural, short, table } from "./text.js";
 
 const link = (kind, argument, text) => el("a", { href: `#/${kind}/${argument}` }, text ?? short(String(argument)));
-const account = (address) => (address ? link("address", address, knownAs(address) ?? short(address)) : "a new contract");
+const account = (address) => (address ? link("address", address, knownAs(address) ?? short(address)) : "contract creation");
 const separated = (items) => items.flatMap((item, index) => (index ? [", ", item] : [item]));
 
 /** The validator whose rewards go to `address`. */
@@ -64,13 +64,13 @@ export function drawChain(place) {
   const key = `${[...recent, ...(latest ?? [])].map(({ hash }) => hash)} ${natives.size} ${!latest}`;
   if (key === drawn) return;
   drawn = key;
-  place.replaceChildren(table(["Block", "Transactions", "Room used", "Proposed by", "Hash"], recent.slice(0, blocksShown).map((block) => [
-    link("block", block.number, grouped(block.number)), grouped(block.transactions),
-    `${((100 * number(block.gasUsed)) / number(block.gasLimit)).toFixed(1)} %`, link("address", block.miner, earner(block.miner) ?? short(block.miner)), link("block", block.number, short(block.hash)),
+  place.replaceChildren(table(["Block", "Transactions", "Gas used", "Proposer", "Hash"], recent.slice(0, blocksShown).map((block) => [
+    link("block", block.number), grouped(block.transactions),
+    `${((100 * number(block.gasUsed)) / number(block.gasLimit)).toFixed(1)}%`, link("address", block.miner, earner(block.miner) ?? short(block.miner)), link("block", block.number, short(block.hash)),
   ])), el("h3", {}, "Latest transactions"),
-  latest?.length ? transactions(latest, ["Block", ({ blockNumber }) => link("block", number(blockNumber), grouped(number(blockNumber)))])
-    : el("p", { class: "hint" }, latest ? "None yet." : "One moment…"),
-  el("p", {}, "Contracts of the chain itself: ", separated([...natives].map(([address, { name }]) => link("address", address, name)))));
+  latest?.length ? transactions(latest, ["Block", ({ blockNumber }) => link("block", number(blockNumber))])
+    : el("p", { class: "hint" }, latest ? "None yet." : "Loading…"),
+  el("p", {}, "Native contracts: ", separated([...natives].map(([address, { name }]) => link("address", address, name)))));
 }
 
 // MARK: Views
@@ -99,27 +99,27 @@ export async function renew(place) {
   const again = () => show(place, asked.kind, asked.argument, true);
   // Whoever copies something, or has unfolded a list, keeps it.
   if (getSelection().isCollapsed && !place.contains(document.activeElement)) return again();
-  if (!place.querySelector(".changed")) place.prepend(el("p", { class: "changed" }, "This has changed since. ", el("button", { onclick: again }, "Show it anew")));
+  if (!place.querySelector(".changed")) place.prepend(el("p", { class: "changed" }, "This view is out of date. ", el("button", { onclick: again }, "Refresh")));
 }
 
 /** Fills `place` with what an address of this page means. */
 export async function show(place, kind, argument, isRenewal = false) {
   const mine = ++turn;
   current = null;
-  if (!isRenewal) place.replaceChildren(el("p", {}, "One moment…"));
+  if (!isRenewal) place.replaceChildren(el("p", {}, "Loading…"));
   let content;
   let state;
   try {
     if (!network.isConnected) return; // As soon as a node answers, this is asked again.
     [state, content] = await Promise.all([stateOf(kind, argument).catch(String),
-      views[kind] ? views[kind](argument ?? "") : [el("h2", {}, "There is no such view")]]);
+      views[kind] ? views[kind](argument ?? "") : [el("h2", {}, "View not found")]]);
   } catch (error) {
-    content = [el("h2", {}, "That did not work"), el("p", {}, error.message)];
+    content = [el("h2", {}, "Request failed"), el("p", {}, error.message)];
   }
   // Whoever went on meanwhile wants to see something else.
   if (mine !== turn || !content) return;
   current = { kind, argument, state, at: performance.now(), isAsked: false };
-  place.replaceChildren(el("p", {}, el("a", { href: "#/" }, "← The network")), ...content);
+  place.replaceChildren(el("p", {}, el("a", { href: "#/" }, "← Overview")), ...content);
 }
 
 async function search(text) {
@@ -130,7 +130,7 @@ async function search(text) {
   if (/^0x[0-9a-f]{64}$/.test(words)) return (await call("eth_getTransactionByHash", words)) ? go("tx", words) : go("block", words);
   const node = network.nodes.find(({ name }) => name.toLowerCase() === words);
   if (node) return go("address", node.address);
-  return [el("h2", {}, "Nothing found"), el("p", {}, `“${text}” is no height of a block, no hash, no address and no node.`)];
+  return [el("h2", {}, "Nothing found"), el("p", {}, `“${text}” is not a block number, hash, address or node name.`)];
 }
 
 const isHash = (text) => /^0x[0-9a-f]{64}$/i.test(text);
@@ -138,20 +138,20 @@ const isHash = (text) => /^0x[0-9a-f]{64}$/i.test(text);
 async function block(argument) {
   const found = isHash(argument) ? await call("eth_getBlockByHash", argument, false)
     : /^\d{1,15}$/.test(argument) ? await call("eth_getBlockByNumber", hex(argument), false) : null;
-  if (!found) return [el("h2", {}, "There is no such block here"), el("p", {}, `The newest is ${network.head?.number}.`)];
+  if (!found) return [el("h2", {}, "Block not found"), el("p", {}, `The latest block is ${network.head?.number}.`)];
   const [height, count] = [number(found.number), found.transactions.length];
   const [certificate, verdict] = await Promise.all([call("council_certificate", found.number).catch(() => null), call("ranger_verdict", found.number).catch(() => null)]);
   const rows = el("div");
   return [
-    el("h2", {}, `Block ${grouped(height)}`),
-    el("nav", { class: "buttons" }, height > 0 ? link("block", height - 1, "← Earlier") : null, height < network.head.number ? link("block", height + 1, "Later →") : null),
+    el("h2", {}, `Block ${height}`),
+    el("nav", { class: "buttons" }, height > 0 ? link("block", height - 1, "← Previous") : null, height < network.head.number ? link("block", height + 1, "Next →") : null),
     facts([
-      ["Made", `${new Date(number(found.timestamp) * 1000).toLocaleString()}, ${ago(Date.now() / 1000 - number(found.timestamp))}`],
-      ["Hash", el("code", {}, found.hash)], ["Block before", height > 0 ? link("block", height - 1, found.parentHash) : null],
-      ["Proposed by", certificate?.proposer && account(certificate.proposer)], ["Reward to", account(found.miner)],
+      ["Timestamp", `${new Date(number(found.timestamp) * 1000).toLocaleString()}, ${ago(Date.now() / 1000 - number(found.timestamp))}`],
+      ["Hash", el("code", {}, found.hash)], ["Parent hash", height > 0 ? link("block", height - 1, found.parentHash) : null],
+      ["Proposer", certificate?.proposer && account(certificate.proposer)], ["Reward address", account(found.miner)],
       ["Signed by", certificate && separated(certificate.seals.map((seal) => account(seal.validator)))],
-      ["Found to be", verdict && { valid: "right", invalid: `wrong: ${verdict.explanation}`, unknown: `not known here: ${verdict.explanation}` }[verdict.verdict]],
-      ["Room used", `${grouped(number(found.gasUsed))} of ${grouped(number(found.gasLimit))} gas`],
+      ["Verdict", verdict && { valid: "valid", invalid: `invalid: ${verdict.explanation}`, unknown: `unknown: ${verdict.explanation}` }[verdict.verdict]],
+      ["Gas used", `${grouped(number(found.gasUsed))} of ${grouped(number(found.gasLimit))}`],
       ["Base fee", `${grouped(BigInt(found.baseFeePerGas ?? 0))} peb`],
     ]),
     el("h3", {}, plural(count, "transaction")), rows, more(rows, count, (index) => call("eth_getTransactionByBlockHashAndIndex", found.hash, hex(index))),
@@ -175,9 +175,9 @@ function more(place, count, read) {
 }
 
 async function tx(hash) {
-  if (!isHash(hash)) return [el("h2", {}, "That is no transaction"), el("p", {}, "A transaction's hash is 0x and 64 digits from 0 to f.")];
+  if (!isHash(hash)) return [el("h2", {}, "Invalid transaction hash"), el("p", {}, "A transaction hash is 0x followed by 64 hex digits.")];
   const [found, receipt] = await Promise.all([call("eth_getTransactionByHash", hash), call("eth_getTransactionReceipt", hash)]);
-  if (!found) return [el("h2", {}, "No node knows this transaction"), el("p", {}, "It was never sent, or it is not on the chain that this node trusts.")];
+  if (!found) return [el("h2", {}, "Transaction not found"), el("p", {}, "It was never sent, or it is not in the chain that this node has accepted.")];
   // Ethereum's methods show Klaytn's types as legacy transactions. Other people's chains have no such method.
   const own = found.type === "0x0" ? await call("klay_getTransactionByHash", hash).catch(() => null) : null;
   const failed = receipt && receipt.status === "0x0";
@@ -186,24 +186,24 @@ async function tx(hash) {
     Promise.all((receipt?.logs ?? []).slice(0, 100).map(async (log) => [log, await decodeEvent(log)])),
   ]);
   return [
-    el("h2", {}, "Transaction"), el("p", { class: `verdict ${failed ? "bad" : receipt ? "good" : ""}` }, failed ? "It failed, and changed nothing but the fee." : receipt ? "It is final." : "It waits for a block."),
+    el("h2", {}, "Transaction"), el("p", { class: `verdict ${failed ? "bad" : receipt ? "good" : ""}` }, failed ? "Failed: its changes were reverted, but the fee was charged." : receipt ? "Succeeded and final." : "Pending: not in a block yet."),
     facts([
-      ["Hash", el("code", {}, hash)], ["Why it failed", reason], ["Block", receipt && link("block", number(receipt.blockNumber), grouped(number(receipt.blockNumber)))],
-      ["From", account(found.from)], ["To", found.to ? account(found.to) : receipt ? account(receipt.contractAddress) : "a new contract"], ["Amount", klay(found.value, 18)],
-      ["Fee", receipt && klay(BigInt(receipt.gasUsed) * BigInt(receipt.effectiveGasPrice), 18)], ["Nonce", grouped(number(found.nonce))],
+      ["Hash", el("code", {}, hash)], ["Failure reason", reason], ["Block", receipt && link("block", number(receipt.blockNumber))],
+      ["From", account(found.from)], ["To", found.to ? account(found.to) : receipt ? account(receipt.contractAddress) : "contract creation"], ["Amount", exactAmount(found.value)],
+      ["Fee", receipt && exactAmount(BigInt(receipt.gasUsed) * BigInt(receipt.effectiveGasPrice))], ["Nonce", number(found.nonce)],
       ["Type", own?.typeInt ? own.type.replace("TxType", "") : null],
-      [own?.feeRatio ? `${number(own.feeRatio)} % of the fee paid by` : "Fee paid by", own?.feePayer ? account(own.feePayer) : null],
+      [own?.feeRatio ? `Fee payer (${number(own.feeRatio)}% of the fee)` : "Fee payer", own?.feePayer ? account(own.feePayer) : null],
       ["Call", decoded ? written(decoded) : found.input === "0x" ? null : el("code", { class: "data" }, found.input.slice(0, 2000) + (found.input.length > 2000 ? "…" : ""))],
     ]),
     events.length ? el("h3", {}, plural(receipt.logs.length, "event")) : null,
-    events.map(([log, event]) => el("div", { class: "event" }, "of ", account(log.address), " ", event ? written(event) : el("code", { class: "data" }, [...log.topics, log.data].join(" ")))),
+    events.map(([log, event]) => el("div", { class: "event" }, "From ", account(log.address), " ", event ? written(event) : el("code", { class: "data" }, [...log.topics, log.data].join(" ")))),
   ].flat().filter(Boolean);
 }
 
 /** "transfer(to: …, amount: …)", with addresses that lead somewhere. */
 const written = ({ name, values }) => el("code", {}, name, "(", listed(values), ")");
 const listed = (values) => values.map(([key, type, value], index) =>
-  [index ? ", " : "", key ? `${key}: ` : "", type === "address" ? account(value) : typeof value === "bigint" ? grouped(value) : plain(value)]);
+  [index ? ", " : "", key ? `${key}: ` : "", type === "address" ? account(value) : plain(value)]);
 const plain = (value) => (Array.isArray(value) ? `[${value.map(plain).join(", ")}]` : String(value));
 
 async function revertReason(hash) {
@@ -215,22 +215,22 @@ async function revertReason(hash) {
 
 async function address(argument) {
   const at = argument.toLowerCase();
-  if (!/^0x[0-9a-f]{40}$/.test(at)) return [el("h2", {}, "That is no address"), el("p", {}, "An address is 0x and 40 digits from 0 to f.")];
+  if (!/^0x[0-9a-f]{40}$/.test(at)) return [el("h2", {}, "Invalid address"), el("p", {}, "An address is 0x followed by 40 hex digits.")];
   const latest = (method) => call(method, at, "latest");
   const [balance, nonce, code] = await Promise.all([latest("eth_getBalance"), latest("eth_getTransactionCount"), latest("eth_getCode"), declarations()]);
   const native = natives.get(at);
   const token = code === "0x" || native ? null : await describe(at);
   const told = await answers(at);
-  const rows = el("div", {}, el("p", {}, "One moment…"));
+  const rows = el("div", {}, el("p", {}, "Loading…"));
   history(at, rows);
   return [
-    el("h2", {}, native ? `${native.name}, a contract of the chain itself` : code === "0x" ? "Account" : "Contract"),
+    el("h2", {}, native ? `${native.name} (native contract)` : code === "0x" ? "Account" : "Contract"),
     facts([
-      ["Address", el("code", {}, at)], ["Known as", native ? null : knownAs(at)], ["Rewards go to", network.committee.rewards.has(at) ? account(network.committee.rewards.get(at)) : null], ["Calls itself", token?.name], ["Symbol", token?.symbol], ["Balance", [klay(balance, 18), ` (${grouped(BigInt(balance))} peb)`]],
+      ["Address", el("code", {}, at)], ["Label", native ? null : knownAs(at)], ["Reward address", network.committee.rewards.has(at) ? account(network.committee.rewards.get(at)) : null], ["Name (self-reported)", token?.name], ["Symbol", token?.symbol], ["Balance", exactAmount(balance)],
       ["Transactions sent", grouped(number(nonce))], ["Code", code === "0x" ? null : plural(code.length / 2 - 1, "byte")],
     ]),
-    told.length ? [el("h3", {}, "What it answers"), facts(told.map(({ name, values }) => [name, listed(values)]))] : [],
-    el("h3", {}, "What changed its balance"), rows,
+    told.length ? [el("h3", {}, "View functions"), facts(told.map(({ name, values }) => [name, listed(values)]))] : [],
+    el("h3", {}, "Balance history"), rows,
   ].flat();
 }
 
@@ -262,8 +262,8 @@ async function history(at, place, from = network.head.number, rows = []) {
       rows.push(await change(at, height));
       upper = height - 1;
     }
-    place.replaceChildren(rows.length ? table(["Block", "Balance then", "Change", "By"], rows) : el("p", {}, "Nothing since the beginning of the chain."),
-      upper > 0 ? el("button", { onclick: () => history(at, place, upper, rows) }, "Earlier ones") : "");
+    place.replaceChildren(rows.length ? table(["Block", "Balance", "Change", "Cause"], rows) : el("p", {}, "No changes since genesis."),
+      upper > 0 ? el("button", { onclick: () => history(at, place, upper, rows) }, "Show earlier") : "");
   } catch (error) {
     place.replaceChildren(el("p", {}, error.message));
   }
@@ -292,6 +292,6 @@ async function change(at, height) {
   const transactions = number(count) > readableBlockMax ? null : (await call("eth_getBlockByNumber", hex(height), true)).transactions.filter((found) => found.from === at || found.to === at);
   const causes = [rewards?.rewards[at] ? "reward" : null, ...(transactions ?? []).slice(0, 5).map((found) => link("tx", found.hash)),
     transactions === null ? `one of ${grouped(number(count))} transactions` : transactions.length > 5 ? `and ${transactions.length - 5} more` : null].filter(Boolean);
-  return [link("block", height, grouped(height)), amount(now), [difference < 0n ? "− " : "+ ", amount(difference < 0n ? -difference : difference)],
-    causes.length ? separated(causes) : difference ? "a contract" : "its creation"];
+  return [link("block", height), amount(now), [difference < 0n ? "− " : "+ ", amount(difference < 0n ? -difference : difference)],
+    causes.length ? separated(causes) : difference ? "internal transfer" : "account creation"];
 }

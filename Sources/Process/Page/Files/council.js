@@ -2,7 +2,7 @@
 // with the block up to which each has checked the chain.
 
 import { byAddress, named, network, on } from "./nodes.js";
-import { ago, el, grouped, list, number, plural, put, set, svg, table } from "./text.js";
+import { ago, el, list, number, plural, put, set, svg, table } from "./text.js";
 
 // Votes come within milliseconds. Each step is shown at least so long that one can follow, if blocks leave the time.
 const stepShown = 0.14;
@@ -40,8 +40,8 @@ on("rounds", (round) => {
       for (const validator of round.commitsFrom) stage.commits.add(validator);
     });
   }
-  const why = named(round.verdict).replace("commits", "signatures").replace("prepares", "votes");
-  lostRound = `Block ${height}, attempt ${number(round.round) + 1} came to nothing: ${why}.`;
+  const why = named(round.verdict);
+  lostRound = `Block ${height}, round ${number(round.round)} failed: ${why}.`;
 });
 
 // The chain has gone back: what was voted on above is no more.
@@ -107,7 +107,7 @@ function build(place, key, council, rangers) {
   const reach = [0, 1].map((axis) => Math.max(...spots.map((at, index) => Math.abs(at[axis])
     + (index < council.length ? radius + 14 : [rangerWidth, rangerHeight][axis] / 2 + 3))));
   place.replaceChildren(
-    svg("svg", { viewBox: `${-reach[0]} ${-reach[1]} ${2 * reach[0]} ${2 * reach[1]}`, role: "img", "aria-label": "The council in a ring, the rangers around it. The table of the nodes says the same." },
+    svg("svg", { viewBox: `${-reach[0]} ${-reach[1]} ${2 * reach[0]} ${2 * reach[1]}`, role: "img", "aria-label": "Validators in a ring, with rangers around it. The node table has the same information." },
       members.map(({ spoke }) => spoke), svg("circle", { class: "hub", r: hubRadius }), parts.step, parts.height, parts.age,
       members.map(({ disc }) => disc), watchers),
     words([...council, ...rangers]));
@@ -133,8 +133,8 @@ function ranger(node, [x, y], scale) {
 }
 
 const legend = [
-  ["turn", "puts the next block forward"], ["prepared", "has checked it"], ["committed", "has signed it: enough of these make it final"],
-  ["bad", "signed something false"], ["good", "found out, and refuses"], ["off", "does not answer"],
+  ["turn", "proposer of the next block"], ["prepared", "prepared: has validated the block"], ["committed", "committed: a quorum of commits finalizes the block"],
+  ["bad", "proven faulty"], ["good", "detected a fault and stopped"], ["off", "not responding"],
 ];
 
 /** What the ring shows, for those who cannot see it or do not know it yet. */
@@ -143,10 +143,10 @@ function words(nodes) {
   parts.seats = el("p", { class: "seats" });
   parts.rows = nodes.map((node) => ({ node, state: el("span"), seat: el("span"), head: el("span"), vote: el("span") }));
   return el("div", {}, parts.words, parts.seats, parts.lost,
-    el("details", { open: matchMedia("(min-width: 1500px)").matches }, el("summary", {}, "What the colours mean"),
+    el("details", { open: matchMedia("(min-width: 1500px)").matches }, el("summary", {}, "Legend"),
       el("ul", { class: "legend" }, legend.map(([key, meaning]) => el("li", {}, el("i", { class: `key ${key}` }), meaning)))),
-    el("details", {}, el("summary", {}, "The nodes as a table"),
-      table(["Node", "State", "Seat", "Block", "Vote"], parts.rows.map(({ node, state, seat, head, vote }) =>
+    el("details", {}, el("summary", {}, "Node table"),
+      table(["Node", "State", "In council", "Block", "Vote"], parts.rows.map(({ node, state, seat, head, vote }) =>
         [node.url ? el("a", { href: node.url }, node.name) : node.name, state, seat, head, vote]))));
 }
 
@@ -158,9 +158,9 @@ function condition(node) {
 }
 
 const conditionWords = (node) => ({
-  bad: "signed something false", good: `refuses what comes after block ${number(node.status?.stopped?.lastGoodHeight)}`,
-  off: node.process === "paused" ? "paused" : node.process === "stopped" ? "off" : "does not answer",
-  "": node.status?.halted ? "cannot go on by itself" : node.status?.silentThrough ? "keeps silent for a while" : "works",
+  bad: "proven faulty", good: `stopped after block ${number(node.status?.stopped?.lastGoodHeight)}`,
+  off: node.process === "paused" ? "paused" : node.process === "stopped" ? "offline" : "not responding",
+  "": node.status?.halted ? "halted by a local error" : node.status?.silentThrough ? "temporarily not voting" : "running",
 }[condition(node)]);
 
 function drawMember(node) {
@@ -172,8 +172,8 @@ function drawMember(node) {
   set(disc, "class", `member ${condition(node)} ${vote} ${turn === node.address ? "turn" : ""} ${hasSeat ? (isOutside ? "outside" : "") : "seatless"}`);
   set(spoke, "class", `spoke ${!hasSeat ? "none" : vote || (stage.changes.has(node.address) ? "change" : "")}`);
   put(disc.querySelector(".badge"), { bad: "✗", good: "✓", off: node.process === "paused" ? "⏸" : "∅" }[condition(node)] ?? "");
-  put(disc.querySelector(".seat"), hasSeat ? "" : "no seat"); // In a large council only the dots are to be seen.
-  put(disc.querySelector("title"), `${node.name}: ${conditionWords(node)}${hasSeat ? "" : ", and has no seat in the council"}`);
+  put(disc.querySelector(".seat"), hasSeat ? "" : "inactive"); // In a large council only the dots are to be seen.
+  put(disc.querySelector("title"), `${node.name}: ${conditionWords(node)}${hasSeat ? "" : ", not in the council"}`);
 }
 
 function drawRanger(node) {
@@ -181,16 +181,16 @@ function drawRanger(node) {
   const state = condition(node);
   const checked = node.status?.stopped ? number(node.status.stopped.lastGoodHeight) : node.head;
   set(group, "class", `ranger ${state}`);
-  put(group.querySelector(".checked"), state === "off" ? "off" : node.head === null ? "…" : `✓ ${checked}`);
-  put(group.querySelector("title"), `${node.name} has checked all blocks up to ${checked}`);
+  put(group.querySelector(".checked"), state === "off" ? "offline" : node.head === null ? "…" : `✓ ${checked}`);
+  put(group.querySelector("title"), `${node.name} has validated all blocks up to ${checked}`);
 }
 
 function drawCentre() {
   if (!network.head) return;
   const isFinal = stage.isSealed || stage.height < network.latest.number;
   const of = (votes) => `${votes.size} of ${network.committee.members.length}`;
-  const progress = stage.commits.size ? `${of(stage.commits)} signed` : stage.prepares.size ? `${of(stage.prepares)} agree`
-    : stage.proposer || !stage.round ? "put forward" : `attempt ${stage.round + 1}`;
+  const progress = stage.commits.size ? `${of(stage.commits)} commits` : stage.prepares.size ? `${of(stage.prepares)} prepares`
+    : stage.proposer || !stage.round ? "proposed" : `round ${stage.round}`;
   const height = Math.max(stage.height, isFinal ? network.latest.number : 0);
   // What the honest refuse may have all signatures, and is final only to those who did not check it.
   const isDisputed = network.nodes.some(({ status }) => status?.stopped && number(status.stopped.lastGoodHeight) < height);
@@ -206,18 +206,18 @@ function drawWords(rangers) {
   if (performance.now() - wordsAt < 500) return;
   wordsAt = performance.now();
   const { quorum, members } = network.committee;
-  const turns = members.length === 1 ? "One validator alone puts blocks forward and signs them."
-    : `${members.length} validators take turns to put a block forward. It is final once ${quorum} have signed it.`;
+  const turns = members.length === 1 ? "A single validator proposes and signs every block."
+    : `${members.length} validators take turns proposing blocks. A block is final once it has ${plural(quorum, "signature")}.`;
   put(parts.words, turns
-    + (rangers.length ? ` ${plural(rangers.length, "ranger checks", "rangers check")} every block again.` : ""));
+    + (rangers.length ? ` ${plural(rangers.length, "ranger re-executes", "rangers re-execute")} every block.` : ""));
   const seatless = network.nodes.filter((node) => node.role === "council" && !network.seats.has(node.address)).map(({ name }) => name);
-  put(parts.seats, seatless.length ? `${list(seatless)} ${seatless.length > 1 ? "have" : "has"} no seat in the council now, and only ${seatless.length > 1 ? "watch" : "watches"}.` : "");
-  put(parts.lost, lostRound ?? "Every attempt has led to a block so far.");
+  put(parts.seats, seatless.length ? `${list(seatless)} ${seatless.length > 1 ? "are" : "is"} not in the council and only ${seatless.length > 1 ? "follow" : "follows"} the chain.` : "");
+  put(parts.lost, lostRound ?? "No failed rounds so far.");
   for (const { node: { address }, state, seat, head, vote } of parts.rows) {
     const node = byAddress(address);
     put(state, conditionWords(node));
-    put(seat, network.seats.has(address) ? "in the council" : "none");
-    put(head, node.head === null ? "…" : grouped(node.head));
-    put(vote, stage.commits.has(address) ? "signed" : stage.prepares.has(address) ? "agreed" : "");
+    put(seat, network.seats.has(address) ? "yes" : "no");
+    put(head, node.head === null ? "…" : String(node.head));
+    put(vote, stage.commits.has(address) ? "commit" : stage.prepares.has(address) ? "prepare" : "");
   }
 }

@@ -92,38 +92,38 @@ function renew(old, made) {
   [...made.childNodes].forEach((child, index) => renew(old.childNodes[index], child));
 }
 
-const stakes = ({ members }) => [el("h3", {}, "What members have, in KLAY"),
-  table(["Member", "At stake", "Withdrawing", "Account"], members.map(({ node, account, staking, unstaking, balance }) =>
+const stakes = ({ members }) => [el("h3", {}, "Validator stakes, in KLAY"),
+  table(["Validator", "Staked", "Unbonding", "Balance"], members.map(({ node, account, staking, unstaking, balance }) =>
     [el("a", { href: `#/address/${account}` }, nameOf(node)), coins(staking), coins(unstaking), coins(balance)]))];
 
-const penalties = (found) => [el("h3", {}, "Who has lost a stake"),
-  found.length ? null : el("p", {}, "Nobody lately. Whoever signs something false loses it, and the ranger that proves it gets a part."),
+const penalties = (found) => [el("h3", {}, "Slashing"),
+  found.length ? null : el("p", {}, "No recent slashing. A validator that is proven faulty loses its stake, and the ranger that proves the fault receives a share."),
   found.map(({ block, guilty, lost, finder, toFinder }) => el("p", {},
-    el("span", { class: "chip bad" }, names(guilty)), " lost ", coins(lost), " KLAY in block ", el("a", { href: `#/block/${block}` }, grouped(block)), ". Ranger ",
-    el("span", { class: "chip good" }, holder(finder)), " proved it and got ", coins(toFinder), " KLAY."))];
+    el("span", { class: "chip bad" }, names(guilty)), " lost ", coins(lost), " KLAY in block ", el("a", { href: `#/block/${block}` }, block), ". Ranger ",
+    el("span", { class: "chip good" }, holder(finder)), " proved the fault and received ", coins(toFinder), " KLAY."))];
 
-const supply = ({ supply: all, minted, burnt }) => [el("h3", {}, "How much KLAY there is"),
-  facts([["Now", coins(all)], ["Made so far", coins(minted)], ["Burnt so far", coins(burnt)]])];
+const supply = ({ supply: all, minted, burnt }) => [el("h3", {}, "KLAY supply"),
+  facts([["Total", coins(all)], ["Minted", coins(minted)], ["Burned", coins(burnt)]])];
 
 // MARK: Pay
 
 const groups = {
-  operators: ["Node operators", ({ sealed, proposed }) => `${plural(number(sealed), "block")} signed, ${number(proposed)} proposed`],
+  operators: ["Node operators", ({ sealed, proposed }) => `${plural(number(sealed), "block")} signed, ${grouped(number(proposed))} proposed`],
   services: ["Services", ({ users }) => plural(number(users), "user")],
   rangers: ["Rangers", ({ answers, finds }) => [
-    number(answers) ? `${plural(number(answers), "question")} answered` : null, number(finds) ? `${plural(number(finds), "fault")} found` : null,
-  ].filter(Boolean).join(", ") || "slept through a drill"],
+    number(answers) ? `${plural(number(answers), "question")} answered` : null, number(finds) ? `${plural(number(finds), "fault")} reported` : null,
+  ].filter(Boolean).join(", ") || "missed a drill"],
 };
 
 function pay({ height, status, pay: paid }) {
   const left = number(status.lastBlock) - height;
-  const next = el("p", {}, `Epoch ${grouped(number(status.epoch))} pays ${left > 0 ? `in ${plural(left, "block")}` : "now"}.`);
-  if (!paid) return [el("h3", {}, "Nobody was paid yet"), next];
+  const next = el("p", {}, `Epoch ${number(status.epoch)} pays out ${left > 0 ? `in ${plural(left, "block")}` : "now"}.`);
+  if (!paid) return [el("h3", {}, "No rewards paid yet"), next];
   const [operators, services, rangers] = Object.entries(groups).map(([key, [title, reason]]) => payments(title, paid[key].payments, reason));
   // Investors have their part in the staking contract, so there is no list of them.
-  const investors = table(["Investors", "For", "KLAY"], [["All", "their stakes", coins(paid.investors.pot)]]);
-  return [el("h3", {}, `Whom epoch ${grouped(number(paid.epoch))} has paid`), next, operators,
-    el("p", { class: "hint" }, "Only blocks that are drawn by lot count."), services, investors, rangers];
+  const investors = table(["Stakers", "Reason", "KLAY"], [["All", "their stakes", coins(paid.investors.pot)]]);
+  return [el("h3", {}, `Rewards for epoch ${number(paid.epoch)}`), next, operators,
+    el("p", { class: "hint" }, "Only randomly sampled blocks count."), services, investors, rangers];
 }
 
 function payments(title, paid, reason) {
@@ -131,5 +131,5 @@ function payments(title, paid, reason) {
   const rows = sorted.slice(0, shownMax).map((payment) => [holder(payment.account), reason(payment), coins(payment.amount)]);
   const others = sorted.slice(shownMax);
   if (others.length) rows.push([plural(others.length, "other"), "", coins(others.reduce((sum, { amount }) => sum + BigInt(amount), 0n))]);
-  return table([title, "For", "KLAY"], rows.length ? rows : [["Nobody", "", ""]]);
+  return table([title, "Reason", "KLAY"], rows.length ? rows : [["None", "", ""]]);
 }

@@ -57,8 +57,8 @@ function draw(chain) {
   const isHere = id === network.chain;
   return el("li", {},
     isHere || !chain.url ? el("strong", {}, title) : el("a", { href: `${chain.url}/` }, title),
-    isHere ? " (this page)" : null, chain.head ? `, block ${grouped(number(chain.head))}` : ", does not answer", chain.committed ? standing(chain) : null,
-    chain.parent?.trouble ? el("p", {}, el("span", { class: "chip bad" }, `with its parent: ${chain.parent.trouble}`)) : null,
+    isHere ? " (this chain)" : null, chain.head ? `, block ${number(chain.head)}` : ", not responding", chain.committed ? standing(chain) : null,
+    chain.parent?.trouble ? el("p", {}, el("span", { class: "chip bad" }, `problem with the parent chain: ${chain.parent.trouble}`)) : null,
     chain.children.length ? el("ul", {}, chain.children.map(draw)) : null,
     chain.others ? el("p", {}, `and ${plural(chain.others, "other")}`) : null);
 }
@@ -67,10 +67,10 @@ function draw(chain) {
 function standing({ committed, final, sent, received, held, bond, era, frozen, parent }) {
   const times = number(era);
   return el("p", {},
-    frozen ? el("span", { class: "chip bad" }, number(held) || number(bond) ? "frozen: its council has lied, or shown nobody its blocks" : "closed") : null,
-    times ? el("span", { class: "chip bad" }, `sent back ${times === 1 ? "once" : `${times} times`} for a wrong block`) : null,
-    ` Committed to block ${grouped(number(committed))}, final up to ${grouped(number(final))}. `,
-    `${plural(number(sent), "letter")} down, ${number(received)} up${underWay(sent, received, parent)}. Its people have `, amount(held), ", its council has ", amount(bond), " at stake.");
+    frozen ? el("span", { class: "chip bad" }, number(held) || number(bond) ? "frozen: its council misbehaved or withheld blocks" : "closed") : null,
+    times ? el("span", { class: "chip bad" }, `rolled back ${times === 1 ? "once" : `${times} times`} after an invalid block`) : null,
+    ` Checkpointed up to block ${number(committed)}, finalized up to block ${number(final)}. `,
+    `${plural(number(sent), "message")} to the child, ${grouped(number(received))} to the parent${underWay(sent, received, parent)}. User deposits: `, amount(held), ". Council bond: ", amount(bond), ".");
 }
 
 /** Letters that one of two chains has sent and the other has not taken. `own` is what the lower one says. */
@@ -78,5 +78,5 @@ function underWay(sent, received, own) {
   if (!own?.sent) return "";
   // The two were not asked at the same moment.
   const [down, up] = [number(sent) - number(own.received), number(own.sent) - number(received)].map((count) => Math.max(0, count));
-  return down || up ? `; on their way: ${grouped(down)} down, ${grouped(up)} up` : "; none on its way";
+  return down || up ? `; in transit: ${grouped(down)} to the child, ${grouped(up)} to the parent` : "; none in transit";
 }

@@ -8,10 +8,10 @@ const headsAtOnceMax = 20;
 const [width, height] = [300, 64];
 
 const charts = [
-  { key: "transfers", title: "Transactions a second", write: (value) => grouped(Math.round(value)), samples: [] },
-  { key: "finality", title: "From proposal to final", write: (value) => `${Math.round(value)} ms`, samples: [] },
-  { key: "fill", title: "Room used in blocks", write: (value) => `${value.toFixed(value < 10 ? 1 : 0)} %`, samples: [] },
-  { key: "pool", title: "Transactions waiting", write: (value) => grouped(Math.round(value)), samples: [] },
+  { key: "transfers", title: "Transactions per second", write: (value) => grouped(Math.round(value)), samples: [] },
+  { key: "finality", title: "Time to finality", write: (value) => `${grouped(Math.round(value))} ms`, samples: [] },
+  { key: "fill", title: "Block gas used", write: (value) => `${value.toFixed(value < 10 ? 1 : 0)}%`, samples: [] },
+  { key: "pool", title: "Pending transactions", write: (value) => grouped(Math.round(value)), samples: [] },
 ];
 
 let heads = []; // since the last sample
@@ -79,7 +79,7 @@ export function drawFigures(place) {
     set(line, "d", `M${points.join("L")}`);
     set(area, "d", `M${points.join("L")}V${height}H${points[0].split(",")[0]}Z`);
     put(value, write(samples.at(-1)));
-    put(top, `at most ${write(most)} in the last ${Math.ceil(samples.length / 60)} min`);
+    put(top, `peak ${write(most)} in the last ${Math.ceil(samples.length / 60)} min`);
   }
 }
 

@@ -6,29 +6,29 @@ import { el } from "./text.js";
 
 /** What a fault is called here, what to watch for, and what it needs; the node's own words serve for others. */
 const experiments = {
-  "wrong-reward": ["Steal a block's reward", "A false block is signed. Rangers notice within a block, and the honest refuse it."],
-  "hidden-mint": ["Make money out of nothing", "The false block is signed, and every ranger finds the money that came from nowhere."],
-  overspend: ["Spend money that is not there", "The evidence names the payment that nobody could afford."],
-  "nonce-replay": ["Run a payment twice", "The evidence names the payment that came a second time.",
-    "It needs an earlier payment: “firetower load --tps 10 --duration 2s --senders 1” sends some."],
-  "bad-transaction-signature": ["Tamper with a signature", "The evidence names the payment whose signature does not hold."],
-  "wrong-storage-write": ["Change what a contract has stored", "The evidence names the contract, the slot and both values."],
-  "wrong-fee-payer": ["Send the bill to somebody else", "The evidence names the account that should have paid the fee."],
-  "forged-fee-payer": ["Forge a sponsor's signature", "The evidence names the sponsor, and who has signed in its place."],
-  "replaced-key": ["Use a key that was replaced", "The evidence shows the account's new key, and that the old one has signed."],
-  "wrong-state-root": ["Lie about the balances", "Whoever runs the block's payments gets other balances, and says so."],
-  "wrong-transactions-root": ["Lie about a block's contents", "The others refuse the block; the next in turn makes an honest one."],
-  "wrong-proposer": ["Jump the queue", "The others ignore the block and remember who sent it."],
-  "too-few-seals": ["Pass off an unfinished block", "Rangers count the signatures, and drop who sent it. Nobody is accused."],
-  fork: ["Split the chain in two", "Two validators sign two histories. Every honest node stops at once and names them."],
-  "cross-round-fork": ["Split the chain, slowly", "The liars sign one block, deny it, and sign another. All honest nodes stop."],
-  "equivocating-proposer": ["Put forward two blocks at once", "The two signatures convict the proposer; the chain goes on."],
-  "double-commit": ["Vote twice", "The two signatures convict the voter; the chain goes on."],
-  amnesia: ["Deny a vote", "The denial and the vote together convict the voter; the chain goes on."],
-  "silent-validator": ["Keep silent", "One signature is missing in the ring. Silence proves nothing, so nobody is accused."],
-  "silent-proposer": ["Miss one's turn", "The ring shows a lost round; then the next in turn makes the block."],
-  "unjustified-proposal": ["Propose without the right to", "The others ignore the block, and the proposer is convicted."],
-  "lying-ranger": ["Accuse the innocent", "Nobody believes the ranger: its proof does not hold, and all drop it."],
+  "wrong-reward": ["Steal a block reward", "An invalid block is sealed. Rangers detect it within one block, and honest nodes reject it."],
+  "hidden-mint": ["Mint KLAY secretly", "An invalid block is sealed, and every ranger detects the extra KLAY."],
+  overspend: ["Overspend a balance", "The evidence identifies the transaction that exceeds its sender's balance."],
+  "nonce-replay": ["Replay a transaction", "The evidence identifies the replayed transaction.",
+    "This fault needs an earlier transaction: “firetower load --tps 10 --duration 2s --senders 1” sends some."],
+  "bad-transaction-signature": ["Tamper with a signature", "The evidence identifies the transaction with the invalid signature."],
+  "wrong-storage-write": ["Corrupt contract storage", "The evidence identifies the contract, the slot and both values."],
+  "wrong-fee-payer": ["Charge the wrong fee payer", "The evidence identifies the account that should have paid the fee."],
+  "forged-fee-payer": ["Forge a fee payer's signature", "The evidence identifies the fee payer and the actual signer."],
+  "replaced-key": ["Sign with a replaced key", "The evidence shows the account's new key and that the old key signed."],
+  "wrong-state-root": ["Seal a wrong state root", "Nodes that re-execute the block compute a different state root and report it."],
+  "wrong-transactions-root": ["Propose a wrong transactions root", "The other validators reject the block, and the next proposer creates a valid one."],
+  "wrong-proposer": ["Propose out of turn", "The other validators ignore the block and record who sent it."],
+  "too-few-seals": ["Send a block with too few seals", "Rangers count the seals and disconnect the sender. No fault proof is created."],
+  fork: ["Fork the chain", "Two validators sign conflicting blocks. Every honest node halts immediately and identifies them."],
+  "cross-round-fork": ["Fork the chain across rounds", "The faulty validators sign one block, deny it, and sign another. All honest nodes halt."],
+  "equivocating-proposer": ["Propose two blocks at once", "The two signatures convict the proposer. The chain stays live."],
+  "double-commit": ["Vote twice", "The two signatures convict the validator. The chain stays live."],
+  amnesia: ["Deny an earlier vote (amnesia)", "The denial and the vote together convict the validator. The chain stays live."],
+  "silent-validator": ["Withhold votes", "The ring shows one missing vote. Silence cannot be proven, so no fault proof is created."],
+  "silent-proposer": ["Skip a proposal", "One round fails, and the next proposer creates the block."],
+  "unjustified-proposal": ["Propose without justification", "The other validators ignore the block, and the proposer is convicted."],
+  "lying-ranger": ["Report a false fault (ranger)", "The ranger's proof fails verification, and its peers disconnect it."],
 };
 
 const parts = {};
@@ -42,13 +42,13 @@ export async function act(button, words, watch = "", needs = "") {
   button.disabled = true;
   const mine = (parts.turn = {});
   parts.outcome.className = "";
-  parts.outcome.textContent = "One moment…";
+  parts.outcome.textContent = "Running…";
   try {
     const { exitCode, text } = await (typeof words === "function" ? words() : order(words));
     // Before the outcome a command tells how it gets on, after it which other commands there are.
     const said = text.trim().split("\n").filter((line) => !line.startsWith("`")).at(-1);
     parts.outcome.className = exitCode === null || Number(exitCode) === 0 ? "done" : "failed";
-    parts.outcome.textContent = exitCode === null ? "It takes longer than usual, and goes on." : parts.outcome.className === "done" ? `${said}. ${watch}` : `${text.trim()}\n${needs}`;
+    parts.outcome.textContent = exitCode === null ? "The command is taking longer than expected and is still running." : parts.outcome.className === "done" ? `${said}. ${watch}` : `${text.trim()}\n${needs}`;
   } catch (error) {
     parts.outcome.className = "failed";
     parts.outcome.textContent = error.message;
@@ -59,7 +59,7 @@ export async function act(button, words, watch = "", needs = "") {
   const reason = await missed();
   if (!reason || parts.turn !== mine) return;
   parts.outcome.className = "failed";
-  parts.outcome.textContent = `It did not happen: ${named(reason)}.\n${needs}`;
+  parts.outcome.textContent = `The fault was not applied: ${named(reason)}.\n${needs}`;
 }
 
 const ordersAwaited = 30; // seconds
@@ -87,8 +87,8 @@ export async function drawLab(place) {
   const faults = network.canCommand ? await call("testnet_listFaults").catch(() => []) : [];
   parts.outcome = el("output", { "aria-live": "polite" });
   if (!faults.length) {
-    return place.replaceChildren(el("p", {}, "This network takes no orders from a page: it was started without fault injection, or not by its launcher on this machine. ",
-      el("code", {}, "firetower up"), " starts one that does."), parts.outcome);
+    return place.replaceChildren(el("p", {}, "This network cannot be controlled from the dashboard: fault injection is disabled, or the network was not started by the launcher on this machine. ",
+      el("code", {}, "firetower up"), " starts a network that can."), parts.outcome);
   }
   place.replaceChildren(faultForm(faults), nodeForm(), parts.outcome);
 }
@@ -101,18 +101,18 @@ const choice = (label, options, properties = {}) => {
 function faultForm(faults) {
   const known = faults.map((fault) => ({ ...fault, title: experiments[fault.fault]?.[0] ?? fault.fault, watch: experiments[fault.fault]?.[1] ?? fault.observable, needs: experiments[fault.fault]?.[2] ?? "" }))
     .sort((one, other) => Object.keys(experiments).indexOf(one.fault) - Object.keys(experiments).indexOf(other.fault));
-  const [select, label] = choice("Have validators cheat", known.map((fault) => [fault.fault, fault.title]), { id: "fault" });
+  const [select, label] = choice("Inject a fault", known.map((fault) => [fault.fault, fault.title]), { id: "fault" });
   const hint = el("p", { class: "hint" });
   const chosen = () => known.find((fault) => fault.fault === select.value);
-  const explain = () => (hint.textContent = `Watch for this: ${chosen().watch} ${chosen().needs}`);
+  const explain = () => (hint.textContent = `Expected result: ${chosen().watch} ${chosen().needs}`);
   select.addEventListener("change", explain);
   explain();
-  const button = el("button", { class: "danger", id: "inject", onclick: () => act(button, ["inject", select.value], chosen().watch, chosen().needs) }, "Do it");
+  const button = el("button", { class: "danger", id: "inject", onclick: () => act(button, ["inject", select.value], chosen().watch, chosen().needs) }, "Inject");
   return el("div", { class: "order" }, label, button, hint);
 }
 
 function nodeForm() {
-  const [who, label] = choice("Disturb a node", network.nodes.map((node) => [node.name, node.name]), { id: "node" });
+  const [who, label] = choice("Disrupt a node", network.nodes.map((node) => [node.name, node.name]), { id: "node" });
   const button = (text, words, watch) => {
     const made = el("button", { onclick: () => act(made, words(), watch) }, text);
     return made;
@@ -122,11 +122,11 @@ function nodeForm() {
     const half = Math.ceil(council.length / 2);
     return [council.slice(0, half).join(), "/", council.slice(half).join()];
   };
-  parts.halve = button("Cut the council in half", () => ["partition", ...halves()], "Neither half hears the other: no new block can come.");
+  parts.halve = button("Partition the council", () => ["partition", ...halves()], "The two halves cannot reach each other, so the chain halts.");
   return el("div", { class: "order" }, label,
     el("span", { class: "buttons" },
-      button("Pause", () => ["pause", who.value], "It stays connected and says nothing."), button("Resume", () => ["resume", who.value]),
-      button("Kill", () => ["kill", who.value], "The others go on, as long as enough are left."), button("Start", () => ["start", who.value], "It fetches what it has missed."),
-      button("Cut it off", () => ["partition", who.value, "/", network.nodes.map((node) => node.name).filter((name) => name !== who.value).join()], "It is alone, and the others go on, as long as enough are left."),
-      parts.halve, button("Mend all links", () => ["heal"], "Blocks come again.")));
+      button("Pause", () => ["pause", who.value], "The node stays connected but sends nothing."), button("Resume", () => ["resume", who.value]),
+      button("Kill", () => ["kill", who.value], "The chain stays live as long as a quorum remains."), button("Start", () => ["start", who.value], "The node syncs the blocks that it missed."),
+      button("Isolate", () => ["partition", who.value, "/", network.nodes.map((node) => node.name).filter((name) => name !== who.value).join()], "The node is isolated. The chain stays live as long as a quorum remains."),
+      parts.halve, button("Heal all links", () => ["heal"], "Block production resumes.")));
 }

@@ -8,7 +8,7 @@ import { drawFigures, start as startFigures } from "./figures.js";
 import { drawLab } from "./lab.js";
 import { network, on, start } from "./nodes.js";
 import { drawTasks } from "./tasks.js";
-import { ago, grouped, put, set } from "./text.js";
+import { ago, put, set } from "./text.js";
 import { drawTrouble } from "./trouble.js";
 
 const place = (id) => document.getElementById(id);
@@ -81,10 +81,10 @@ function drawPulse() {
   const pulse = place("pulse");
   const age = Date.now() / 1000 - network.latest.seen;
   const [className, text] = !network.head ? ["", "connecting…"]
-    : !network.isConnected ? ["off", "no node answers: trying again"]
-      : state === "stands" ? ["stands", `stands still at block ${grouped(network.latest.number)}`]
-        : state === "false" ? ["false", `block ${grouped(network.latest.number)}, but something went wrong`]
-          : ["good", `block ${grouped(network.latest.number)}, ${ago(age)}`];
+    : !network.isConnected ? ["off", "no node is responding, retrying"]
+      : state === "stands" ? ["stands", `halted at block ${network.latest.number}`]
+        : state === "false" ? ["false", `block ${network.latest.number}, fault detected`]
+          : ["good", `block ${network.latest.number}, ${ago(age)}`];
   set(pulse, "class", `pulse ${className}`);
   put(pulse, text);
   put(place("source"), network.client ? `${network.client} at ${network.home}, chain ${network.chain}` : "");

@@ -62,7 +62,7 @@ export function call(method, ...params) {
     const [asked, isSignOfLife] = [socket, method === "eth_chainId"];
     const timer = setTimeout(() => {
       waiting.delete(id);
-      reject(new Error(`${method} was not answered`));
+      reject(new Error(`${method} timed out`));
       // A computer that slept, or a node that hangs: the connection looks open and is dead.
       if (isSignOfLife) leave(asked);
     }, isSignOfLife ? signOfLifeTimeout : answerTimeout);
@@ -102,7 +102,7 @@ function leave(left) {
   if (!left || socket !== left) return;
   socket = null;
   left.close();
-  for (const { reject, timer } of waiting.values()) (clearTimeout(timer), reject(new Error("the connection ended")));
+  for (const { reject, timer } of waiting.values()) (clearTimeout(timer), reject(new Error("the connection was closed")));
   [waiting, topics, network.isConnected] = [new Map(), new Map(), false];
   tell("connection");
   setTimeout(connect, Math.min(5000, 300 * 2 ** failures++));
@@ -210,7 +210,7 @@ export const ask = async (node, ...questions) => (await post(node, questions, lo
 /** Has the launcher do something to the network, by way of a node that will still be there to say what came of it. */
 export async function order(words) {
   const node = network.nodes.find(({ name, isReached, process }) => isReached && process === "running" && !words.includes(name));
-  if (!node) throw new Error("no other node is there that could do it: use the terminal");
+  if (!node) throw new Error("no other node is available to run the command: use the command line");
   const [{ result, error }] = await post(node, [["testnet_command", words]], orderTimeout);
   if (error) throw new Error(error.message);
   // The node that this page talks to may be the one that has just fallen silent.
@@ -222,10 +222,10 @@ export async function order(words) {
 export async function goOn(height, without) {
   const there = network.nodes.filter(({ isReached }) => isReached);
   const guide = there.find(({ address }) => !network.guilty.has(address)) ?? there[0];
-  if (!guide) throw new Error("no node answers");
+  if (!guide) throw new Error("no node is responding");
   const [{ error }] = await post(guide, [["testnet_goOn", { block: hex(height), without, keepTransactions: true }]], orderTimeout);
   if (error) throw new Error(error.message);
-  return { exitCode: 0, text: `The chain goes on from block ${height}` };
+  return { exitCode: 0, text: `The chain was rolled back and resumes from block ${height}` };
 }
 
 /** Where this page's own node is gone: its name, the one that is asked instead, and the address of the page there. */

@@ -18,15 +18,15 @@ export function standstill() {
   if (present.length < council.length) return absent(council.filter(isOff), council, isLate);
   if (!isLate) return unchecked(council);
   if (council.some((node) => node.status?.stopped)) {
-    return { stands: true, isConsequence: true, cures: [], title: "No new block comes, because the honest nodes refuse to build on what was signed falsely.",
-      after: "The people who run the validators have to agree on how to go on. In a test network that is one command: firetower recover." };
+    return { stands: true, isConsequence: true, cures: [], title: "The chain has halted because honest nodes refuse to build on a faulty block.",
+      after: "The validators' operators must agree on a recovery. On a test network, run firetower recover." };
   }
-  return { stands: true, cures: [], title: "No new block comes, because the validators do not come to an agreement.",
-    after: "The line beside the ring says why the last attempt failed." };
+  return { stands: true, cures: [], title: "The chain has stalled because the validators cannot reach consensus.",
+    after: "The Consensus panel shows why the last round failed." };
 }
 
 const isOff = (node) => node.process === "paused" || node.process === "stopped" || (node.isReached === false && node.url);
-const needs = (council) => `A block needs the signatures of ${network.committee.quorum} of ${council.length} validators`;
+const needs = (council) => `A block needs signatures from ${network.committee.quorum} of ${plural(council.length, "validator")}`;
 
 /** Groups of validators that hear each other, as far as links were cut. */
 function sidesOf(members) {
@@ -43,15 +43,15 @@ function sidesOf(members) {
 function parted(sides, council, isLate) {
   const isHopeless = sides.every((side) => side.length < network.committee.quorum);
   const [first, ...others] = sides.map((side) => list(side.map((node) => node.name)));
-  const cause = `somebody has cut the network into ${sides.length} parts: ${first} can no longer hear ${others.join(", nor ")}.`;
+  const cause = `the network is partitioned into ${sides.length} groups: ${first} cannot reach ${others.join(", or ")}.`;
   const stands = isLate || isHopeless;
-  return { stands, title: stands ? `No new block comes, because ${cause}` : cause.replace("somebody", "Somebody"), cures: [["Mend the links", ["heal"]]],
-    after: isHopeless ? `${needs(council)}, and no part has so many. Nobody cheated, and nothing is lost: blocks come again once the links are mended.`
-      : `${needs(council)}: the part that has them goes on, and the others wait.` };
+  return { stands, title: stands ? `The chain has halted because ${cause}` : cause.replace("the", "The"), cures: [["Heal the partition", ["heal"]]],
+    after: isHopeless ? `${needs(council)}, and no group has that many. No validator is at fault and nothing is lost: the chain resumes when the partition is healed.`
+      : `${needs(council)}. The group with a quorum keeps producing blocks, and the other validators wait.` };
 }
 
 const isStopped = (node) => node.process === "stopped";
-const how = (node) => (node.process === "paused" ? "paused" : isStopped(node) ? "switched off" : isOff(node) ? "out of reach" : "cut off from the others");
+const how = (node) => (node.process === "paused" ? "paused" : isStopped(node) ? "offline" : isOff(node) ? "unreachable" : "isolated");
 
 /** "cn1 is paused and cn2 and cn3 are switched off" */
 const plight = (missing) => list([...new Set(missing.map(how))].map((way) => {
@@ -60,17 +60,17 @@ const plight = (missing) => list([...new Set(missing.map(how))].map((way) => {
 }));
 
 const curesOf = (missing) => [
-  ...missing.flatMap((node) => (node.process === "paused" ? [[`Let ${node.name} go on`, ["resume", node.name]]] : isStopped(node) ? [[`Start ${node.name}`, ["start", node.name]]] : [])),
-  ...(missing.some((node) => !isOff(node)) ? [["Mend the links", ["heal"]]] : []),
+  ...missing.flatMap((node) => (node.process === "paused" ? [[`Resume ${node.name}`, ["resume", node.name]]] : isStopped(node) ? [[`Start ${node.name}`, ["start", node.name]]] : [])),
+  ...(missing.some((node) => !isOff(node)) ? [["Heal the partition", ["heal"]]] : []),
 ];
 
 function absent(missing, council, isLate) {
   const present = council.length - missing.length;
   const stands = isLate || present < network.committee.quorum;
-  return { stands, title: `${stands ? "No new block comes, because " : ""}${plight(missing)}.`, cures: network.isConnected ? curesOf(missing) : [],
-    after: !present ? "The whole network seems to be off: firetower up starts it again, with the same chain."
-      : stands ? `${needs(council)}, and ${plural(present, "validator")} can sign: blocks come again once enough are back.`
-      : `${needs(council)}: the others go on.` };
+  return { stands, title: `${stands ? "The chain has halted because " : ""}${plight(missing)}.`, cures: network.isConnected ? curesOf(missing) : [],
+    after: !present ? "The whole network appears to be down. Run firetower up to restart it with the same chain."
+      : stands ? `${needs(council)}, and ${plural(present, "validator")} can sign. The chain resumes when a quorum is back online.`
+      : `${needs(council)}, so the chain is still live.` };
 }
 
 /** Rangers that are off, or hear no validator: nothing stops, but fewer would notice a false block. */
@@ -80,5 +80,5 @@ function unchecked(council) {
   const missing = rangers.filter((node) => isOff(node) || alone.includes(node));
   const left = rangers.length - missing.length;
   return missing.length ? { stands: false, title: `${plight(missing)}.`, cures: curesOf(missing),
-    after: `Blocks come all the same, and ${left ? plural(left, "ranger checks", "rangers check") : "no ranger checks"} them.` } : null;
+    after: `The chain is still live, and ${left ? plural(left, "ranger validates", "rangers validate") : "no ranger validates"} its blocks.` } : null;
 }

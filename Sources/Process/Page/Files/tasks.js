@@ -42,7 +42,7 @@ export async function drawTasks(place) {
     const drawn = draw(tasks, count);
     if (!place.firstChild?.isEqualNode(drawn)) place.replaceChildren(drawn);
   } catch (error) {
-    place.replaceChildren(el("p", { class: "hint" }, `The tasks cannot be read just now: ${error.message}`));
+    place.replaceChildren(el("p", { class: "hint" }, `Cannot load tasks: ${error.message}`));
   } finally {
     isReading = false;
   }
@@ -96,7 +96,7 @@ function row({ id, state, reward, solver, claims, result }) {
   const disputed = claims.findLast(({ events }) => events.length);
   const hasSolver = ["claimed", "upheld", "finished"].includes(state);
   return [
-    grouped(id), state === "claimed" && disputed && !disputed.verdict ? "disputed" : state, amount(reward),
+    String(id), state === "claimed" && disputed && !disputed.verdict ? "disputed" : state, amount(reward),
     hasSolver ? account(solver) : "", disputed ? account(challenger(disputed)) : "",
     !result ? "" : result[0] ? `trap ${result[0]}` : el("code", { title: result[1] }, short(result[1])),
   ];
@@ -106,11 +106,11 @@ function drawDispute(claim) {
   const { task, id, solver, verdict, events } = claim;
   const end = Math.max(...events.map(({ first, steps }) => Number(first + steps)));
   return el("div", { class: "dispute" },
-    el("h3", {}, `Task ${grouped(task)}, claim ${grouped(id)}`),
-    el("p", {}, account(challenger(claim)), " says that ", account(solver), " is wrong. ",
+    el("h3", {}, `Task ${task}, claim ${id}`),
+    el("p", {}, account(challenger(claim)), " challenges the result of ", account(solver), ". ",
       !verdict ? "No verdict yet."
-        : verdict.upheld ? el("span", { class: "chip good" }, "The claim holds")
-          : [el("span", { class: "chip bad" }, "The claim has fallen"), " ", account(verdict.winner), " wins ", amount(verdict.paid), "."]),
+        : verdict.upheld ? el("span", { class: "chip good" }, "Claim upheld")
+          : [el("span", { class: "chip bad" }, "Claim refuted"), " ", account(verdict.winner), " wins ", amount(verdict.paid), "."]),
     el("ol", {}, events.map((event) => drawStretch(event, end))));
 }
 
@@ -121,5 +121,5 @@ function drawStretch({ name, hash, first, steps }, end) {
   const range = count === 1 ? `step ${grouped(from + 1)}` : `${plural(count, "step")} from ${grouped(from + 1)}`;
   return el("li", { class: name.toLowerCase() },
     svg("svg", { viewBox: "0 0 100 1", preserveAspectRatio: "none", "aria-hidden": "true" }, svg("rect", { x: (100 - width) / 2, width, height: 1 })),
-    el("a", { href: `#/tx/${hash}` }, `${name === "Replayed" ? "The court runs" : "In doubt:"} ${range}`));
+    el("a", { href: `#/tx/${hash}` }, `${name === "Replayed" ? "The court executes" : "Disputed:"} ${range}`));
 }

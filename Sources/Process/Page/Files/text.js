@@ -30,7 +30,7 @@ export function set(element, attribute, value) {
 
 export const number = (quantity) => Number(quantity ?? 0);
 export const hex = (value) => "0x" + BigInt(value).toString(16);
-export const grouped = (value) => String(value).replace(/\B(?=(\d{3})+(?!\d))/g, "\u202f");
+export const grouped = (value) => String(value).replace(/\B(?=(\d{3})+(?!\d))/g, ",");
 export const short = (text) => (text && text.length > 20 ? `${text.slice(0, 8)}…${text.slice(-4)}` : text);
 
 /** Peb as KLAY, cut and never rounded up: nobody has more than is shown. */
@@ -44,6 +44,13 @@ export function klay(peb, digits = 4) {
 
 /** An amount that tells all its digits to whoever points at it. */
 export const amount = (peb) => el("span", { title: `${grouped(BigInt(peb))} peb` }, klay(peb));
+
+/** An amount in KLAY, followed by its exact value in peb if rounding dropped any digits. */
+export function exactAmount(peb) {
+  const value = BigInt(peb);
+  const precision = 10n ** 14n;
+  return value > precision && value % precision ? `${klay(value)} (${grouped(value)} peb)` : klay(value);
+}
 
 export function duration(seconds) {
   if (seconds < 10) return `${Math.max(0, seconds).toFixed(Number.isInteger(seconds) ? 0 : 1)} s`;

@@ -12,28 +12,28 @@ const shownMax = 20;
 
 /** What is wrong with a block that breaks a rule: "It …" */
 const wrongs = {
-  stateRoot: "gives accounts money or data that no payment explains",
-  accessListRoot: "pays or changes something else than the rules allow",
-  balance: "lets somebody spend more money than they have",
-  nonce: "runs a payment a second time",
-  transactionSignature: "holds a payment whose signature was tampered with",
-  transactionsRoot: "says that it holds other payments than it does",
-  proposer: "came from somebody whose turn it was not",
-  receiptsRoot: "lies about what came of its payments",
-  chainID: "holds a payment that was meant for another chain",
-  blockGas: "holds more payments than fit in it",
-  gasUsed: "lies about how much work its payments took",
+  stateRoot: "has a state root that does not match the result of its transactions",
+  accessListRoot: "changes the state in a way that the rules do not allow",
+  balance: "contains a transaction that exceeds its sender's balance",
+  nonce: "replays a transaction",
+  transactionSignature: "contains a transaction with an invalid signature",
+  transactionsRoot: "has a transactions root that does not match its transactions",
+  proposer: "was proposed out of turn",
+  receiptsRoot: "has a receipts root that does not match its receipts",
+  chainID: "contains a transaction signed for another chain",
+  blockGas: "exceeds the block gas limit",
+  gasUsed: "reports the wrong amount of gas used",
 };
 
 /** What a validator did that signed two things of which an honest one signs one. */
 const lies = {
-  E1: "signed two different blocks where only one can be true", E2: "agreed to two different blocks at once",
-  E3: "agreed to one block and signed another", E4: "signed a block and later denied it",
-  E5: "told the others two different stories", E6: "put forward two different blocks at once",
+  E1: "committed to two conflicting blocks", E2: "prepared two conflicting blocks",
+  E3: "prepared one block and committed to another", E4: "committed to a block and later denied it",
+  E5: "sent two conflicting round changes", E6: "proposed two conflicting blocks",
 };
 
 /** How the two values of a rule are called that does not compare what was signed with what is right. */
-const measures = { balance: ["The payment needs", "Its sender has"], senderNotEOA: ["The payment needs", "Its sender has"] };
+const measures = { balance: ["Required", "Sender's balance"], senderNotEOA: ["Required", "Found"] };
 
 // MARK: Faults
 
@@ -58,34 +58,34 @@ function incidents() {
 function story({ height, faults, main, isBlock, isDrill, isOver }, unseated) {
   const guilty = names(main.guilty);
   if (isDrill) {
-    return [`A drill: ${guilty} put a wrong block ${height} before the rangers on purpose, to see who looks.`,
-      `Nobody is guilty: ${guilty} has said so itself since, and the block never came into the chain.`];
+    return [`Drill: ${guilty} deliberately sent the rangers an invalid block ${height} to test that they validate blocks.`,
+      `No validator is at fault: ${guilty} has disclosed the drill, and the block never entered the chain.`];
   }
-  const repaired = isOver && `This was repaired: the chain has left that block, and has gone on from block ${main.goesOnFrom}. ${unseated}`;
+  const repaired = isOver && `Recovered: that block was discarded, and the chain resumed from block ${main.goesOnFrom}. ${unseated}`;
   if (main.kind === "FORK") {
-    return [`${guilty} cheated: they signed two different versions of block ${height}, so that there ${isOver ? "were" : "are"} two histories, each of which ${isOver ? "looked" : "looks"} final.`,
-      repaired || "The honest nodes trust neither and have stopped. Whatever was paid from this block on may be undone."];
+    return [`${guilty} forked the chain by signing two conflicting versions of block ${height}, both of which ${isOver ? "appeared" : "appear"} final.`,
+      repaired || "Honest nodes accept neither and have halted. Transactions from this block onward may be rolled back."];
   }
   if (!isBlock) {
-    const deed = main.kind === "JUSTIFICATION" ? "put a block forward without the right to" : lies[main.rule] ?? "contradicted itself";
-    return [`${guilty} cheated: it ${deed}, at block ${height}.`, `The others did not fall for it: the chain goes on, and the signatures prove the deed. ${unseated}`];
+    const deed = main.kind === "JUSTIFICATION" ? "proposed a block without justification" : lies[main.rule] ?? "signed conflicting messages";
+    return [`${guilty} ${deed} at height ${height}.`, `The signatures prove the fault. Consensus was not affected, and the chain is live. ${unseated}`];
   }
-  const wrong = findings.get(main.id)?.wrong ?? wrongs[main.rule] ?? "breaks the rules";
+  const wrong = findings.get(main.id)?.wrong ?? wrongs[main.rule] ?? "violates the chain rules";
   const isSealed = findings.get(main.id)?.isSealed ?? main.guilty.length > 1;
   if (!isSealed) {
-    return [`${guilty} put forward a false block ${height}: it ${wrong}.`, `The others refused it and agreed on an honest one instead. ${unseated || "Nobody has lost anything."}`];
+    return [`${guilty} proposed invalid block ${height}: it ${wrong}.`, `The other validators rejected it and sealed a valid block instead. ${unseated || "No funds were lost."}`];
   }
   const author = faults.find((fault) => fault !== main && fault.guilty.length === 1)?.guilty[0];
   const others = main.guilty.filter((address) => address !== author);
-  const deed = author && others.length ? `${nameOf(author)} made a false block ${height}, and ${names(others)} signed it` : `${guilty} signed a false block ${height}`;
-  return [`${deed}: it ${wrong}.`, repaired || "Together they are enough to make it final. Whoever checked it refuses it, and trusts nothing that comes after it."];
+  const deed = author && others.length ? `${nameOf(author)} proposed invalid block ${height}, and ${names(others)} signed it` : `${guilty} signed invalid block ${height}`;
+  return [`${deed}: it ${wrong}.`, repaired || "The signers form a quorum, so the block is sealed. Nodes that validated it reject it and all later blocks."];
 }
 
 /** Who of the guilty has no seat in the council now. The latest story that accuses somebody says so, and adds it to `told`. */
 function unseated({ main, isDrill }, told) {
   const gone = isDrill ? [] : main.guilty.filter((address) => !network.seats.has(address) && !told.has(address));
   gone.forEach((address) => told.add(address));
-  return gone.length ? `${names(gone)} ${gone.length > 1 ? "have" : "has"} no seat in the council any more.` : "";
+  return gone.length ? `${names(gone)} ${gone.length > 1 ? "are" : "is"} no longer in the council.` : "";
 }
 
 /** From where the chain can go on without what keeps honest nodes from following it, and who signed that. Of several faults the lowest counts. */
@@ -104,8 +104,8 @@ async function investigate(fault) {
     const [told] = await ask(witness, ["ranger_explainFault", fault.id]);
     const finding = { told, isSealed: told.sealed, payments: [] };
     if (told.rule === "accessListRoot" && !told.divergence?.slot) finding.payments = await rewardsOf(told, witness);
-    if (finding.payments.some(({ due, paid }) => paid < due)) finding.wrong = "pays its reward to somebody who has no right to it";
-    else if (told.divergence?.slot) finding.wrong = "changes what a contract has stored to something that the contract never wrote";
+    if (finding.payments.some(({ due, paid }) => paid < due)) finding.wrong = "pays its reward to the wrong account";
+    else if (told.divergence?.slot) finding.wrong = "stores a value that the contract never wrote";
     findings.set(fault.id, finding);
     redraw();
   } catch {
@@ -134,13 +134,13 @@ async function rewardsOf(told, witness) {
 function findingCard(finding) {
   const { height, transaction, account, slot, expected, found, guilty, node, bundle } = finding;
   return el("article", { class: "card fault", "data-height": height }, el("h3", {}, finding.sentence), chips("bad", "Signed by", guilty),
-    el("details", {}, el("summary", {}, "The evidence"), facts([
+    el("details", {}, el("summary", {}, "Evidence"), facts([
       ["Block", el("a", { href: `#/block/${height}` }, height)],
-      ["First wrong transaction", transaction && el("a", { href: `#/tx/${transaction}` }, transaction)],
+      ["First invalid transaction", transaction && el("a", { href: `#/tx/${transaction}` }, transaction)],
       ["Account", account && el("a", { href: `#/address/${account}` }, account)],
-      ["Where in it", slot && `storage slot ${slot}`],
-      ["Right would be", el("code", {}, expected)], ["What was told", el("code", {}, found)], ["Told by", node],
-      ["Anybody can check it", bundle && el("code", {}, `firetower verify-fault ${bundle} --genesis genesis.json`)],
+      ["Location", slot && `storage slot ${slot}`],
+      ["Expected", el("code", {}, expected)], ["Reported", el("code", {}, found)], ["Reported by", node],
+      ["Verify with", bundle && el("code", {}, `firetower verify-fault ${bundle} --genesis genesis.json`)],
     ])));
 }
 
@@ -173,8 +173,8 @@ export function drawTrouble(place) {
   if (missing?.isConsequence) wanted.push(absent);
   if (!wanted.length) {
     const watchers = network.nodes.filter((node) => node.role === "ranger" && node.isReached).length;
-    const words = network.isForeign ? "Nothing. Every block was executed here again, and led to the same." : watchers ? `Nothing. ${plural(watchers, "ranger checks", "rangers check")} every block.` : "Nothing that a validator would notice. There is no ranger to check them.";
-    const hint = network.isForeign ? "Whoever signs something false will stand here in red." : "Whoever signs something false will stand here in red, and whoever finds out in green.";
+    const words = network.isForeign ? "No faults. This node re-executed every block and got the same results." : watchers ? `No faults. ${plural(watchers, "ranger validates", "rangers validate")} every block.` : "No faults reported by validators. No ranger is checking their blocks.";
+    const hint = network.isForeign ? "Faulty validators will appear here in red." : "Faulty validators will appear here in red, and the nodes that detect them in green.";
     wanted.push(card("calm", words, () => el("div", {}, el("p", { class: "calm" }, words), el("p", { class: "hint" }, hint))));
   }
   const shown = new Set(wanted);
@@ -202,8 +202,8 @@ const standstillCard = ({ stands, title, after, cures }) => el("article", { clas
 const chips = (className, title, addresses) => (addresses.length
   ? el("p", { class: "chips" }, `${title} `, addresses.map((address) => el("span", { class: `chip ${className}` }, nameOf(address)))) : null);
 
-const movedCard = ({ gone, other, url }) => el("article", { class: "card absent" }, el("h3", {}, `This page came from ${gone}, which does not answer any more.`),
-  el("p", {}, `It goes on with ${other}. To open it anew, go to `, el("a", { href: url }, new URL(url, location.href).href), "."));
+const movedCard = ({ gone, other, url }) => el("article", { class: "card absent" }, el("h3", {}, `This dashboard was loaded from ${gone}, which is no longer responding.`),
+  el("p", {}, `It is now connected to ${other}. To reload it, open `, el("a", { href: url }, new URL(url, location.href).href), "."));
 
 /** What `firetower recover` does, as buttons where this page may order things. */
 function outCard({ lastGood, signers }) {
@@ -211,9 +211,9 @@ function outCard({ lastGood, signers }) {
   const isAnybodyLeft = [...network.seats].some((address) => !signers.includes(address));
   const button = (text, without) => el("button", { onclick: (event) => act(event.target, () => goOn(lastGood, without)) }, text);
   return [
-    el("p", {}, "The way out: ", el("code", {}, "firetower recover"), ` goes on from block ${lastGood}${isAnybodyLeft ? `, without ${names(signers)}` : ""}. With `,
-      el("code", {}, "--keep"), ` everybody keeps their seat in the council${hasStakes ? ", until rangers have claimed their proofs" : ""}.`),
-    network.canCommand ? el("p", { class: "buttons" }, isAnybodyLeft ? button(`Go on without ${names(signers)}`, signers) : null, button("Go on with everybody", [])) : null,
+    el("p", {}, "To recover, run ", el("code", {}, "firetower recover"), `. It rolls back to block ${lastGood}${isAnybodyLeft ? ` and removes ${names(signers)} from the council` : ""}. With `,
+      el("code", {}, "--keep"), `, all validators stay in the council${hasStakes ? " until rangers submit their proofs for slashing" : ""}.`),
+    network.canCommand ? el("p", { class: "buttons" }, isAnybodyLeft ? button(`Recover without ${names(signers)}`, signers) : null, button("Recover with all validators", [])) : null,
   ];
 }
 
@@ -221,32 +221,32 @@ function incidentCard({ height, faults, main, isDrill, isOver }, title, after, n
   return el("article", { class: `card ${isDrill ? "drill" : isOver ? "settled" : "fault"}`, "data-height": height }, el("h3", {}, title), el("p", {}, after),
     out ? outCard(out) : null,
     isDrill ? null : chips("bad", "Signed by", [...new Set(faults.flatMap((fault) => fault.guilty))]),
-    chips("good", "Refused by", refused.map((node) => node.address)),
-    chips("good", refused.length ? "Also noticed by" : "Noticed by", noticed.filter((node) => !refused.includes(node)).map((node) => node.address)),
-    el("details", {}, el("summary", {}, "The evidence"), faults.map((fault) => evidence(fault, fault === main))));
+    chips("good", "Rejected by", refused.map((node) => node.address)),
+    chips("good", refused.length ? "Also detected by" : "Detected by", noticed.filter((node) => !refused.includes(node)).map((node) => node.address)),
+    el("details", {}, el("summary", {}, "Evidence"), faults.map((fault) => evidence(fault, fault === main))));
 }
 
 function evidence(fault, isMain) {
   const { told, payments = [] } = findings.get(fault.id) ?? {};
-  if (!told) return el("p", {}, "A node is being asked…");
+  if (!told) return el("p", {}, "Loading…");
   const { transaction, divergence } = told;
-  const [right, signed] = (!divergence && measures[told.rule]) || ["Right would be", "What was signed"];
-  return el("section", { class: "evidence" }, el("h4", {}, `${fault.drill ? "A drill: " : ""}${named(told.headline)}`),
+  const [right, signed] = (!divergence && measures[told.rule]) || ["Expected", "Signed"];
+  return el("section", { class: "evidence" }, el("h4", {}, `${fault.drill ? "Drill: " : ""}${named(told.headline)}`),
     facts([
       ["Block", el("a", { href: `#/block/${number(fault.height)}` }, number(fault.height))],
-      ["First wrong transaction", transaction && el("a", { href: `#/tx/${transaction.hash}` }, transaction.hash)],
+      ["First invalid transaction", transaction && el("a", { href: `#/tx/${transaction.hash}` }, transaction.hash)],
       ["Account", divergence && el("a", { href: `#/address/${divergence.account}` }, divergence.account)],
-      ["Where in it", divergence && (divergence.slot ? `storage slot ${divergence.slot}` : divergence.field)],
+      ["Location", divergence && (divergence.slot ? `storage slot ${divergence.slot}` : divergence.field)],
       [right, el("code", {}, named(divergence?.expected ?? told.expected))],
       [signed, el("code", {}, named(divergence?.found ?? told.found))],
       ...payments.map(({ to, name, due, paid }) => [`Reward of ${name}`,
-        [el("a", { href: `#/address/${to}` }, to), " should get ", amount(due), ", and got ", paid < 0n ? "less than nothing" : amount(paid)]]),
+        [el("a", { href: `#/address/${to}` }, to), " was due ", amount(due), " and received ", paid < 0n ? "a negative amount" : amount(paid)]]),
     ]),
     // What the facts have said already is left out.
     isMain ? [...told.story.filter((line) => !line.includes(told.expected) && !(fault.drill && line.includes("no intent"))), ...(told.changes ?? [])].map((line) => el("p", {}, named(line))) : null,
     // It would convict whoever held the drill.
-    fault.drill ? null : el("p", { class: "buttons" }, el("button", { onclick: (event) => save(event.target, fault) }, "Save the proof"),
-      el("span", { class: "hint" }, " Anybody can check it who has the genesis, which lies in the network's folder: ",
+    fault.drill ? null : el("p", { class: "buttons" }, el("button", { onclick: (event) => save(event.target, fault) }, "Download proof"),
+      el("span", { class: "hint" }, " Anyone can verify it with the genesis file from the network's directory: ",
         el("code", {}, `firetower verify-fault ${fault.id.slice(2, 10)}.proof --genesis .testnet/genesis.json`))));
 }
 
@@ -254,7 +254,7 @@ function evidence(fault, isMain) {
 async function save(button, fault) {
   const witness = network.nodes.find((node) => node.isReached && node.faults.has(fault.id));
   const { evidence } = (witness ? (await ask(witness, ["ranger_getFault", fault.id]))[0] : await call("ranger_getFault", fault.id)) ?? {};
-  if (!evidence) return button.after(" No node that answers has it any more.");
+  if (!evidence) return button.after(" No reachable node has this proof.");
   const bytes = Uint8Array.from(evidence.slice(2).match(/../g), (pair) => parseInt(pair, 16));
   const url = URL.createObjectURL(new Blob([bytes], { type: "application/octet-stream" }));
   el("a", { href: url, download: `${fault.id.slice(2, 10)}.proof` }).click();
