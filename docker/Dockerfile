@@ -1,7 +1,7 @@
 # syntax=docker/dockerfile:1
-# Builds the Debian package and installs it. From the root of the repository:
+# Builds the Debian package and installs it. Run from the root of the repository:
 #   docker build -f docker/Dockerfile -t firetower .
-# A package that is there already (scripts/package --output DIR deb) makes an image in seconds:
+# To build the image in seconds from an existing package (scripts/package --output DIR deb):
 #   docker build -f docker/Dockerfile -t firetower --build-context build=DIR .
 FROM swift:6.3.1-bookworm AS build
 WORKDIR /firetower

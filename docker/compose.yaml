@@ -1,6 +1,6 @@
-# A council of four and two rangers, a container with an address of its own for each:
+# Four validators and two rangers, each in its own container with its own address:
 #   docker compose -f docker/compose.yaml up --wait
-# JSON-RPC: http://localhost:8545 (cn1) to :8550 (rn2). `docker compose -f docker/compose.yaml down -v` forgets the chain.
+# JSON-RPC: http://localhost:8545 (cn1) to :8550 (rn2). `docker compose -f docker/compose.yaml down -v` deletes the chain.
 
 x-node: &node
   image: firetower

@@ -7,6 +7,13 @@
 say() { printf 'firetower: %s\n' "$*" >&2; }
 die() { say "$*"; exit 1; }
 
+# `grouped 21000` prints "21,000"; `counted 1 case` prints "1 case".
+grouped() { echo "$1" | sed -E -e :a -e 's/([0-9])([0-9]{3})(,|$)/\1,\2\3/' -e ta; }
+counted() { if [ "$1" = 1 ]; then echo "1 $2"; else echo "$(grouped "$1") $2s"; fi; }
+
+# Must match `platforms` in Package.swift.
+macos_minimum=26
+
 # Packages of Debian and Ubuntu that the build needs, each with a file or command that proves it is there.
 firetower_missing_packages() {
     local missing=()
@@ -31,7 +38,10 @@ as_root() {
 # Installs the libraries that a new machine lacks.
 install_libraries() {
     if [ "$(uname -s)" = Darwin ]; then
-        command -v brew >/dev/null 2>&1 || die "Homebrew is missing; see https://brew.sh, then start again"
+        local macos
+        macos=$(sw_vers -productVersion)
+        [ "${macos%%.*}" -ge "$macos_minimum" ] || die "macOS $macos_minimum or newer is required, found $macos"
+        command -v brew >/dev/null 2>&1 || die "Homebrew is required; install it from https://brew.sh and try again"
         local formula missing=()
         for formula in openssl@3 secp256k1 sqlite pkgconf; do
             brew list --formula "$formula" >/dev/null 2>&1 || missing+=("$formula")
@@ -49,18 +59,18 @@ install_libraries() {
 # Says which library is older than what the sources use. Any libsecp256k1 and zlib that systems still carry will do.
 require_library() {
     pkg-config --atleast-version="$2" "$1" ||
-        die "$1 $(pkg-config --modversion "$1") is too old: $2 or newer is needed"
+        die "$1 $(pkg-config --modversion "$1") is too old: $2 or newer is required"
 }
 
 # Installs packages by their Debian names.
 install_packages() {
     command -v apt-get >/dev/null 2>&1 ||
-        die "missing, by their Debian names: $*; install your system's packages of them, then start again"
+        die "packages are missing (Debian names: $*); install your system's equivalents and try again"
     [ "$(id -u)" -eq 0 ] || command -v sudo >/dev/null 2>&1 ||
-        die "packages are missing, and there is no sudo; run as root: apt-get install $*; then start again"
+        die "packages are missing and sudo is not available; run this as root and try again: apt-get install $*"
     say "installing $* (apt-get)"
     # One source that does not answer is no reason to stop: the others may have it all.
-    as_root apt-get update -qq || say "apt-get update failed: going on with what it knows"
+    as_root apt-get update -qq || say "apt-get update failed: continuing with the existing package lists"
     # A new machine may still be busy with its own updates.
     as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
         -o DPkg::Lock::Timeout=600 "$@" >&2 || die "apt-get could not install: $*"
@@ -107,7 +117,7 @@ build_release() {
         return
     fi
     require_swift
-    say "building the release program (the first time takes some minutes)"
+    say "building the release program (the first time takes several minutes)"
     build_product node
     # Nothing to do leaves the program's date as it was, and the sources would look newer for ever.
     touch "$node_program"
@@ -121,17 +131,17 @@ prepare_python() {
     local installed=.venv/installed-${wanted//\//-}
     # Another Python than the one that made .venv finds none of its packages.
     if cmp -s "$wanted" "$installed" && .venv/bin/python -m pip --version >/dev/null 2>&1; then return; fi
-    if ! command -v python3 >/dev/null 2>&1; then echo "there is no python3"; return 1; fi
+    if ! command -v python3 >/dev/null 2>&1; then echo "python3 is not installed"; return 1; fi
     if [ ! -x .venv/bin/python ] || ! .venv/bin/python -m pip --version >/dev/null 2>&1; then
         rm -rf .venv
         if ! python3 -m venv .venv >/dev/null 2>&1; then
             # Debian and Ubuntu split it off.
             if command -v apt-get >/dev/null 2>&1; then (install_packages python3-venv) || true; fi
             rm -rf .venv
-            if ! python3 -m venv .venv >&2; then echo "python3 cannot make .venv"; return 1; fi
+            if ! python3 -m venv .venv >&2; then echo "python3 cannot create .venv"; return 1; fi
         fi
     fi
-    say "installing what $wanted names into .venv (pip)"
+    say "installing $wanted into .venv (pip)"
     if ! .venv/bin/python -m pip install --quiet --disable-pip-version-check -r "$wanted" >&2; then
         echo "pip cannot install $wanted"
         return 1

@@ -21,7 +21,7 @@ link_program() {
         printf 'Name: %s\nDescription: as linked here\nVersion: %s\nLibs: -L%q %s\n' "$name" \
             "$(pkg-config --modversion "$name")" "$folder" "$libraries" >"$folder/$name.pc"
     done
-    say "building the program (the first time takes some minutes)"
+    say "building the program (the first time takes several minutes)"
     # Nobody shall look for libraries beside a program that stands in /usr/bin.
     build_product node --pkg-config-path "$folder" --disable-local-rpath
 }
@@ -31,7 +31,7 @@ put_inside() {
     local folder=$1 name=$2 archive
     case $name in c | m | dl | pthread | rt) return ;; esac
     archive=$(cc -print-file-name="lib$name.a")
-    [ -f "$archive" ] || die "there is no lib$name.a on this system, which the program needs inside"
+    [ -f "$archive" ] || die "cannot link statically: lib$name.a was not found on this system"
     # One library may be part of what several ask for.
     ln -sf "$(realpath "$archive")" "$folder/lib$name.a"
 }
@@ -42,7 +42,7 @@ copy_program() {
     draft=$1.new-$$
     if ! { cp "$node_program" "$draft" && chmod 755 "$draft" && strip_program "$draft" && mv -f "$draft" "$1"; }; then
         rm -f "$draft"
-        die "$1 cannot be written"
+        die "cannot write $1"
     fi
 }
 

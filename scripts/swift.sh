@@ -15,7 +15,7 @@ os_release=/etc/os-release
 require_swift() {
     if command -v swift >/dev/null 2>&1 && is_wanted_swift swift; then return; fi
     [ "$(uname -s)" = Linux ] ||
-        die "Swift $swift_wanted or newer is required, on macOS 26 or newer. Install Xcode or see" \
+        die "Swift $swift_wanted or newer is required. Install Xcode or see" \
             "https://www.swift.org/install, then run the command again"
     local folder=~/.local/share/firetower system
     # A relative path does not count, says the XDG Base Directory Specification.
@@ -118,7 +118,7 @@ install_swift() {
     rm -f "$archive"
 }
 
-in_megabytes() { echo "$((($1 + 999999) / 1000000)) MB" | sed -E -e :a -e 's/([0-9])([0-9]{3}[ ,])/\1,\2/' -e ta; }
+in_megabytes() { echo "$(grouped "$((($1 + 999999) / 1000000))") MB"; }
 
 # Fetches URL, of so many BYTES, into FILE, from where an earlier try has ended.
 fetch() {
