@@ -125,14 +125,17 @@ struct AssessmentTests {
         late.flag("rn1", after: 120, guilty: liars)
         late.flag("rn2", after: 1_001, guilty: liars)
         late.readAll()
-        #expect(late.assessment.reasons.contains { $0.contains("rn2 only after 1 s") })
+        #expect(late.assessment.reasons.contains { $0.contains("rn2 was too late, after 1 s") })
 
         var other = Run(injection, [flagged()], culprits: liars, height: 3)
         other.block("cn1", 3, at: 3_000)
         other.flag("rn1", after: 120, guilty: liars)
         other.flag("rn2", after: 130, guilty: ["cn1"], id: 8)
         other.readAll()
-        #expect(other.assessment.reasons.contains { $0.contains("rn2 names cn1") })
+        #expect(
+            other.assessment.reasons.contains {
+                $0.contains("rn2 accuses cn1 for EXEC, expected the validators that sealed the block")
+            })
     }
 
     @Test
@@ -154,7 +157,7 @@ struct AssessmentTests {
 
         unchecked.seen.tell(
             Observations.Proof(id: Run.hash(7), byteCount: 9, verifying: nil, refusal: "the root is right"))
-        #expect(unchecked.assessment.reasons == ["the proof of EXEC stateRoot shows nothing: the root is right"])
+        #expect(unchecked.assessment.reasons == ["the proof of EXEC stateRoot is invalid: the root is right"])
 
         #expect(!goodRun(flagged(bytesMax: 899)).assessment.isGreen)
         #expect(goodRun(flagged(bytesMax: 900)).assessment.isGreen)
@@ -164,11 +167,11 @@ struct AssessmentTests {
     func `a disruption that was not done, was refused or took no effect is red`() {
         let scenario = goodRun().scenario
         var seen = Observations(nodes: goodRun().seen.nodes)
-        #expect(assess(scenario, seen).reasons.contains { $0.hasPrefix("the step was never done") })
+        #expect(assess(scenario, seen).reasons.contains { $0.hasPrefix("the step was never executed") })
         seen.tell(Observations.Act(step: 0, at: .zero, refusal: "unknown fault", effect: nil))
         #expect(assess(scenario, seen).reasons.contains { $0.hasSuffix("unknown fault") })
         seen.tell(Observations.Act(step: 0, at: .zero, effect: nil))
-        #expect(assess(scenario, seen).reasons.contains { $0.hasPrefix("the step took no effect") })
+        #expect(assess(scenario, seen).reasons.contains { $0.hasPrefix("the step had no effect") })
         var run = goodRun()
         var act = run.seen.acts[0]
         (act.isConfirmed, act.missed) = (false, "there is no transaction to spoil")
@@ -221,11 +224,11 @@ struct AssessmentTests {
         var moving = Run([standstill])
         moving.block("cn1", 4, at: 4_001)
         moving.readAll(after: 4_000)
-        #expect(moving.assessment.reasons.contains { $0.contains("cn1 got block 4") })
+        #expect(moving.assessment.reasons.contains { $0.contains("cn1 received block 4") })
 
         var unwatched = Run([standstill])
         unwatched.readAll(after: 3_999)
-        #expect(unwatched.assessment.reasons.contains { $0.contains("not watched") })
+        #expect(unwatched.assessment.reasons.contains { $0.contains("not observed") })
     }
 
     @Test
@@ -323,7 +326,7 @@ struct AssessmentTests {
             if ranger == "rn1" { run.flag(ranger, after: 20, kind: "PAIR", rule: "E1", guilty: ["cn2"], id: 2) }
         }
         run.readAll()
-        #expect(run.assessment.reasons.contains { $0.contains("rn2 convicts 1, expected 2") })
+        #expect(run.assessment.reasons.contains { $0.contains("rn2 convicts 1 validator, expected 2") })
         run.flag("rn2", after: 30, kind: "PAIR", rule: "E1", guilty: ["cn2"], id: 2)
         run.readAll()
         #expect(run.assessment.reasons == [] && run.assessment.convicted == ["cn1", "cn2"])
@@ -342,10 +345,10 @@ struct ScenarioTests {
         #expect(goodRun().scenario.problem == nil)
         for (words, scenario) in [
             ("unknown fault", Self.spoiled { $0.fault = "earthquake" }),
-            ("has level S, P, not G", Self.spoiled { $0.level = .ranger }),
+            ("supports level S, P, not G", Self.spoiled { $0.level = .ranger }),
             ("unknown node cn9", Self.spoiled { $0.steps[0].disruption = .kill(["cn9"]) }),
             ("council: expected 1 to 100", Self.spoiled { $0.council = 101 }),
-            ("nothing is expected", Self.spoiled { $0.steps[0].expectations = [] }),
+            ("no step has an expectation", Self.spoiled { $0.steps[0].expectations = [] }),
             (
                 "steps: expected 1 to 32, found 33",
                 Self.spoiled { $0.steps = Array(repeating: $0.steps[0], count: 33) }

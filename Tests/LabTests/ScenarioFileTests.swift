@@ -46,6 +46,28 @@ struct ScenarioFileTests {
     }
 
     @Test
+    func `timeout is another name for patience`() throws {
+        #expect(try parse { $0["timeout"] = "7s" }.patience == .seconds(7))
+        #expect(try parse { $0["patience"] = "7s" }.patience == .seconds(7))
+        #expect(complaint { ($0["timeout"], $0["patience"]) = ("7s", "8s") }.hasSuffix("set only timeout"))
+    }
+
+    @Test
+    func `duplicate and stall are other names for twin and standstill`() throws {
+        func scenario(_ action: JSONTree, _ expected: JSONTree) throws -> Scenario {
+            try parse { $0["steps"] = [["do": action, "node": "cn4", "expect": [["see": expected, "for": "1s"]]]] }
+        }
+        #expect(try scenario("duplicate", "stall") == scenario("twin", "standstill"))
+    }
+
+    @Test
+    func `a directory that cannot be listed is reported with the system's message`() {
+        let path = Self.directory + "/absent"
+        let reason = "cannot list the directory: No such file or directory"
+        #expect(throws: ConfigurationError.inaccessible(file: path, reason: reason)) { try Scenario.all(in: path) }
+    }
+
+    @Test
     func `a mistake in a scenario file is told with its place, what was expected and what was found`() {
         #expect(complaint { $0["speed"] = 1 }.hasPrefix("sample.json: unknown key speed"))
         #expect(complaint { $0["level"] = "Q" }.hasPrefix("sample.json: level: expected one of P, S"))
@@ -53,13 +75,13 @@ struct ScenarioFileTests {
         #expect(complaint { $0["fault"] = "flood of frogs" }.contains("unknown fault flood of frogs"))
         func step(_ step: JSONTree) -> String { complaint { $0["steps"] = [step] } }
         #expect(step(["do": "explode"]).hasPrefix("sample.json: steps[0].do: expected one of nothing, inject"))
-        #expect(step(["do": "kill", "nodes": []]).contains("steps[0].nodes: expected at least one node's name"))
+        #expect(step(["do": "kill", "nodes": []]).contains("steps[0].nodes: expected at least one node name"))
         #expect(step(["do": "kill", "nodes": ["cn4"], "node": "cn4"]).contains("unknown key steps[0].node"))
         #expect(step(["do": "heal", "round": 1]).contains("steps[0].height is missing"))
-        #expect(step(["do": "heal", "height": 1, "after": "1s"]).contains("either a height or after"))
+        #expect(step(["do": "heal", "height": 1, "after": "1s"]).contains(#"either "height" or "after""#))
         #expect(step(["do": "partition", "sides": [["cn1"]]]).contains("at least two sides"))
-        #expect(step(["do": "heal"]).contains("nothing is expected"))
-        #expect(step(["do": "kill", "nodes": ["cn7"], "expect": []]).contains("nothing is expected"))
+        #expect(step(["do": "heal"]).contains("no step has an expectation"))
+        #expect(step(["do": "kill", "nodes": ["cn7"], "expect": []]).contains("no step has an expectation"))
     }
 
     @Test
@@ -81,6 +103,8 @@ struct ScenarioFileTests {
                 .contains("rules[0]: expected one of E1, E2"))
         #expect(
             expect(["see": "progress", "blocks": 1, "by": ["cn9"], "within": "1s"]).contains("unknown node cn9"))
-        #expect(expect(["see": "refused", "codes": ["x"], "within": "1s"]).contains("codes[0]: expected a code"))
+        #expect(
+            expect(["see": "refused", "codes": ["x"], "within": "1s"]).contains(
+                "codes[0]: expected an integer error code"))
     }
 }

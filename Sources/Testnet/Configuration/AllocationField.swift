@@ -11,12 +11,12 @@ extension JSONField {
     /// An amount alone is a balance.
     func allocation(max: Int = .max) throws(ConfigurationError) -> [GenesisAccount] {
         let entries = try members()
-        guard entries.count <= max else { throw fault("at most \(max) addresses") }
+        guard entries.count <= max else { throw fault("at most \(max.counted("address", "addresses"))") }
         var accounts: [GenesisAccount] = []
         var known: Set<Address> = []
         for (text, field) in entries {
             let account = try field.genesisAccount(at: try field.addressKey(text))
-            guard known.insert(account.address).inserted else { throw field.wrongKey("each address once", text) }
+            guard known.insert(account.address).inserted else { throw field.wrongKey("unique addresses", text) }
             accounts.append(account)
         }
         return accounts.sorted { $0.address < $1.address }
@@ -42,9 +42,9 @@ extension JSONField {
         var known: Set<UInt256> = []
         for (text, field) in try members() {
             guard let slot = UInt256(slot: text) else {
-                throw field.wrongKey("a storage slot as key: 0x and up to 64 hex digits", text)
+                throw field.wrongKey("a storage slot as the key: 0x and up to 64 hex digits", text)
             }
-            guard known.insert(slot).inserted else { throw field.wrongKey("each storage slot once", text) }
+            guard known.insert(slot).inserted else { throw field.wrongKey("unique storage slots", text) }
             slots.append(GenesisAccount.StorageSlot(slot: slot, value: try field.slotValue()))
         }
         return slots
@@ -59,7 +59,7 @@ extension JSONField {
     /// `text`, the key under which this field stands, as an address.
     private func addressKey(_ text: String) throws(ConfigurationError) -> Address {
         guard let address = (try? Address(hex: text)) ?? (try? Address(hex: "0x" + text)) else {
-            throw wrongKey("an address as key: 0x and 40 hex digits", text)
+            throw wrongKey("an address as the key: 0x and 40 hex digits", text)
         }
         return address
     }

@@ -44,7 +44,7 @@ public enum ConfigurationError: Error, Equatable, Sendable, CustomStringConverti
             "\(file): unknown key \(keyPath): expected one of \(known.joined(separator: ", "))"
         case .senseless(let file, let reason): "\(file): \(reason)"
         case .exposedSecret(let file, let mode):
-            "\(file): a secret key that others can read (mode \(mode)): expected mode 600; run chmod 600 \(file)"
+            "\(file): other users can read this private key: expected mode 600, found \(mode); run chmod 600 \(file)"
         }
     }
 }

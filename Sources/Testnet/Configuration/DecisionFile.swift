@@ -14,10 +14,10 @@ public struct DecisionFile: Sendable {
         try JSONTree.reading(path) { (document) throws(ConfigurationError) in
             let field = JSONField(document, file: path)["decision"]
             guard let bytes = try? Bytes(hex: try field.string()), let decision = try? Decision(rlp: bytes) else {
-                throw field.fault("what `continue --from` has written")
+                throw field.fault("a recovery record written by `continue --from`")
             }
             guard json(of: decision) == document else {
-                throw field.fault("the same as the rest of the file: somebody has changed one of them")
+                throw field.fault("a record that matches the other fields of the file (the file has been edited)")
             }
             return decision
         }

@@ -40,7 +40,7 @@ extension JSONField {
         guard let word, let peb = UInt256(inKLAY: word) else { return try unsigned(0...EconomyRules.amountMax) }
         let (whole, rest) = peb.quotientAndRemainder(dividingBy: UInt64(1).klay)
         guard rest.isZero, let amount = whole.asUInt64, amount <= EconomyRules.amountMax else {
-            throw fault("whole KLAY, at most \(EconomyRules.amountMax)")
+            throw fault("a whole number of KLAY, at most \(EconomyRules.amountMax.grouped)")
         }
         return amount
     }
@@ -62,7 +62,7 @@ extension JSONField {
         let parts = (word ?? "").split(separator: "/", omittingEmptySubsequences: false).compactMap { UInt64($0) }
         guard parts.count == count, let found = Hundredths(checking: parts) else {
             let example = [2: "20/80", 3: "50/25/25"][count] ?? "40/20/20/20"
-            throw fault("\(count) shares that add up to 100, as \"\(example)\"")
+            throw fault("\(count) shares that add up to 100, such as \"\(example)\"")
         }
         return found
     }

@@ -46,14 +46,14 @@ public struct GenesisFile: Sendable {
         do throws(CouncilError) {
             council = try Council(members)
         } catch {
-            throw .wrong(file: file, keyPath: "council", expected: "a council", found: "\(error)")
+            throw .wrong(file: file, keyPath: "council", expected: "a valid council", found: "\(error)")
         }
         do throws(GenesisError) {
             genesis = try Genesis(
                 rules: rules, council: council, timestampMilliseconds: timestamp, gasLimit: gasLimit,
                 baseFeePerGas: baseFee, accounts: accounts)
         } catch {
-            throw .wrong(file: file, keyPath: "", expected: "a genesis", found: "\(error)")
+            throw .wrong(file: file, keyPath: "", expected: "a valid genesis", found: "\(error)")
         }
     }
 

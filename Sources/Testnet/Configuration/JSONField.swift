@@ -42,7 +42,7 @@ struct JSONField {
 
     func array(max: Int) throws(ConfigurationError) -> [JSONField] {
         guard case .array(let items) = value else { throw fault("an array") }
-        guard items.count <= max else { throw fault("an array of at most \(max)") }
+        guard items.count <= max else { throw fault("an array of at most \(max.counted("item"))") }
         return items.enumerated().map { index, item in
             JSONField(file: file, keyPath: "\(keyPath)[\(index)]", value: item)
         }
@@ -82,7 +82,8 @@ struct JSONField {
 
     /// An amount: in KLAY as people write it, or in peb: a JSON integer, decimal digits or a 0x quantity in a string.
     func amount() throws(ConfigurationError) -> UInt256 {
-        let expected = "an amount: \"5000 KLAY\", or in peb, below 2^256: digits or 0x hex in a string, or an integer"
+        let expected =
+            "an amount such as \"5000 KLAY\", or peb below 2^256 as an integer, a decimal string or a 0x hex string"
         switch value {
         case .integer(let number) where number >= 0: return UInt256(UInt64(number))
         case .wide(let number): return number

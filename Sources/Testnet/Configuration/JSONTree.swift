@@ -58,8 +58,8 @@ public enum JSONTree: Hashable, Sendable {
         case .number(let value): "\(value)"
         case .string(let text) where text.count > 80: "the string \"\(text.prefix(77))...\""
         case .string(let text): "the string \"\(text)\""
-        case .array(let items): "an array of \(items.count)"
-        case .object(let members): "an object with \(members.count) keys"
+        case .array(let items): "an array of \(items.count.counted("item"))"
+        case .object(let members): "an object with \(members.count.counted("key"))"
         }
     }
 }
@@ -84,7 +84,7 @@ extension JSONTree: Codable {
     public init(from decoder: any Decoder) throws {
         guard decoder.codingPath.count <= Self.depthMax else {
             throw DecodingError.dataCorrupted(
-                .init(codingPath: [], debugDescription: "nested deeper than \(Self.depthMax)"))
+                .init(codingPath: [], debugDescription: "nested deeper than \(Self.depthMax) levels"))
         }
         if let object = try? decoder.container(keyedBy: AnyKey.self) {
             var members: [String: JSONTree] = [:]

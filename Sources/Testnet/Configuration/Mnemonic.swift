@@ -47,10 +47,10 @@ public enum MnemonicError: Error, Equatable, Sendable, CustomStringConvertible {
         switch self {
         case .length(let found): "expected 12, 15, 18, 21 or 24 words, found \(found)"
         case .unknownWord(let word, let position):
-            "word \(position), \"\(word.prefix(40))\", is not in the English list of BIP-39"
+            "word \(position), \"\(word.prefix(40))\", is not in the BIP-39 English word list"
         case .checksum:
-            "the checksum fails: a word is wrong or in another place. Copy the words again from where they come from, "
-                + "or leave the key out for the usual \"test … junk\""
+            "invalid checksum: a word is wrong or out of order. Copy the mnemonic again from its source, "
+                + "or omit the setting to use the default \"test … junk\""
         }
     }
 }

@@ -139,7 +139,7 @@ public struct NodeConfiguration: Hashable, Sendable {
         let blockTime = try root["blockTime"].present?.duration() ?? .seconds(1)
         let idlePeriod = try root["idlePeriod"].present?.duration() ?? max(blockTime, .seconds(1))
         guard idlePeriod >= blockTime, idlePeriod > .zero else {
-            throw root["idlePeriod"].fault("a duration above 0 and of at least the block time, \(blockTime.text)")
+            throw root["idlePeriod"].fault("a duration above 0 and no shorter than the block time (\(blockTime.text))")
         }
         self.init(
             name: try root["name"].nodeName(),
@@ -165,14 +165,14 @@ public struct NodeConfiguration: Hashable, Sendable {
         rpcOrigins = try root["rpcOrigins"].present?.accessNames() ?? []
         allowUnprotected = try root["allowUnprotected"].present?.bool() ?? false
         rulesChange = try root["rulesChange"].present?.rulesChange()
-        decisionKey = try root["decisionKey"].present?.secret("a P-256 secret") { (try? NodeKey($0)) != nil }
-        account = try root["account"].present?.secret("a secp256k1 secret") { (try? AccountKey($0)) != nil }
+        decisionKey = try root["decisionKey"].present?.secret("a P-256 private key") { (try? NodeKey($0)) != nil }
+        account = try root["account"].present?.secret("a secp256k1 private key") { (try? AccountKey($0)) != nil }
         recoverByItself = try root["recoverByItself"].present?.bool() ?? false
         rangersChallenge = try root["rangersChallenge"].present?.bool() ?? false
         parentNode = try root["parentNode"].present?.string()
-        relayKey = try root["relayKey"].present?.secret("a secp256k1 secret") { (try? AccountKey($0)) != nil }
+        relayKey = try root["relayKey"].present?.secret("a secp256k1 private key") { (try? AccountKey($0)) != nil }
         guard relayKey == nil || parentNode != nil else {
-            throw root["relayKey"].fault("no relay where \"parentNode\" names no node of the chain above")
+            throw root["relayKey"].fault("no relayer key unless \"parentNode\" names a node of the parent chain")
         }
         for field in try root["deciders"].present?.array(max: Self.decidersMax) ?? [] {
             deciders.append(try field.nodePublicKey())
@@ -229,7 +229,8 @@ extension JSONField {
     fileprivate func secret(_ kind: String, _ isSecret: (Hash32) -> Bool) throws(ConfigurationError) -> Hash32 {
         guard case .string(let text) = value, let secret = try? Hash32(hex: text), isSecret(secret) else {
             throw .wrong(
-                file: file, keyPath: keyPath, expected: "0x and 64 hex digits, \(kind)", found: "something else")
+                file: file, keyPath: keyPath, expected: "0x and 64 hex digits, \(kind)",
+                found: "an invalid value (not shown)")
         }
         return secret
     }
@@ -273,7 +274,7 @@ extension JSONField {
             character.isASCII && (character.isLetter || character.isNumber || character == "-" || character == "_")
         }
         guard case .string(let text) = value, (1...32).contains(text.count), text.allSatisfy(allowed) else {
-            throw fault("a name of 1 to 32 letters, digits, - and _")
+            throw fault("a name of 1 to 32 characters from A-Z, a-z, 0-9, - and _")
         }
         return text
     }

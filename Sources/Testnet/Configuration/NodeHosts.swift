@@ -50,7 +50,7 @@ extension JSONField {
         guard let word, endpoint?.host == text, !text.contains("{"), text.filter({ $0 == ":" }).count != 1 else {
             throw fault(
                 "a host name or an IP address, without a port"
-                    + (placeholder.map { "; \($0) is the node's name" } ?? ""))
+                    + (placeholder.map { "; \($0) is replaced by the node's name" } ?? ""))
         }
         return word
     }

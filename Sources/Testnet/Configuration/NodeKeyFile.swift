@@ -5,12 +5,12 @@ internal import Primitives
 public enum NodeKeyFile {
     /// Reads the key; refuses a file whose mode lets anyone read it who should not.
     public static func read(_ path: String) throws(ConfigurationError) -> NodeKey {
-        try read(path, "a P-256 secret") { try? NodeKey($0) }
+        try read(path, "a P-256 private key") { try? NodeKey($0) }
     }
 
     /// The same for the key of an account.
     public static func readAccount(_ path: String) throws(ConfigurationError) -> AccountKey {
-        try read(path, "a secp256k1 secret") { try? AccountKey($0) }
+        try read(path, "a secp256k1 private key") { try? AccountKey($0) }
     }
 
     private static func read<Key>(
@@ -28,7 +28,7 @@ public enum NodeKeyFile {
         else {
             throw .wrong(
                 file: path, keyPath: "key", expected: "one line: 0x and 64 hex digits, \(kind)",
-                found: "\(bytes.count) bytes that are not")
+                found: "\(bytes.count.counted("byte")) of other data")
         }
         return key
     }

@@ -67,15 +67,15 @@ public enum NodeLimit: String, Sendable, CaseIterable {
     /// What it limits, in a few words.
     public var summary: String {
         switch self {
-        case .poolSlotsMax: "slots of 4 KiB of all waiting transactions"
-        case .poolQueuedMax: "transactions behind a gap of nonces"
-        case .poolPerSenderMax: "waiting transactions of one sender"
-        case .poolQueuedLifetime: "time that one waits behind a gap"
-        case .poolReplacementPercent: "percent that a replacement pays more"
-        case .poolTipMin: "least tip, in peb per gas"
-        case .callGasMax: "gas of an eth_call or an estimate"
-        case .callTimeout: "time of one, looked at as it reads state"
-        case .logBlocksMax: "blocks that one eth_getLogs looks at"
+        case .poolSlotsMax: "size of the transaction pool (mempool), in slots of 4 KiB"
+        case .poolQueuedMax: "maximum number of transactions queued behind a nonce gap"
+        case .poolPerSenderMax: "maximum number of pooled transactions per sender"
+        case .poolQueuedLifetime: "how long a transaction stays queued behind a nonce gap"
+        case .poolReplacementPercent: "minimum fee increase to replace a transaction, in percent"
+        case .poolTipMin: "minimum tip, in peb per gas"
+        case .callGasMax: "gas cap for eth_call and gas estimation"
+        case .callTimeout: "timeout for eth_call and gas estimation, checked on state reads"
+        case .logBlocksMax: "maximum number of blocks that one eth_getLogs request searches"
         }
     }
 
@@ -85,7 +85,8 @@ public enum NodeLimit: String, Sendable, CaseIterable {
             let (low, high) = (limit.text(limit.range.lowerBound), limit.text(limit.range.upperBound))
             return "  \(limit.rawValue) \(limit.text(limit.usual)) (\(low) to \(high)): \(limit.summary)"
         }
-        return "Limits of a node, set by name in its configuration or its network's manifest, for example\n"
+        return
+            "Node limits, with defaults and ranges. Set them in the node's configuration or the manifest, for example\n"
             + "\"limits\": { \"poolPerSenderMax\": 16, \"callTimeout\": \"10s\" }:\n" + lines.joined(separator: "\n")
     }
 }

@@ -32,7 +32,7 @@ private enum Sort: String, CaseIterable {
 
 extension JSONField {
     func expectation() throws(ConfigurationError) -> Expectation {
-        let sort = try self["see"].choice(Sort.self)
+        let sort = try self["see"].choice(Sort.self, aliases: ["stall": .standstill])
         let what = try what(sort)
         // What must hold has a length, what must come about has a deadline.
         let key = Expectation(what, within: .zero).isHolding ? "for" : "within"
@@ -60,7 +60,7 @@ extension JSONField {
         case .refused:
             var codes: [Int64] = []
             for field in try self["codes"].array(max: 16) {
-                guard case .integer(let code) = field.value else { throw field.fault("a code: an integer") }
+                guard case .integer(let code) = field.value else { throw field.fault("an integer error code") }
                 codes.append(code)
             }
             guard !codes.isEmpty else { throw self["codes"].fault("at least one code") }
@@ -74,7 +74,7 @@ extension JSONField {
 
     private func flagging() throws(ConfigurationError) -> Expectation.Flagging {
         if let since = self["since"].present, try since.string() != "fork" {
-            throw since.fault("\"fork\", or nothing")
+            throw since.fault("\"fork\" (or omit the key)")
         }
         return Expectation.Flagging(
             kinds: try self["kinds"].choices(of: FaultProof.Kind.allCases.map(\.name)),
@@ -87,7 +87,7 @@ extension JSONField {
     private func choices(of known: [String]) throws(ConfigurationError) -> [String] {
         var choices: [String] = []
         for field in try array(max: known.count) { choices.append(try field.choice(among: known, by: \.self)) }
-        guard !choices.isEmpty else { throw fault("one of \(known.joined(separator: ", ")), or several") }
+        guard !choices.isEmpty else { throw fault("one or more of \(known.joined(separator: ", "))") }
         return choices
     }
 
@@ -120,7 +120,8 @@ extension JSONField {
         case "someone": return .someone
         default:
             throw fault(
-                "a list of names, or every-node, every-honest-node, every-ranger, every-council-node, someone")
+                "a list of node names, or one of every-node, every-honest-node, every-ranger, every-council-node, someone"
+            )
         }
     }
 

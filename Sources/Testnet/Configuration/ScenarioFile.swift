@@ -10,7 +10,8 @@ internal import Primitives
 // Scenarios of the lab as files: `configs/scenarios/*.json`.
 extension Scenario {
     private static let keys = [
-        "name", "summary", "fault", "level", "council", "rangers", "blockTime", "seed", "traffic", "patience", "steps",
+        "name", "summary", "fault", "level", "council", "rangers", "blockTime", "seed", "traffic", "timeout",
+        "patience", "steps",
     ]
 
     /// Reads `file`, whose name must be the scenario's.
@@ -26,11 +27,15 @@ extension Scenario {
 
     /// Reads a parsed document; `file` names it in errors.
     ///
-    /// Optional keys: council (4), rangers (2), blockTime ("1s"), seed (1), traffic ("none"), patience ("60s").
+    /// Optional keys: council (4), rangers (2), blockTime ("1s"), seed (1), traffic ("none"), timeout ("60s"),
+    /// which is also called patience.
     public init(document: JSONTree, file: String) throws(ConfigurationError) {
         let root = JSONField(document, file: file)
         try root.object(Self.keys)
         let (fault, level) = (try root["fault"].string(), try root["level"].choice(Level.self))
+        guard root["timeout"].value == nil || root["patience"].value == nil else {
+            throw .senseless(file: file, reason: "timeout and patience are two names for one setting: set only timeout")
+        }
         var steps: [Step] = []
         for field in try root["steps"].array(max: Self.stepsMax) {
             steps.append(try field.step(fault: fault, level: level))
@@ -42,7 +47,7 @@ extension Scenario {
             blockTime: try root["blockTime"].present?.duration() ?? .seconds(1),
             seed: try root["seed"].present?.unsigned() ?? 1,
             traffic: try root["traffic"].present?.choice(Traffic.self) ?? .none, steps: steps,
-            patience: try root["patience"].present?.duration() ?? Self.usualPatience)
+            patience: try (root["timeout"].present ?? root["patience"].present)?.duration() ?? Self.usualPatience)
         if let problem { throw .senseless(file: file, reason: problem.description) }
     }
 
@@ -52,7 +57,8 @@ extension Scenario {
         do {
             names = try FileManager.default.contentsOfDirectory(atPath: directory)
         } catch {
-            throw .inaccessible(file: directory, reason: "cannot be listed: \(error)")
+            let cause = SettingsFile.reason(directory)
+            throw .inaccessible(file: directory, reason: "cannot list the directory: \(cause)")
         }
         var scenarios: [Scenario] = []
         for name in names.sorted() where name.hasSuffix(".json") {
@@ -74,15 +80,17 @@ extension JSONField {
     private static let momentKeys = ["height", "round", "after", "do", "expect"]
 
     fileprivate func step(fault: String, level: Level) throws(ConfigurationError) -> Scenario.Step {
-        let kind = try self["do"].choice(Disruption.Kind.self)
+        let kind = try self["do"].choice(Disruption.Kind.self, aliases: ["duplicate": .twin])
         try object(Self.momentKeys + kind.keys)
         let moment: Scenario.Moment
         if self["height"].value != nil {
-            guard self["after"].value == nil else { throw self["after"].fault("either a height or after, not both") }
+            guard self["after"].value == nil else {
+                throw self["after"].fault("either \"height\" or \"after\", not both")
+            }
             moment = .height(
                 try self["height"].unsigned(1...(1 << 32)), round: try self["round"].present?.unsigned(0...1_000))
         } else {
-            guard self["round"].value == nil else { throw self["height"].fault("the height that the round belongs to") }
+            guard self["round"].value == nil else { throw self["height"].fault("a height, which \"round\" requires") }
             moment = .afterwards(try self["after"].present?.duration() ?? .zero)
         }
         var expectations: [Expectation] = []
@@ -135,6 +143,14 @@ extension JSONField {
         }
     }
 
+    /// A case of `type`, by its name or by one of its `aliases`.
+    func choice<Choice: RawRepresentable<String> & CaseIterable>(
+        _ type: Choice.Type, aliases: KeyValuePairs<String, Choice>
+    ) throws(ConfigurationError) -> Choice {
+        let names = type.allCases.map { (key: $0.rawValue, value: $0) } + aliases
+        return try choice(among: names, by: \.key).value
+    }
+
     private func connections() throws(ConfigurationError) -> Int {
         try self["connections"].present?.integer(1...Disruption.connectionsMax) ?? 1
     }
@@ -142,7 +158,7 @@ extension JSONField {
     func names() throws(ConfigurationError) -> [String] {
         var names: [String] = []
         for field in try array(max: Scenario.councilMax + Scenario.rangersMax) { names.append(try field.string()) }
-        guard !names.isEmpty else { throw fault("at least one node's name") }
+        guard !names.isEmpty else { throw fault("at least one node name") }
         return names
     }
 
@@ -152,7 +168,7 @@ extension JSONField {
         switch ends.count {
         case 1: return ends[0] == "all" ? .all : .of(ends[0])
         case 2: return .between(ends[0], ends[1])
-        default: throw fault("\"all\", a node's name, or two names with - between them")
+        default: throw fault("\"all\", a node name, or two node names joined by -, such as \"cn1-cn2\"")
         }
     }
 

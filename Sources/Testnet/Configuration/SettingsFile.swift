@@ -25,7 +25,7 @@ public enum SettingsFile {
             guard count >= 0 else { throw refusal(path) }
             guard count > 0 else { return bytes }
             guard bytes.count + count <= bytesMax else {
-                throw .inaccessible(file: path, reason: "larger than \(bytesMax) bytes")
+                throw .inaccessible(file: path, reason: "larger than \(bytesMax.grouped) bytes")
             }
             bytes += chunk[..<count]
         }
@@ -139,8 +139,8 @@ public enum SettingsFile {
             place = place.lastIndex(of: "/").map { $0 == place.startIndex ? "/" : String(place[..<$0]) } ?? "."
         }
         guard status.st_uid != geteuid() else { return words }
-        return "\(words): \(place == "." ? "this folder" : place) belongs to user \(status.st_uid), "
-            + "and this program runs as user \(geteuid())"
+        return "\(words): \(place == "." ? "the current directory" : place) belongs to user \(status.st_uid), "
+            + "but this program runs as user \(geteuid())"
     }
 }
 

@@ -15,7 +15,7 @@ struct SettingsText {
         var text = SettingsText(text: TextEncoding.utf8(bytes), file: file)
         let value = try text.value(depth: 0)
         try text.skipSpace()
-        guard text.next == nil else { throw text.unexpected("nothing behind the value") }
+        guard text.next == nil else { throw text.unexpected("the end of the file") }
         return value
     }
 
@@ -50,7 +50,7 @@ struct SettingsText {
     private static let words: [(String, JSONTree)] = [("true", true), ("false", false), ("null", nil)]
 
     private mutating func value(depth: Int) throws(ConfigurationError) -> JSONTree {
-        guard depth <= JSONTree.depthMax else { throw failure("nested deeper than \(JSONTree.depthMax)") }
+        guard depth <= JSONTree.depthMax else { throw failure("nested deeper than \(JSONTree.depthMax) levels") }
         try skipSpace()
         switch next {
         case UInt8(ascii: "{"): return .object(try members(depth: depth))
@@ -78,10 +78,10 @@ struct SettingsText {
             let key = try string()
             guard members[key] == nil else {
                 position = start
-                throw failure("the key \"\(key)\" stands twice: expected each key once")
+                throw failure("duplicate key \"\(key)\"")
             }
             try skipSpace()
-            guard take(":") else { throw unexpected("a colon behind the key \"\(key)\"") }
+            guard take(":") else { throw unexpected("a colon after the key \"\(key)\"") }
             members[key] = try value(at: ".\(key)", from: start, depth: depth)
             try skipSpace()
             guard take(",") || next == UInt8(ascii: "}") else { throw unexpected("a comma or }") }
@@ -148,7 +148,7 @@ struct SettingsText {
                 position += 1
                 return String(decoding: bytes, as: UTF8.self)
             case UInt8(ascii: "\\"): bytes += String(try escape()).utf8
-            case 0..<0x20: throw unexpected("a double quote at the end of the text")
+            case 0..<0x20: throw unexpected("a closing double quote")
             case 0x80...:
                 let length = try characterLength()
                 bytes += text[position..<position + length]
@@ -158,7 +158,7 @@ struct SettingsText {
                 position += 1
             }
         }
-        throw unexpected("a double quote at the end of the text")
+        throw unexpected("a closing double quote")
     }
 
     private static let escapes: [UInt8: Unicode.Scalar] = [
@@ -183,7 +183,7 @@ struct SettingsText {
             }
         }
         position = start
-        throw failure("expected an escape that JSON has, such as \\n or \\u00e9; a backslash itself is written \\\\")
+        throw failure("expected a JSON escape sequence such as \\n or \\u00e9; write a backslash as \\\\")
     }
 
     private mutating func hexUnit() -> UInt16? {
@@ -233,7 +233,7 @@ extension SettingsText {
                 }
             }
             position = start
-            throw failure("the comment that begins here has no end: expected */")
+            throw failure("unterminated comment: expected */")
         }
         position = start
         throw unexpected("a comment, // or /*")
@@ -245,7 +245,7 @@ extension SettingsText {
         var parser = Unicode.UTF8.ForwardParser()
         guard case .valid(let encoded) = parser.parseScalar(from: &rest) else {
             throw failure(
-                "expected UTF-8, found the byte 0x\(String(text[position], radix: 16)), as in a file of a Windows code "
+                "expected UTF-8, found the byte 0x\(String(text[position], radix: 16)); the file may use a Windows code "
                     + "page: save it as UTF-8")
         }
         return encoded.count

@@ -112,14 +112,14 @@ public struct TestnetManifest: Hashable, Sendable {
         blockTime = try root["blockTime"].present?.duration() ?? blockTime
         idlePeriod = try root["idlePeriod"].present?.duration()
         if let idlePeriod, idlePeriod < blockTime || idlePeriod == .zero {
-            throw root["idlePeriod"].fault("a duration above 0 and of at least the block time, \(blockTime.text)")
+            throw root["idlePeriod"].fault("a duration above 0 and no shorter than the block time (\(blockTime.text))")
         }
         basePort = try root["basePort"].present?.integer(1024...Self.basePortMax) ?? basePort
         hosts = try root["hosts"].present?.nodeHosts()
         for name in (0..<council + rangers).map(nodeName) {
             guard let hosts else { break }
             guard let host = hosts.host(of: name) else {
-                throw root["hosts"].fault("a host for each node, also for \(name)")
+                throw root["hosts"].fault("a host for every node, including \(name)")
             }
             guard host.utf8.count <= NodeHosts.bytesMax else {
                 throw root["hosts"].fault("a host of at most \(NodeHosts.bytesMax) characters for \(name)")
@@ -153,7 +153,9 @@ public struct TestnetManifest: Hashable, Sendable {
         klaytnTransactions = try root["klaytnTransactions"].present?.bool() ?? klaytnTransactions
         court = try root["court"].present?.bool() ?? court
         rangersChallenge = try root["rangersChallenge"].present?.bool() ?? rangersChallenge
-        guard court || !rangersChallenge else { throw root["rangersChallenge"].fault("false where there is no court") }
+        guard court || !rangersChallenge else {
+            throw root["rangersChallenge"].fault("false unless \"court\" is enabled")
+        }
         children = try root["children"].present?.bool() ?? children
         parent = try root["parent"].present?.parentTerms()
         parentNode = try root["parentNode"].present?.string()
@@ -161,7 +163,7 @@ public struct TestnetManifest: Hashable, Sendable {
         alloc = try root["alloc"].present?.allocation(max: Self.allocMax) ?? []
         for account in alloc where account.code.count > Genesis.encodedCodeBytesMax {
             throw root["alloc"].fault(
-                "code of at most \(Genesis.encodedCodeBytesMax) bytes (EIP-170), also at \(account.address)")
+                "code of at most \(Genesis.encodedCodeBytesMax.grouped) bytes (EIP-170) at \(account.address)")
         }
     }
 

@@ -12,14 +12,14 @@ public func assess(_ scenario: Scenario, _ observations: Observations) -> Assess
     if let problem = scenario.problem { reasons.append(problem.description) }
     for (step, disruption) in scenario.steps.map(\.disruption).enumerated() {
         guard let act = observations.act(of: step) else {
-            reasons.append("the step was never done: \(disruption)")
+            reasons.append("the step was never executed: \(disruption)")
             continue
         }
-        if let refusal = act.refusal { reasons.append("the step could not be done: \(disruption): \(refusal)") }
+        if let refusal = act.refusal { reasons.append("the step failed: \(disruption): \(refusal)") }
         if act.refusal == nil, !act.isConfirmed {
-            reasons.append("no node says that it did this: \(disruption)" + (act.missed.map { ": \($0)" } ?? ""))
+            reasons.append("no node confirmed the step: \(disruption)" + (act.missed.map { ": \($0)" } ?? ""))
         }
-        if act.refusal == nil, act.effect == nil { reasons.append("the step took no effect: \(disruption)") }
+        if act.refusal == nil, act.effect == nil { reasons.append("the step had no effect: \(disruption)") }
     }
     for finding in findings {
         switch finding.outcome {
@@ -61,7 +61,9 @@ struct Comparison {
                 let name = seen.name(of: guilty) ?? "\(guilty)"
                 reasons.append("\(flag.node) accuses \(name), which is honest: \(flag.kind) \(flag.rule)")
             }
-            if flag.guilty.isEmpty { reasons.append("\(flag.node) holds a fault of nobody: \(flag.kind) \(flag.rule)") }
+            if flag.guilty.isEmpty {
+                reasons.append("\(flag.node) reports a fault with no guilty validator: \(flag.kind) \(flag.rule)")
+            }
         }
         return unique(reasons)
     }
@@ -84,14 +86,14 @@ struct Comparison {
                 guard let proof = seen.proofs.first(where: { $0.id == flag.id }) else {
                     return "the proof of \(flag.kind) \(flag.rule) was not checked"
                 }
-                return proof.refusal.map { "the proof of \(flag.kind) \(flag.rule) shows nothing: \($0)" }
+                return proof.refusal.map { "the proof of \(flag.kind) \(flag.rule) is invalid: \($0)" }
             })
     }
 
     var unexpectedForks: [String] {
         let isExpected = scenario.steps.contains { $0.expectations.contains { $0.what == .fork } }
         guard !isExpected, let fork = firstFork else { return [] }
-        return ["fork at \(fork.height): two blocks are sealed"]
+        return ["unexpected fork at height \(fork.height): two blocks were sealed"]
     }
 
     /// The first sight of a second block at some height, or of a proof that there is one: whoever knows of it shows neither
@@ -120,7 +122,7 @@ struct Comparison {
         let stopped = stoppedAtTheEnd
         return seen.nodes.filter { $0.isRanger && !stopped.contains($0.name) }.compactMap { node in
             isRead(.flags, at: node.name, since: last) ? nil : "the faults of \(node.name) were not read after the step"
-        } + (seen.nodes.isEmpty ? ["nobody was watched"] : [])
+        } + (seen.nodes.isEmpty ? ["no nodes were observed"] : [])
     }
 
     /// Nodes that a disruption ended or froze and no later one woke.

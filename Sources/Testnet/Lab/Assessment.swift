@@ -74,6 +74,15 @@ public struct Finding: Sendable, Hashable {
         public let after: Duration
     }
 
+    /// The result and the expectation in one line, with the reason unless it passed.
+    public var summary: String {
+        switch outcome {
+        case .met: "passed: \(expectation)"
+        case .open(let reason): "pending: \(expectation): \(reason)"
+        case .failed(let reason): "failed: \(expectation): \(reason)"
+        }
+    }
+
     public var isOpen: Bool {
         if case .open = outcome { true } else { false }
     }

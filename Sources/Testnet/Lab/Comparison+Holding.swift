@@ -7,25 +7,25 @@ extension Comparison {
             return Answer(.failed("\(flag.node) flags \(flag.kind) \(flag.rule)"))
         }
         let rangers = names(in: .everyRanger)
-        guard !rangers.isEmpty else { return Answer(.failed("there is nobody to flag anything")) }
+        guard !rangers.isEmpty else { return Answer(.failed("there is no honest ranger to observe")) }
         guard rangers.allSatisfy({ isRead(.flags, at: $0, since: effect + span) }) else {
-            return Answer(.open("not watched for \(span.lab)"))
+            return Answer(.open("not observed for the full \(span.lab)"))
         }
         return Answer(.met)
     }
 
     func standstill(by scope: Expectation.Scope, from effect: Duration, for span: Duration) -> Answer {
         let names = names(in: scope)
-        guard !names.isEmpty else { return Answer(.failed("there is nobody to stand still")) }
+        guard !names.isEmpty else { return Answer(.failed("there are no nodes to observe")) }
         // What was on its way may still arrive.
         let (begin, end) = (effect + scenario.blockTime, effect + scenario.blockTime + span)
         for name in names {
             if let block = seen.blocks.first(where: { $0.node == name && $0.at > begin && $0.at <= end }) {
-                return Answer(.failed("\(name) got block \(block.height) after \((block.at - effect).lab)"))
+                return Answer(.failed("\(name) received block \(block.height) after \((block.at - effect).lab)"))
             }
         }
         guard names.allSatisfy({ isRead(.blocks, at: $0, since: end) }) else {
-            return Answer(.open("not watched for \(span.lab)"))
+            return Answer(.open("not observed for the full \(span.lab)"))
         }
         return Answer(.met, names.map { Finding.Detection(by: $0, after: scenario.blockTime) })
     }
@@ -33,7 +33,7 @@ extension Comparison {
     func alive(_ node: String, _ growthMax: UInt64, from effect: Duration, for span: Duration) -> Answer {
         let end = effect + span
         guard isRead(.memory, at: node, since: end), isRead(.blocks, at: node, since: end) else {
-            let why = "\(node) was not asked after \(span.lab), or did not answer"
+            let why = "\(node) was not queried after \(span.lab), or did not respond"
             // The reading of the end comes a little after the end.
             return Answer(seen.now < end + Self.readingGrace ? .open(why) : .failed(why))
         }
@@ -43,7 +43,7 @@ extension Comparison {
         }
         let peak = measured.map(\.bytes).max() ?? before.bytes
         guard peak <= before.bytes + growthMax else {
-            return Answer(.failed("\(node) grew by \((peak - before.bytes) >> 20) MiB"))
+            return Answer(.failed("the memory of \(node) grew by \(((peak - before.bytes) >> 20).grouped) MiB"))
         }
         return Answer(.met)
     }
@@ -85,7 +85,9 @@ extension Comparison {
             for flag in matching {
                 guard let proof = seen.proofs.first(where: { $0.id == flag.id }) else { continue }
                 guard proof.byteCount > most else { continue }
-                return (.wrong("a proof takes \(proof.byteCount) bytes, expected at most \(most)"), [])
+                return (
+                    .wrong("a proof is \(proof.byteCount.grouped) bytes long, expected at most \(most.grouped)"), []
+                )
             }
         }
         if case .together(let count) = flagging.guilty {
@@ -95,14 +97,14 @@ extension Comparison {
                 ids.append(flag.id)
                 if unique(guilty).count >= count { return (.at(flag.at), ids) }
             }
-            return (.notYet("\(name) convicts \(unique(guilty).count), expected \(count)"), ids)
+            return (.notYet("\(name) convicts \(unique(guilty).count.counted("validator")), expected \(count)"), ids)
         }
         // Whoever is accused wrongly is found by the oracle that is always on.
         if let right = matching.first(where: { isRight($0, flagging.guilty, act) }) {
             return (.at(right.at), [right.id])
         }
         let named = first.guilty.map { seen.name(of: $0) ?? "\($0)" }.joined(separator: ", ")
-        return (.notYet("\(name) names \(named) for \(wanted), expected \(flagging.guilty)"), [])
+        return (.notYet("\(name) accuses \(named) for \(wanted), expected \(flagging.guilty)"), [])
     }
 
     private func isRight(

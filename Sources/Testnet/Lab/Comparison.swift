@@ -14,10 +14,10 @@ extension Comparison {
             } else if let effect = act.effect {
                 answer = self.answer(expectation, act, from: effect)
             } else {
-                answer = Answer(.open("the step took no effect"))
+                answer = Answer(.open("the step had no effect"))
             }
         } else {
-            answer = Answer(.open("the step was not done"))
+            answer = Answer(.open("the step was not executed"))
         }
         return Finding(
             step: step, expectation: expectation, outcome: answer.outcome, detections: answer.detections,
@@ -51,7 +51,7 @@ extension Comparison {
             let goal = (act.height ?? highest(until: act.at)) + blocks
             return awaited(by: scope, from: effect, within: span) { name in
                 let reached = seen.blocks.first { $0.node == name && $0.height >= goal && $0.at >= act.at }
-                return reached.map { .at($0.at) } ?? .notYet("\(name) is at \(head(of: name)), expected \(goal)")
+                return reached.map { .at($0.at) } ?? .notYet("\(name) is at height \(head(of: name)), expected \(goal)")
             }
         case .standstill(let scope): return standstill(by: scope, from: effect, for: span)
         case .fork:
@@ -64,7 +64,7 @@ extension Comparison {
             return awaited(by: .everyRanger, from: effect, within: span) { name in
                 let height = act.height ?? highest(until: act.at) + 1
                 let changed = seen.blocks.first { $0.node == name && $0.height >= height && $0.round > 0 }
-                return changed.map { .at($0.at) } ?? .notYet("\(name) saw no block of a later round")
+                return changed.map { .at($0.at) } ?? .notYet("\(name) saw no block sealed after a round change")
             }
         case .dropped, .refused: return turnedAway(expectation.what, act.step, from: effect, within: span)
         case .alive(let node, let growthMax): return alive(node, growthMax, from: effect, for: span)
@@ -112,12 +112,12 @@ extension Comparison {
         by scope: Expectation.Scope, from effect: Duration, within span: Duration, _ look: (String) -> Sight
     ) -> Answer {
         let names = names(in: scope)
-        guard !names.isEmpty else { return Answer(.failed("there is nobody to see it")) }
+        guard !names.isEmpty else { return Answer(.failed("there are no nodes to observe")) }
         var (detections, missing) = ([Finding.Detection](), [String]())
         for name in names {
             switch look(name) {
             case .at(let time) where time > effect + span:
-                missing.append("\(name) only after \((time - effect).lab)")
+                missing.append("\(name) was too late, after \((time - effect).lab)")
                 if scope != .someone { return Answer(.failed(missing[missing.count - 1]), detections) }
             case .at(let time): detections.append(Finding.Detection(by: name, after: max(.zero, time - effect)))
             case .notYet(let why): missing.append(why)
@@ -148,7 +148,7 @@ extension Comparison {
                 $0.node == name && $0.at >= act.at && $0.reports > before?.reports ?? 0
                     && $0.peers > before?.peers ?? 0
             }
-            return after.map { .at($0.at) } ?? .notYet("\(name) rejected no report and penalised nobody for it")
+            return after.map { .at($0.at) } ?? .notYet("\(name) did not reject a report and penalise its sender")
         }
     }
 
@@ -157,9 +157,9 @@ extension Comparison {
         from effect: Duration, within span: Duration
     ) -> Answer {
         let subjects = addresses(of: subject, act)
-        guard subject != .anybody else { return Answer(.failed("there is nobody to count for")) }
+        guard subject != .anybody else { return Answer(.failed("a score needs a specific node, not \"anybody\"")) }
         // Whoever has no name yet may still say that it took part.
-        guard !subjects.isEmpty else { return late("nobody says that it took part", from: effect, within: span) }
+        guard !subjects.isEmpty else { return late("no node confirmed that it took part", from: effect, within: span) }
         return awaited(by: .everyRanger, from: effect, within: span) { name in
             var latest = Duration.zero
             for address in subjects {
@@ -179,18 +179,18 @@ extension Comparison {
         _ what: Expectation.What, _ step: Int, from effect: Duration, within span: Duration
     ) -> Answer {
         guard let clients = seen.clients.first(where: { $0.step == step }) else {
-            return late("no client has reported", from: effect, within: span)
+            return late("no client reported a result", from: effect, within: span)
         }
         let problem: String?
         if case .refused(let codes) = what {
             let missing = codes.filter { !clients.refusals.contains($0) }.map { "\($0)" }.joined(separator: ", ")
-            problem = missing.isEmpty ? nil : "no refusal with \(missing)"
+            problem = missing.isEmpty ? nil : "no request was rejected with code \(missing)"
         } else if clients.connections == 0 {
-            problem = "no client got a connection"
+            problem = "no client could connect"
         } else {
             problem =
                 clients.ended < clients.connections
-                ? "\(clients.ended) of \(clients.connections) connections were ended" : nil
+                ? "the node closed \(clients.ended.grouped) of \(clients.connections.counted("connection"))" : nil
         }
         if let problem { return late(problem, from: effect, within: span) }
         let node = scenario.steps[step].disruption.names.first ?? "node"

@@ -138,15 +138,16 @@ extension Disruption: CustomStringConvertible {
             "partition " + sides.map { $0.joined(separator: ",") }.joined(separator: " / ")
         case .delay(let links, let delay, let jitter):
             "delay \(links) by \(delay.lab)" + (jitter > .zero ? " and up to \(jitter.lab) more" : "")
-        case .lose(let links, let percent): "lose \(percent) % on \(links)"
+        case .lose(let links, let percent): "drop \(percent)% of messages on \(links)"
         case .heal: "heal"
-        case .tearVoteLog(let node): "tear the vote log of \(node)"
-        case .twin(let node): "start a twin of \(node)"
-        case .garbageFrames(let node, let connections): "send garbage to \(node) over \(connections) connections"
-        case .oversizeFrame(let node, let bytes, _): "announce a frame of \(bytes) bytes to \(node)"
+        case .tearVoteLog(let node): "truncate the last record in the vote log of \(node)"
+        case .twin(let node): "start a second process with the key of \(node)"
+        case .garbageFrames(let node, let connections):
+            "send garbage to \(node) over \(connections.counted("connection"))"
+        case .oversizeFrame(let node, let bytes, _): "announce a frame of \(bytes.counted("byte")) to \(node)"
         case .flood(let node, let connections, let lasting):
-            "flood \(node) over \(connections) connections for \(lasting.lab)"
-        case .hugeRequest(let node, let bytes, _, _): "send \(node) a request of \(bytes) bytes"
+            "flood \(node) over \(connections.counted("connection")) for \(lasting.lab)"
+        case .hugeRequest(let node, let bytes, _, _): "send \(node) a request of \(bytes.counted("byte"))"
         }
     }
 }

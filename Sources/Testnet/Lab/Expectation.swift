@@ -1,3 +1,5 @@
+import Primitives
+
 /// What must be seen after a disruption.
 public struct Expectation: Sendable, Hashable {
     public var what: What
@@ -133,17 +135,30 @@ extension Expectation.What: CustomStringConvertible {
         case .flagged(let flagging):
             "every ranger flags " + flagging.kinds.joined(separator: " or ")
                 + (flagging.rules.isEmpty ? "" : " (\(flagging.rules.joined(separator: ", ")))")
-        case .nothingFlagged: "nobody flags anything"
-        case .progress(let blocks, let scope): "\(scope) got \(blocks) more blocks"
-        case .standstill(let scope): "\(scope) got no block"
+        case .nothingFlagged: "no fault is flagged"
+        case .progress(let blocks, let scope): "\(blocks.counted("new block")) on \(scope)"
+        case .standstill(let scope): "no new block on \(scope)"
         case .fork: "two blocks at one height"
         case .reportRejected(let scope): "\(scope) rejected the report and penalised its sender"
         case .score(let score, _, let least): "every ranger counts \(least) \(score.rawValue)"
-        case .roundChange: "a block of a later round"
-        case .dropped: "every connection of the clients is ended"
-        case .alive(let node, let growth): "\(node) answers and grows by at most \(growth >> 20) MiB"
-        case .refused(let codes): "the clients are refused with \(codes.map { "\($0)" }.joined(separator: ", "))"
+        case .roundChange: "a block is sealed after a round change"
+        case .dropped: "the node closes every client connection"
+        case .alive(let node, let growth):
+            "\(node) responds and its memory grows by at most \((growth >> 20).grouped) MiB"
+        case .refused(let codes): "requests are rejected with \(codes.map { "\($0)" }.joined(separator: ", "))"
         case .notice(let notice, let scope, _): "\(scope) reported \(notice.rawValue)"
+        }
+    }
+}
+
+extension Expectation.Guilty: CustomStringConvertible {
+    public var description: String {
+        switch self {
+        case .culprits: "the faulty nodes"
+        case .proposer: "the proposer"
+        case .sealers: "the validators that sealed the block"
+        case .atLeast(let count): "at least \(count) of the faulty nodes"
+        case .together(let count): "\(count) of the faulty nodes across all proofs"
         }
     }
 }
@@ -154,8 +169,8 @@ extension Expectation.Scope: CustomStringConvertible {
         case .everyNode: "every node"
         case .everyHonestNode: "every honest node"
         case .everyRanger: "every ranger"
-        case .everyCouncilNode: "every council node"
-        case .someone: "some node"
+        case .everyCouncilNode: "every validator"
+        case .someone: "at least one node"
         case .nodes(let names): names.joined(separator: ", ")
         }
     }

@@ -254,7 +254,7 @@ extension Observations {
 
     private mutating func add<Entry>(_ entry: Entry, to entries: WritableKeyPath<Self, [Entry]>) {
         guard self[keyPath: entries].count < Self.entriesMax else {
-            return trouble("more than \(Self.entriesMax) observations of one sort")
+            return trouble("more than \(Self.entriesMax.grouped) observations of one kind")
         }
         self[keyPath: entries].append(entry)
     }

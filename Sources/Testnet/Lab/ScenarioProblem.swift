@@ -12,12 +12,12 @@ public enum ScenarioProblem: Error, Sendable, Hashable, CustomStringConvertible 
         case .unknownFault(let name):
             "unknown fault \(name): expected one of \(Catalogue.faults.map(\.name).joined(separator: ", "))"
         case .levelNotOfFault(let level, let fault, let known):
-            "\(fault) has level \(known.map(\.rawValue).joined(separator: ", ")), not \(level.rawValue)"
+            "\(fault) supports level \(known.map(\.rawValue).joined(separator: ", ")), not \(level.rawValue)"
         case .unknownNode(let name, let known):
             "unknown node \(name): expected one of \(known.joined(separator: ", "))"
         case .outOfRange(let what, let expected, let found):
             "\(what): expected \(expected.lowerBound) to \(expected.upperBound), found \(found)"
-        case .noExpectation: "nothing is expected: such a run shows nothing"
+        case .noExpectation: "no step has an expectation: add \"expect\" to at least one step"
         }
     }
 }
