@@ -113,19 +113,19 @@ import Testing
     }
 
     static let refusals: [Refusal] = [
-        Refusal(.wrongTransactionsRoot, .sealed, "has level P, not S"),
-        Refusal(.fork, .conduct, "has level F, not C"),
+        Refusal(.wrongTransactionsRoot, .sealed, "supports level P, not S"),
+        Refusal(.fork, .conduct, "supports level F, not C"),
         Refusal(.unjustifiedProposal, .conduct, round: 0, "in round 1 to 4, not 0"),
         Refusal(.silentValidator, .conduct, round: 1, "in round 0, not 1"),
         Refusal(.wrongReward, .sealed, round: 5, "in round 0 to 4, not 5"),
-        Refusal(.wrongReward, .sealed, height: 0, "height 0 is sealed already"),
-        Refusal(.wrongReward, .sealed, height: 1_000_001, "too far away"),
-        Refusal(.wrongReward, .sealed, height: .max, "too far away"),
+        Refusal(.wrongReward, .sealed, height: 0, "height 0 is already sealed"),
+        Refusal(.wrongReward, .sealed, height: 1_000_001, "too far ahead"),
+        Refusal(.wrongReward, .sealed, height: .max, "too far ahead"),
         Refusal(.nonceReplay, .proposal, "there is nothing to replay"),
-        Refusal(.amnesia, .conduct, actor: .zero, "only a validator can commit amnesia"),
-        Refusal(.fork, .fork, council: 3, "3 of whom must agree, cannot be forked by fewer"),
-        Refusal(.wrongReward, .proposal, council: 1, "nobody is there to notice"),
-        Refusal(.silentValidator, .conduct, council: 3, "would stop for good"),
+        Refusal(.amnesia, .conduct, actor: .zero, "amnesia can only be injected into a validator"),
+        Refusal(.fork, .fork, council: 3, "cannot be forked by fewer validators than its quorum of 3"),
+        Refusal(.wrongReward, .proposal, council: 1, "no other validator to detect"),
+        Refusal(.silentValidator, .conduct, council: 3, "would halt the chain permanently"),
     ]
 
     @Test(arguments: refusals)
@@ -149,10 +149,10 @@ import Testing
             }
         }
         let lie = Injection(fault: .lyingRanger, level: .conduct, height: 5)
-        #expect(ranger.refusal(of: lie) == "this ranger has no vote yet that it could forge")
+        #expect(ranger.refusal(of: lie) == "this ranger has not yet received a vote that it could forge")
         let member = try Self.council(of: 4).members[1].address
         let misplaced = Injection(fault: .lyingRanger, level: .conduct, height: 5, actor: member)
-        #expect(ranger.refusal(of: misplaced)?.contains("only a ranger can commit") == true)
+        #expect(ranger.refusal(of: misplaced)?.contains("can only be injected into a ranger") == true)
     }
 
     @Test func `a block has room for one fault, and a fork takes up its height`() throws {
@@ -167,7 +167,7 @@ import Testing
             order(.overspend, .proposal, 5), order(.wrongStateRoot, .sealed, 5, round: 1), order(.fork, .fork, 5),
             order(.doubleCommit, .conduct, 6), order(.wrongReward, .sealed, 5),
         ] {
-            #expect(node.refusal(of: clash)?.contains("to happen at height") == true, "\(clash)")
+            #expect(node.refusal(of: clash)?.contains("already scheduled for height") == true, "\(clash)")
         }
         for other in [
             order(.overspend, .proposal, 5, round: 1), order(.doubleCommit, .conduct, 5), order(.overspend, .sealed, 7),
@@ -211,7 +211,8 @@ import Testing
         for injection in [late, own, foreign, lie] { _ = node.inject(injection, at: .zero) }
         #expect(
             node.injectionReports == [
-                InjectionReport(late, .missed("height 0 was sealed before the order came")), InjectionReport(own),
+                InjectionReport(late, .missed("height 0 was sealed before the injection request arrived")),
+                InjectionReport(own),
                 InjectionReport(foreign, .bystander), InjectionReport(lie, .bystander),
             ])
     }

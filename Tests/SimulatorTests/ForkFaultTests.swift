@@ -73,7 +73,8 @@ import Testing
                 guard $0.machine == machine.index,
                     case .remark(let text) = $0.note
                 else { return false }
-                return text.hasPrefix("forked \(FaultRun.height)") && text.contains("in round \(round) too")
+                return text.hasPrefix("forked at height \(FaultRun.height): also voted")
+                    && text.contains("in round \(round);")
                     && first.union(second).allSatisfy { text.contains($0.short) }
             }
             #expect(said, "\(machine.name) does not say which branch it follows")

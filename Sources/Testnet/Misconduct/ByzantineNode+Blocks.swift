@@ -53,7 +53,7 @@ extension ByzantineNode {
             order, rules: node.rules, baseFee: node.tail.header.baseFeePerGas, lastIncluded: lastIncluded,
             sponsor: sponsor)
         guard sabotage != nil else {
-            settle(order, .missed("there is nothing to make it from, such as a transaction to replay"))
+            settle(order, .missed("an input for the fault is missing, such as a transaction to replay"))
             return nil
         }
         stage?.spoiling = order
@@ -85,7 +85,7 @@ extension ByzantineNode {
         guard let order = stage?.spoiling else { return }
         stage?.spoiling = nil
         guard let block else {
-            return settle(order, .missed("the block with the fault could not be built: the node's log says why"))
+            return settle(order, .missed("the faulty block could not be built: see the node's log"))
         }
         stage?.remember(spoiled: block.hash)
     }

@@ -36,6 +36,6 @@ extension ByzantineNode {
         let vote = signed(.proposal(of: wrong, round: 0, because: Justification()))
         send(.proposal(Proposal(vote: vote, block: wrong, roundChanges: [], prepares: [])), to: rangerNumbers)
         (self.drill, circulated) = (nil, header)
-        remark("a drill: block \(wrong.number) with a wrong state root, for rangers alone")
+        remark("drill: sending block \(wrong.number) with a wrong state root to rangers only")
     }
 }

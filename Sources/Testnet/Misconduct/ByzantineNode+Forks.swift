@@ -13,7 +13,7 @@ extension ByzantineNode {
         let isLiar = cast.liars.contains(address)
         guard cast.liars.first == stage.committee.proposer(height: stage.height, round: part.order.round).address
         else {
-            let why = "the one who is named is not the proposer of round \(part.order.round)"
+            let why = "the selected node is not the proposer of round \(part.order.round)"
             return isLiar ? settle(part.order, .missed(why)) : ()
         }
         guard isLiar else { return keepApart(part.order, cast) }
@@ -43,11 +43,11 @@ extension ByzantineNode {
         if isSealed, fork.cast.secondHalf.allSatisfy(fork.sealedBy.contains) {
             self.fork = nil
         } else if head >= fork.height + StagedFork.patience {
-            giveUpFork("the second half sealed nothing in \(StagedFork.patience) blocks")
+            giveUpFork("the second group of honest validators sealed no block within \(StagedFork.patience) blocks")
         } else if !isSealed, consensus.height == fork.height,
             consensus.round > fork.order.round + StagedFork.roundsMax
         {
-            giveUpFork("the first half did not seal in round \(fork.order.round)")
+            giveUpFork("the first group of honest validators sealed no block in round \(fork.order.round)")
         }
     }
 
@@ -128,7 +128,9 @@ extension ByzantineNode {
         vote(.prepare(height: fork.height, round: round, block: block), to: fork.cast.secondHalf)
         vote(.commit(height: fork.height, round: round, block: block), to: fork.cast.secondHalf)
         let follows = fork.first ?? node.tail.hash
-        remark("forked \(fork.height): voted for \(block.short) in round \(round) too, follows \(follows.short)")
+        remark(
+            "forked at height \(fork.height): also voted for \(block.short) in round \(round); following \(follows.short)"
+        )
         settle(fork.order, .applied(height: fork.height, round: round))
     }
 

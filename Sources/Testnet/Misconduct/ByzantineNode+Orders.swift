@@ -33,11 +33,11 @@ struct Stage: Sendable {
 extension ByzantineNode {
     mutating func take(_ order: Injection) {
         guard orders.take(order) else { return }
-        remark("a fault was ordered: \(order.fault.rawValue) at height \(order.height)")
+        remark("fault injection scheduled: \(order.fault.rawValue) at height \(order.height)")
         if order.fault == .lyingRanger { return takeRangersPart(in: order) }
         guard !node.isRanger else { return settle(order, .bystander) }
         guard order.height > node.tail.height else {
-            return settle(order, .missed("height \(order.height) was sealed before the order came"))
+            return settle(order, .missed("height \(order.height) was sealed before the injection request arrived"))
         }
         orders.keep(order)
         setStage()
@@ -46,7 +46,7 @@ extension ByzantineNode {
     private mutating func takeRangersPart(in order: Injection) {
         guard node.isRanger, order.actor == nil || order.actor == address else { return settle(order, .bystander) }
         guard lie(seed: order.seed) else {
-            return settle(order, .missed("this ranger has no vote yet that it could forge"))
+            return settle(order, .missed("this ranger has not yet received a vote that it could forge"))
         }
         settle(order, .applied(height: node.tail.height, round: 0))
     }
@@ -88,7 +88,7 @@ extension ByzantineNode {
     /// Withdraws every order that has not begun. Returns what the host must do, in this order.
     public mutating func callOff(at now: Duration) -> [Action] {
         for order in orders.ahead.filter(isAhead) {
-            settle(order, .missed("it was called off"))
+            settle(order, .missed("the injection was cancelled"))
             orders.withdraw(order)
         }
         return act(at: now)
@@ -98,8 +98,8 @@ extension ByzantineNode {
         guard orders.settle(order, status) else { return }
         let fault = order.fault.rawValue
         switch status {
-        case .applied(let height, let round): remark("misbehaved: \(fault) at height \(height), round \(round)")
-        case .missed(let why): remark("did not misbehave: \(fault): \(why)")
+        case .applied(let height, let round): remark("fault injected: \(fault) at height \(height), round \(round)")
+        case .missed(let why): remark("fault not injected: \(fault): \(why)")
         case .waiting, .bystander: break
         }
     }
@@ -120,7 +120,7 @@ extension ByzantineNode {
     private func outcome(of part: Stage.Part, sealed block: SealedBlock) -> InjectionReport.Status {
         let (order, round) = (part.order, block.certificate.round)
         guard let cast = part.cast else {
-            return .missed("the committee of height \(order.height) has nobody to commit it")
+            return .missed("the committee of height \(order.height) has no validator that can cause this fault")
         }
         guard cast.liars.contains(address) else { return .bystander }
         let isDone =
@@ -132,7 +132,8 @@ extension ByzantineNode {
             }
         guard isDone else {
             let other = round == order.round ? "" : ", not in round \(order.round)"
-            return .missed("height \(order.height) was sealed in round \(round)\(other), without this node's part")
+            return .missed(
+                "height \(order.height) was sealed in round \(round)\(other) without this node's participation")
         }
         return .applied(height: order.height, round: round)
     }

@@ -16,32 +16,33 @@ extension ByzantineNode {
         let fault = order.fault
         guard fault.levels.contains(order.level) else {
             let known = fault.levels.map(\.rawValue).joined(separator: ", ")
-            return "\(fault.rawValue) has level \(known), not \(order.level.rawValue)"
+            return "\(fault.rawValue) supports level \(known), not \(order.level.rawValue)"
         }
         guard fault.rounds.contains(order.round) else {
             let (low, high) = (fault.rounds.lowerBound, fault.rounds.upperBound)
-            return "\(fault.rawValue) can be committed in round \(low)\(low == high ? "" : " to \(high)"), "
+            return "\(fault.rawValue) can only be injected in round \(low)\(low == high ? "" : " to \(high)"), "
                 + "not \(order.round)"
         }
         let rules = node.rules
         if fault == .wrongReward, rules.blockReward.isZero, rules.hasFixedBaseFee {
-            return "blocks of this chain pay nobody, so there is nothing to take"
+            return "this chain pays no block rewards or fees, so there is no reward to redirect"
         }
         guard fault.takesFeePayer else { return nil }
-        guard rules.hasKlaytnTransactions else { return "this chain was made without Klaytn's transactions" }
-        return sponsor == nil ? "it takes a development account as fee payer, and this node signs for none" : nil
+        guard rules.hasKlaytnTransactions else { return "Klaytn transaction types are not enabled on this chain" }
+        return sponsor == nil
+            ? "this fault needs a development account as fee payer, but this node has none unlocked" : nil
     }
 
     private func refusalOfTime(_ order: Injection) -> String? {
-        if orders.isFull { return "\(OrderBook.aheadMax) faults are waiting already" }
+        if orders.isFull { return "the maximum of \(OrderBook.aheadMax.grouped) faults is already scheduled" }
         if order.fault == .lyingRanger {
             let isMine = node.isRanger && (order.actor == nil || order.actor == address)
             return isMine ? reasonNotToLie : nil
         }
         let head = node.tail.height
-        if order.height <= head { return "height \(order.height) is sealed already: the head is \(head)" }
+        if order.height <= head { return "height \(order.height) is already sealed: the head is \(head)" }
         if order.height > head + Self.reach {
-            return "height \(order.height) is too far away: at most \(Self.reach) blocks ahead"
+            return "height \(order.height) is too far ahead: the maximum is \(Self.reach.grouped) blocks after the head"
         }
         if order.fault == .nonceReplay, !node.isRanger, lastIncluded == nil {
             return
@@ -55,22 +56,23 @@ extension ByzantineNode {
         let isMember = order.actor.map { actor in members.contains { $0.address == actor } }
         if fault == .lyingRanger {
             return isMember == true
-                ? "only a ranger can commit \(fault.rawValue), and the node that was named is a validator" : nil
+                ? "\(fault.rawValue) can only be injected into a ranger, but the selected node is a validator" : nil
         }
         if isMember == false {
-            return "only a validator can commit \(fault.rawValue), and the node that was named is none"
+            return "\(fault.rawValue) can only be injected into a validator, but the selected node is not one"
         }
         let committee = node.committee(at: order.height, parent: node.tail.hash)
         // A committee below the whole council is drawn later; then who is named may have no seat, which is reported.
         if committee.count == members.count || order.level == .fork, InjectionCast(order, in: committee) == nil {
             return
-                "a committee of \(committee.count), \(committee.quorum) of whom must agree, cannot be forked by fewer"
+                "a committee of \(committee.count) cannot be forked by fewer validators than its quorum of \(committee.quorum)"
         }
         if order.level == .proposal || fault == .equivocatingProposer, committee.count < 2 {
-            return "in a council of one nobody is there to notice"
+            return "a council of one has no other validator to detect this fault"
         }
         if fault == .silentValidator, committee.count - 1 < committee.quorum {
-            return "a council of \(committee.count) needs every vote: without one of them it would stop for good"
+            return
+                "a council of \(committee.count) needs every vote: a silent validator would halt the chain permanently"
         }
         return nil
     }
@@ -83,7 +85,7 @@ extension ByzantineNode {
             if order.level == .sealed, other.level == .sealed { return true }
             return order.fault.isByProposer && other.fault.isByProposer && order.round == other.round
         }
-        return clash.map { "\($0.fault.rawValue) is to happen at height \(order.height) already" }
+        return clash.map { "\($0.fault.rawValue) is already scheduled for height \(order.height)" }
     }
 
     /// The height at which `injection` takes effect: for faults of a proposer, its actor's next turn.

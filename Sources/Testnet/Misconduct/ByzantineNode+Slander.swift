@@ -25,9 +25,9 @@ extension ByzantineNode {
 
     /// Why this ranger cannot lie now, or nil.
     var reasonNotToLie: String? {
-        if forgeable == nil { return "this ranger has no vote yet that it could forge" }
+        if forgeable == nil { return "this ranger has not yet received a vote that it could forge" }
         return node.peers.isEmpty
-            ? "nobody listens to this ranger: it has no connections, as for a minute after it has lied" : nil
+            ? "this ranger has no peers: nodes ban it for a minute after a false report" : nil
     }
 
     /// Accuses an honest validator: a genuine vote beside a forged one. Returns whether there was one to begin with.
