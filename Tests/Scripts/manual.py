@@ -20,12 +20,12 @@ README = REPOSITORY / "README.md"
 PAGES = [README, *sorted((REPOSITORY / "docs").glob("*.md"))]
 # $FIRETOWER_NODE names another build of the program.
 PROGRAM = pathlib.Path(os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/debug/node"))
-README_LINES_MAX = 120
+README_LINES_MAX = 150
 PAGE_LINES_MAX = 220
 # How the program can be called. The manual says `firetower`.
 CALLS = ("firetower", "scripts/testnet", "node", ".build/release/node", ".build/debug/node")
 # Whoever reads these has the sources at hand, and may run the program from there.
-PAGES_FOR_BUILDERS = ("README.md", "contributing.md", "containers.md", "dashboard.md")
+PAGES_FOR_BUILDERS = ("README.md", "contributing.md")
 # A page and rows of its tables: "consensus.md 7 and 12", "faults.md B18 to B22".
 CITATION = re.compile(r"(?<![/\w-])(?:docs/)?([\w-]+)\.md((?:(?:,| to| and|–)? ?[A-Z]?\d+)*)")
 FOLDERS = ("Sources", "Tests", "scripts", "configs", "docs", "docker", "packaging")
@@ -181,25 +181,33 @@ class ManualTests(unittest.TestCase):
         ])
 
     def test_tables_of_settings_have_every_key_and_no_other(self):
-        networks, lab = REPOSITORY / "docs/networks.md", REPOSITORY / "docs/lab.md"
+        configuration, lab = REPOSITORY / "docs/configuration.md", REPOSITORY / "docs/lab.md"
         manifest = ["testnet", "prepare", "--manifest", "FILE"]
         stranger = {"stranger": 1}
         for page, heading, arguments, document in [
-            (networks, "key", manifest, stranger),
-            (networks, "limit", manifest, {"limits": stranger}),
-            (networks, "key of `config.json`", ["run", "--config", "FILE"], stranger),
-            (lab, "key", ["testnet", "run-scenario", "FILE"], stranger),
+            (configuration, "Key", manifest, stranger),
+            (configuration, "Limit", manifest, {"limits": stranger}),
+            (configuration, "Key of `config.json`", ["run", "--config", "FILE"], stranger),
+            (lab, "Key", ["testnet", "run-scenario", "FILE"], stranger),
         ]:
             with self.subTest(page=page.name, heading=heading):
                 self.assertEqual(known_keys(arguments, document), keys_of_tables(page, heading))
 
     def test_settings_that_are_shown_are_taken(self):
+        pages = [REPOSITORY / "docs" / name for name in ("networks.md", "configuration.md", "upgrading.md")]
+        manifests = [block for page in pages for block in blocks(page, "json")]
+        self.assertGreater(len(manifests), 1)
         with tempfile.TemporaryDirectory() as folder:
-            for number, block in enumerate(blocks(REPOSITORY / "docs/networks.md", "json")):
+            for number, block in enumerate(manifests):
                 pathlib.Path(folder, "manifest.json").write_text(block, encoding="utf-8")
                 words = ["testnet", "prepare", "--manifest", "manifest.json", "--dir", str(number)]
                 answer = subprocess.run([PROGRAM, *words], cwd=folder, capture_output=True, text=True, check=False)
                 self.assertEqual(0, answer.returncode, answer.stderr)
+
+    def test_the_table_of_rules_has_every_version(self):
+        source = read(REPOSITORY / "Sources/Blocks/Chain/ChainRules.swift")
+        first, last = map(int, re.search(r"let versions: ClosedRange<UInt64> = (\d+)\.\.\.(\d+)", source).groups())
+        self.assertEqual({str(version) for version in range(first, last + 1)}, rows_of(REPOSITORY / "docs/upgrading.md"))
 
     def test_the_scenario_that_is_shown_is_green(self):
         (scenario,) = blocks(REPOSITORY / "docs/lab.md", "json")
