@@ -21,7 +21,7 @@ PAGES = [REPOSITORY / "README.md", *sorted((REPOSITORY / "docs").glob("*.md"))]
 URL, FOLDER = "http://127.0.0.1:8545", ".testnet"
 # What the last line that a block of Python prints begins with or holds, by page.
 SHOWN = {
-    "README.md": ["AttributeDict"],
+    "tutorial-faults.md": ["AttributeDict"],
     "contracts.md": ["execution reverted: nothing to add", "[3264000000000000000, "],
     "database.md": ["0x"],
     "economy.md": ["500000000000000000000"],
