@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Whether the files in configs/court are what their sources give, and whether Dogecoin's check keeps each rule.
+"""Checks that configs/court and configs/bridge match their sources, and that the Dogecoin program enforces each rule.
 
 Needs no network: wasmtime runs the module that is shipped beside one that is compiled now, and they must agree.
 """
@@ -65,6 +65,9 @@ class CourtFileTests(unittest.TestCase):
 
     def test_the_market_is_what_its_source_gives(self):
         self.assertTrue(shipped("TaskMarket.json") == BUILD["market"](), STALE)
+
+    def test_the_bridge_contracts_match_their_sources(self):
+        self.assertTrue(json.loads(BUILD["BRIDGE"].read_text(encoding="utf-8")) == BUILD["bridge"](), STALE)
 
     def test_the_module_is_what_its_source_gives(self):
         if self.shipped["compiler"] != self.fresh["compiler"]:

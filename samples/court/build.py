@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Makes the compiled files in configs/court again, which the program carries inside itself.
+"""Regenerates the compiled contracts and programs in configs/court and configs/bridge, which the executable embeds.
 
-    python samples/court/build.py
+    python samples/court/build.py [court|bridge]
 
-Run it after a change of contracts/TaskMarket.vy or of Dogecoin's check. It needs Vyper 0.4.3, clang and wasm-ld.
+Run it after changing one of their sources. It needs Vyper 0.4.3; the court's files also need clang and wasm-ld.
 """
 
 import argparse
@@ -17,6 +17,12 @@ from vyper import compile_code
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 COMPILED = REPOSITORY / "configs/court"
+BRIDGE = REPOSITORY / "configs/bridge/contracts.json"
+# The wrapped tokens are deployed as blueprints (ERC-5202), from which the bridge creates one for each token.
+BRIDGE_FORMATS = {
+    "BridgeDeployer": "bytecode", "TokenBridge": "bytecode", "TwinCollectible": "blueprint_bytecode",
+    "TwinToken": "blueprint_bytecode",
+}
 CLANG = [
     "clang", "--target=wasm32", "-O2", "-mbulk-memory", "-ffreestanding", "-nostdlib", "-Wall", "-Wextra", "-Werror",
     "-Wl,--no-entry,--export=run,--stack-first,--strip-all",
@@ -34,6 +40,12 @@ def market() -> dict[str, Any]:
     return compile_code(source, output_formats=["abi", "bytecode"])
 
 
+def bridge() -> dict[str, str]:
+    """The creation code of each contract. Any change of it moves the bridge to a new address."""
+    sources = {name: (REPOSITORY / f"contracts/{name}.vy").read_text(encoding="utf-8") for name in BRIDGE_FORMATS}
+    return {name: compile_code(sources[name], output_formats=[form])[form] for name, form in BRIDGE_FORMATS.items()}
+
+
 def dogecoin() -> dict[str, str]:
     with tempfile.TemporaryDirectory() as folder:
         file = pathlib.Path(folder, "dogecoin.wasm")
@@ -45,10 +57,13 @@ def dogecoin() -> dict[str, str]:
 
 
 def main() -> None:
-    argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter).parse_args()
-    for name, make in (("dogecoin.json", dogecoin), ("TaskMarket.json", market)):
-        (COMPILED / name).write_text(json.dumps(make(), indent=1) + "\n", encoding="utf-8")
-        print("wrote", (COMPILED / name).relative_to(REPOSITORY))
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("only", nargs="?", choices=["court", "bridge"], help="regenerate only this directory of configs")
+    only = parser.parse_args().only
+    for path, make in ((COMPILED / "dogecoin.json", dogecoin), (COMPILED / "TaskMarket.json", market), (BRIDGE, bridge)):
+        if only in (None, path.parent.name):
+            path.write_text(json.dumps(make(), indent=1) + "\n", encoding="utf-8")
+            print("wrote", path.relative_to(REPOSITORY))
 
 
 if __name__ == "__main__":

@@ -10,17 +10,21 @@ public struct ShippedFile: Sendable {
     public let text: String
 
     /// The manifests first, each kind by name.
-    public static let all: [ShippedFile] = embeddedFiles.filter { !$0.path.hasPrefix("court/") }.map { path, text in
+    public static let all: [ShippedFile] = embeddedFiles.filter { !isCompiled($0.path) }.map { path, text in
         let parts = path.split(separator: "/")
         return ShippedFile(
             name: String(parts.last?.dropLast(".json".count) ?? ""), isScenario: parts.first == "scenarios", text: text)
     }
 
-    /// The bytes under `key` in a file of `configs/court`, where compiled contracts and programs are.
-    public static func compiled(_ name: String, _ key: String) throws(ConfigurationError) -> Bytes {
-        let path = "court/\(name).json"
+    private static func isCompiled(_ path: String) -> Bool { path.hasPrefix("court/") || path.hasPrefix("bridge/") }
+
+    /// The bytes under `key` in a file of `configs/court` or `configs/bridge`, where compiled contracts and programs are.
+    public static func compiled(
+        _ name: String, _ key: String, in directory: String = "court"
+    ) throws(ConfigurationError) -> Bytes {
+        let path = "\(directory)/\(name).json"
         guard let file = embeddedFiles.first(where: { $0.path == path }) else {
-            throw .senseless(file: path, reason: "the program was built without it")
+            throw .senseless(file: path, reason: "this file was not embedded when the program was built")
         }
         return try JSONField(JSONTree(parsing: Bytes(file.text.utf8), file: path), file: path)[key].data()
     }
