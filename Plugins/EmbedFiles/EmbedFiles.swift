@@ -5,7 +5,11 @@ import PackagePlugin
 @main
 struct EmbedFiles: BuildToolPlugin {
     /// What each module that uses this carries.
-    private static let folders = ["Configuration": "configs", "Page": "Sources/Process/Page/Files"]
+    private static let folders = ["Configuration": "configs", "Page": "Sources/Process/Page/Files", "Examples": "."]
+    /// The directories of the repository's root that `Examples` embeds. scripts/lib.sh and .dockerignore list them too.
+    private static let exampleDirectories = ["contracts", "samples"]
+    /// Running a sample leaves other files beside its sources, such as bytecode caches and databases.
+    private static let exampleExtensions: Set = ["c", "cpp", "h", "py", "rs", "swift", "vy"]
 
     func createBuildCommands(context: PluginContext, target: any Target) throws -> [Command] {
         guard let folder = Self.folders[target.name] else {
@@ -14,14 +18,24 @@ struct EmbedFiles: BuildToolPlugin {
         }
         let root = context.package.directoryURL
         let (script, folderURL) = (root.appending(path: "Plugins/EmbedFiles/embed.sh"), root.appending(path: folder))
-        let files = try FileManager.default.subpathsOfDirectory(atPath: folderURL.path(percentEncoded: false))
-            .filter { $0.contains(".") }.sorted()
+        let files = try folder == "." ? Self.exampleFiles(in: root) : Self.files(in: folderURL)
         let output = context.pluginWorkDirectoryURL.appending(path: "EmbeddedFiles.swift")
         let paths = [script, output, folderURL].map { $0.path(percentEncoded: false) }
         return [
             .buildCommand(
-                displayName: "Embedding \(folder)", executable: URL(filePath: "/bin/sh"), arguments: paths + files,
+                displayName: "Embedding the files of \(target.name)", executable: URL(filePath: "/bin/sh"),
+                arguments: paths + files,
                 inputFiles: [script] + files.map { folderURL.appending(path: $0) }, outputFiles: [output])
         ]
+    }
+
+    private static func files(in directory: URL) throws -> [String] {
+        try FileManager.default.subpathsOfDirectory(atPath: directory.path(percentEncoded: false))
+            .filter { $0.contains(".") }.sorted()
+    }
+
+    private static func exampleFiles(in root: URL) throws -> [String] {
+        try exampleDirectories.flatMap { name in try files(in: root.appending(path: name)).map { "\(name)/\($0)" } }
+            .filter { !$0.contains("/.") && exampleExtensions.contains(URL(filePath: $0).pathExtension) }
     }
 }
