@@ -105,6 +105,12 @@ let testnet: [Target] = [
             "Primitives", "Crypto", "Chain", "FaultProofs", "Wasm", "SystemContracts", "Advocacy",
             "Network", "Lab", "Configuration", "Client", .nioPosix,
         ]),
+    // Deploys the token bridge between a chain and its child, and moves tokens over it.
+    shell(
+        "Bridge",
+        uses: ["Primitives", "Crypto", "EVM", "Chain", "SystemContracts", "Configuration", "Client", "Testnet"]),
+    // The sample programs and contracts that `firetower example` gives.
+    shell("Examples", uses: [], plugins: ["EmbedFiles"]),
     program(
         "NodeCommand",
         uses: [
@@ -112,7 +118,8 @@ let testnet: [Target] = [
             "EthereumChain", "Seals", "Calls", "FaultProofs", "Wasm", "SystemContracts", "Consensus", "Ranger", "Node",
             "Stewardship",
             "Network", "Storage", "RPC", "Follower", "Lab", "Misconduct",
-            "Simulator", "Configuration", "Client", "Testnet", .nio, .nioPosix, .logging, .arguments,
+            "Simulator", "Configuration", "Client", "Testnet", "Bridge", "Examples", .nio, .nioPosix, .logging,
+            .arguments,
         ]),
 ]
 

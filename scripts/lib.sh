@@ -113,7 +113,7 @@ build_product() {
 # Builds the release program if it is absent or older than any source.
 build_release() {
     if [ -x "$node_program" ] &&
-        [ -z "$(find Package.swift Plugins Sources configs -newer "$node_program" -type f -print -quit)" ]; then
+        [ -z "$(find Package.swift Plugins Sources configs contracts samples -newer "$node_program" -type f -print -quit)" ]; then
         return
     fi
     require_swift

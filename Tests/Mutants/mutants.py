@@ -17,7 +17,7 @@ import time
 HERE = pathlib.Path(__file__).resolve().parent
 REPOSITORY = HERE.parents[1]
 COPY = REPOSITORY / ".build/mutants"
-COPIED = ["Package.swift", "Package.resolved", "Plugins", "Sources", "Tests", "configs"]
+COPIED = ["Package.swift", "Package.resolved", "Plugins", "Sources", "Tests", "configs", "contracts", "samples"]
 VARIABLE = "FIRETOWER_PLANTED"
 # Each module has a switch of its own: so the modules need not know one another.
 SWITCH = f"""#if canImport(Glibc)
