@@ -19,6 +19,7 @@ struct NodeCommand: AsyncParsableCommand {
             CommandGroup(name: "Node", subcommands: TestnetCommand.forNodes),
             CommandGroup(name: "Fault", subcommands: TestnetCommand.forFaults + [VerifyFaultCommand.self]),
             CommandGroup(name: "Lab", subcommands: TestnetCommand.forTheLab + [SimulateCommand.self]),
+            CommandGroup(name: "Bridge", subcommands: [BridgeCommand.self]),
             CommandGroup(name: "Court", subcommands: [TaskCommand.self, SolverCommand.self, ChallengerCommand.self]),
             CommandGroup(
                 name: "Other",
