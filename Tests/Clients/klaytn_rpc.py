@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Holds the nodes to what docs/klaytn.md says of JSON-RPC, with transactions that samples/shop/klaytn.py encodes.
+"""Holds the nodes to what docs/klaytn.md says of JSON-RPC, with transactions that firetower.klaytn encodes.
 
     klaytn_rpc.py --network .testnet/network.json [URL ...]
 
@@ -24,9 +24,10 @@ from websockets.sync.client import connect
 
 from nodes import DEADLINE, Difference, expect, fees, main, rangers, same, validated
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "samples/shop"))
-import klaytn
-from klaytn import ANCHOR, CANCEL, DELEGATED, DEPLOY, EXECUTE, MEMO, SHARED, TRANSFER, UPDATE
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "packaging/python"))
+from firetower import klaytn
+from firetower.fee_delegation import send_as_fee_payer, sign_as_sender
+from firetower.klaytn import ANCHOR, CANCEL, DELEGATED, DEPLOY, EXECUTE, MEMO, SHARED, TRANSFER, UPDATE
 
 NAMES = {
     TRANSFER: "ValueTransfer", MEMO: "ValueTransferMemo", UPDATE: "AccountUpdate", DEPLOY: "SmartContractDeploy",
@@ -290,7 +291,7 @@ def anchors_are_decoded(chain):
     good, garbled, memo = chain.next(ANCHOR + SHARED, input=data), chain.next(ANCHOR), chain.next(MEMO, input=data)
     chain.send(good, garbled, memo)
     equal("an anchor", chain.agreed((method, good.hash)), [{name: shown(root) for name, root in roots.items()} | counts])
-    chain.refuse("no anchor", method, garbled.hash)
+    chain.refuse("not in a known anchoring format", method, garbled.hash)
     chain.refuse("type", method, memo.hash)
 
 
@@ -446,7 +447,7 @@ def keys_are_encoded(chain):
         equal("an encoded key", chain.ask("klay_encodeAccountKey", key), shown(raw))
         equal("a decoded key", chain.ask("klay_decodeAccountKey", shown(raw)), key)
     for raw in ("0x", "0x06c0", "0x02c0", "0x01c000"):
-        chain.refuse("no account key", "klay_decodeAccountKey", raw)
+        chain.refuse("invalid account key", "klay_decodeAccountKey", raw)
     for key in ({}, {"keyType": 6, "key": {}}, {"keyType": 2, "key": {"x": "0x1", "y": "0x1"}}):
         chain.refuse("invalid argument", "klay_encodeAccountKey", key)
 
@@ -495,12 +496,31 @@ def accounts_are_described(chain):
     equal("an account that is not there", nobody, [False, False, None, None])
 
 
+def the_package_sponsors_users(chain):
+    """firetower.fee_delegation picks the type and estimates enough gas, for a sender who has no KLAY."""
+    web3, user, friend = chain.node.web3, Person(), chain.friend.address
+
+    def sponsor(number, request, sender=user):
+        raw = sign_as_sender(web3, request | {"gasPrice": chain.price}, sender.key)
+        receipt = send_as_fee_payer(web3, raw, chain.payer.key, timeout=DEADLINE)
+        has("a sponsored transaction", chain.ask("klay_getTransactionReceipt", shown(receipt["transactionHash"])), {
+            "typeInt": number, "status": "0x1", "from": sender.address, "feePayer": chain.payer.address})
+        return receipt
+
+    sponsor(TRANSFER + DELEGATED, {"to": friend})
+    sponsor(MEMO + DELEGATED, {"to": friend, "data": b"hello" * 100})
+    probe = sponsor(DEPLOY + DELEGATED, {"data": deployment(PROBE)})["contractAddress"]
+    sponsor(EXECUTE + DELEGATED, {"to": probe, "data": "0x1234", "feePayer": chain.payer.address})
+    sponsor(TRANSFER + SHARED, {"to": friend, "value": 1, "feeRatio": 30}, chain.sender)
+    equal("the user's balance", chain.ask("eth_getBalance", user.address, "latest"), "0x0")
+
+
 LAWS = [
     all_types_are_read, estimates_are_enough, what_waits_looks_like_legacy, failures_have_numbers, anchors_are_decoded,
     contracts_write_to_the_log, the_node_signs_as_we_do, fields_are_those_of_the_type,
     the_node_signs_for_those_who_name_its_keys, the_node_adds_its_signature_to_ours, one_refusal_does_not_stop_the_others,
     ethereum_comes_in_an_envelope, keys_are_encoded, an_update_holds_at_once, accounts_are_described,
-    what_cannot_be_sent_has_no_estimate, calls_and_traces_know_the_types]
+    what_cannot_be_sent_has_no_estimate, calls_and_traces_know_the_types, the_package_sponsors_users]
 
 
 def run(nodes, network, options):

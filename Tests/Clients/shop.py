@@ -23,12 +23,14 @@ from urllib.parse import urlsplit
 
 from nodes import DEADLINE, expect, main, rangers, same, validated
 
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "packaging/python"))
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "samples/shop"))
 import fee_payer
-import klaytn
 from budget import Budget, Exhausted
+from firetower import klaytn
 from story import GAS, SEEDS, Person, Story, hand_in, new_key
 
+PACKAGE = pathlib.Path(klaytn.__file__).parents[1]
 # Their number among those whom an epoch pays.
 SERVICES = 1
 
@@ -61,7 +63,7 @@ def program(story, file):
     words = [
         sys.executable, fee_payer.__file__, story.shop.address, "--node", story.url, "--port", 0, "--budget", file,
         "--gas-price-max", story.price, "--per-customer", 2 * fee, "--in-all", 5 * fee]
-    environment = os.environ | {"FEE_PAYER_KEY": story.sponsor.key.to_hex()}
+    environment = os.environ | {"FEE_PAYER_KEY": story.sponsor.key.to_hex(), "PYTHONPATH": str(PACKAGE)}
     with subprocess.Popen(list(map(str, words)), env=environment, stdout=subprocess.PIPE, text=True) as process:
         try:
             line = process.stdout.readline()
@@ -88,15 +90,15 @@ def refuse_by_rules(story, url):
     for transaction, status, words in [
         (replace(good, type=klaytn.EXECUTE), 403, "no fee payer"),
         (story.sign(person, klaytn.CANCEL + klaytn.DELEGATED), 403, "only calls and"),
-        (story.purchase(person, SEEDS, to=bytes(20)), 403, "only calls of"),
+        (story.purchase(person, SEEDS, to=bytes(20)), 403, "only calls to"),
         (story.purchase(person, SEEDS, gasPrice=story.price + 1), 403, "gas price"),
         (story.purchase(person, SEEDS, gasPrice=1), 403, "base fee"),
         (story.purchase(person, SEEDS, nonce=1), 403, "gap"),
         (story.purchase(person, SEEDS, gas=2 * GAS + 1), 429, "this customer"),
         (story.purchase(person, SEEDS, gas=21_000), 422, "gas"),
         (story.purchase(person, SEEDS, value=1), 422, "funds"),
-        (replace(good, signatures=()).signed(story.chain_id, new_key()), 422, "node refuses"),
-        (story.update(person, klaytn.FAIL), 403, "of customers"),
+        (replace(good, signatures=()).signed(story.chain_id, new_key()), 422, "node rejected"),
+        (story.update(person, klaytn.FAIL), 403, "of existing customers"),
     ]:
         found = outcome(url, transaction)
         expect(found[0] == status and words in found[1], f"{transaction}: {found}, expected {status} and {words!r}")

@@ -1,7 +1,7 @@
 # pragma version ~=0.4.3
 """
-@title A shop whose customers hold no KLAY
-@notice Goods cost points. Whoever comes with the shop's sponsor as fee payer is given some, once.
+@title A shop whose customers need no KLAY
+@notice Goods cost points. A customer gets 100 points with the first purchase that the shop's sponsor pays the fee for.
 """
 
 event Bought:
@@ -28,7 +28,7 @@ def __init__(payer: address):
 @internal
 @view
 def _fee_payer() -> address:
-    # The answer has 20 bytes and no padding, so no interface can describe it.
+    # The result has 20 bytes and no padding, so no interface can describe it.
     answer: Bytes[20] = raw_call(FEE_PAYER, b"", max_outsize=20, is_static_call=True)
     return convert(convert(answer, bytes20), address)
 

@@ -1,4 +1,4 @@
-"""What a fee payer has promised, for whom and on which day. It is kept in SQLite, so a restart forgets nothing."""
+"""The fees that a fee payer has reserved, by customer and day. They are stored in SQLite and survive a restart."""
 
 import sqlite3
 from collections.abc import Iterator
@@ -13,11 +13,11 @@ CREATE INDEX IF NOT EXISTS promises_by_customer ON promises (customer);
 
 
 class Exhausted(Exception):
-    """A limit of the day does not allow it."""
+    """The fee would exceed a daily limit."""
 
 
 class Budget:
-    """So many peb a day for each customer, and so many for all."""
+    """A daily limit in peb for each customer, and one for all customers together."""
 
     def __init__(self, file: str, per_customer: int, in_all: int) -> None:
         self.file, self.per_customer, self.in_all = file, per_customer, in_all
@@ -30,7 +30,7 @@ class Budget:
             yield database
 
     def reserve(self, hash: str, customer: bytes, day: str, peb: int) -> bool:
-        """Sets a fee aside, or raises Exhausted. False where that was done before."""
+        """Reserves a fee, or raises Exhausted. Returns False if this transaction already has a reservation."""
         with self._open() as database:
             # Nobody else writes between the sums and the new row.
             database.execute("BEGIN IMMEDIATE")
@@ -38,9 +38,9 @@ class Budget:
                 return False
             rows = database.execute("SELECT customer, peb FROM promises WHERE day = ?", [day]).fetchall()
             if peb + sum(int(amount) for who, amount in rows if who == customer) > self.per_customer:
-                raise Exhausted("the fee is more than this customer has left today")
+                raise Exhausted("the fee exceeds what is left of this customer's daily budget")
             if peb + sum(int(amount) for _, amount in rows) > self.in_all:
-                raise Exhausted("the fee is more than is left for all customers today")
+                raise Exhausted("the fee exceeds what is left of the daily budget for all customers")
             database.execute("INSERT INTO promises VALUES (?, ?, ?, ?)", [hash, customer, day, str(peb)])
             return True
 

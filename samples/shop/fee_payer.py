@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Pays the fees of one contract's customers, with the private key in $FEE_PAYER_KEY.
+"""An HTTP service that pays the fees for calls to one contract, with the private key in $FEE_PAYER_KEY.
 
-POST {"senderRawTransaction": "0x…"} is answered with {"hash": …, "senderTxHash": …}, or with {"error": why}.
+POST {"senderRawTransaction": "0x…"} returns {"hash": …, "senderTxHash": …}, or {"error": reason}.
 """
 
 import argparse
@@ -15,11 +15,11 @@ from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
-import klaytn
 from budget import Budget, Exhausted
 from eth_keys.datatypes import PrivateKey
 from eth_keys.exceptions import ValidationError
 from eth_utils import decode_hex, encode_hex, to_canonical_address
+from firetower import klaytn
 from web3 import HTTPProvider
 
 BODY_MAX = 16_384
@@ -32,7 +32,7 @@ class Refusal(Exception):
 
 
 class Declined(Refusal):
-    """The node has answered, and said no."""
+    """The node returned an error."""
 
 
 def today() -> str:
@@ -40,13 +40,13 @@ def today() -> str:
 
 
 def highest_fee(transaction: klaytn.Transaction) -> int:
-    """What the fee payer bears if all gas is used."""
+    """The fee payer's share of the fee if all gas is used."""
     fields = transaction.fields
     return fields["gas"] * fields["gasPrice"] * fields.get("feeRatio", 100) // 100
 
 
 class FeePayer:
-    """Signs and sends what its rules and its budget allow."""
+    """Signs and sends the transactions that its rules and its budget allow."""
 
     def __init__(self, url: str, key: PrivateKey, contract: bytes, gas_price_max: int, budget: Budget) -> None:
         self.node = HTTPProvider(url, exception_retry_configuration=None)
@@ -70,24 +70,24 @@ class FeePayer:
     def _objection(self, transaction: klaytn.Transaction) -> str | None:
         fields = transaction.fields
         if not transaction.is_delegated:
-            return "this type has no fee payer"
+            return "this transaction type has no fee payer"
         if transaction.kind not in (klaytn.EXECUTE, klaytn.UPDATE):
-            return "only calls and account updates are paid for"
+            return "only calls and account updates are sponsored"
         if transaction.kind == klaytn.EXECUTE and fields["to"] != self.contract:
-            return f"only calls of {encode_hex(self.contract)} are paid for"
+            return f"only calls to {encode_hex(self.contract)} are sponsored"
         if transaction.kind == klaytn.UPDATE and not self.budget.knows(fields["from"]):
-            return "only account updates of customers are paid for"
+            return "only account updates of existing customers are sponsored"
         if fields["gasPrice"] > self.gas_price_max:
-            return f"the gas price is above {self.gas_price_max} peb"
+            return f"the gas price of {fields['gasPrice']:,} peb exceeds the maximum of {self.gas_price_max:,} peb"
         # What waits for a lower fee, or behind a gap, would take from the budget and might never run.
         if fields["gasPrice"] < int(self._ask("eth_baseFee"), 16):
             return "the gas price is below the base fee"
         if fields["nonce"] > int(self._ask("eth_getTransactionCount", encode_hex(fields["from"]), "pending"), 16):
-            return "the nonce leaves a gap"
+            return "the nonce is too high and would leave a gap"
         return None
 
     def _send(self, paid: klaytn.Transaction, is_new: bool) -> None:
-        """The node checks the signatures. A fee stays reserved wherever the transaction may be on its way."""
+        """The node checks the signatures. The fee stays reserved if the node may have received the transaction."""
         try:
             self._ask("klay_sendRawTransaction", encode_hex(paid.raw))
         except Declined:
@@ -102,9 +102,9 @@ class FeePayer:
         try:
             answer = self.node.make_request(method, parameters)
         except (OSError, ValueError) as error:
-            raise Refusal(HTTPStatus.SERVICE_UNAVAILABLE, "the node does not answer") from error
+            raise Refusal(HTTPStatus.SERVICE_UNAVAILABLE, "the node is not responding") from error
         if "error" in answer:
-            raise Declined(HTTPStatus.UNPROCESSABLE_ENTITY, f"the node refuses it: {answer['error']['message']}")
+            raise Declined(HTTPStatus.UNPROCESSABLE_ENTITY, f"the node rejected the transaction: {answer['error']['message']}")
         return answer["result"]
 
 
@@ -129,16 +129,16 @@ class Handler(BaseHTTPRequestHandler):
         except Refusal as refusal:
             self._answer(refusal.status, error=str(refusal))
         except sqlite3.Error:
-            self._answer(HTTPStatus.SERVICE_UNAVAILABLE, error="the budget cannot be read or written")
+            self._answer(HTTPStatus.SERVICE_UNAVAILABLE, error="cannot read or write the budget database")
         else:
             self._answer(HTTPStatus.OK, hash=paid.hash, senderTxHash=paid.sender_hash)
 
     def _body(self) -> bytes:
         length = self.headers.get("Content-Length", "")
         if not length.isdecimal():
-            raise Refusal(HTTPStatus.LENGTH_REQUIRED, "expected a Content-Length")
+            raise Refusal(HTTPStatus.LENGTH_REQUIRED, "expected a Content-Length header")
         if len(length) > 20 or int(length) > BODY_MAX:
-            raise Refusal(HTTPStatus.REQUEST_ENTITY_TOO_LARGE, f"a request has at most {BODY_MAX} bytes")
+            raise Refusal(HTTPStatus.REQUEST_ENTITY_TOO_LARGE, f"the request exceeds the maximum of {BODY_MAX:,} bytes")
         return self.rfile.read(int(length))
 
     def _answer(self, status: int, **members: str) -> None:
@@ -163,13 +163,13 @@ class Server(ThreadingHTTPServer):
 
 def command_line() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
-    parser.add_argument("contract", type=to_canonical_address, help="the address whose calls are paid for")
-    parser.add_argument("--node", default="http://127.0.0.1:8545", help="JSON-RPC of a node")
-    parser.add_argument("--port", type=int, default=8700, help="where it listens; 0 finds a free one")
-    parser.add_argument("--budget", default="budget.sqlite", help="the file of what it has promised")
-    parser.add_argument("--gas-price-max", type=int, default=50 * 10**9, help="in peb")
-    parser.add_argument("--per-customer", type=int, default=10**16, help="peb a day")
-    parser.add_argument("--in-all", type=int, default=10**18, help="peb a day")
+    parser.add_argument("contract", type=to_canonical_address, help="address of the contract whose calls are sponsored")
+    parser.add_argument("--node", default="http://127.0.0.1:8545", help="JSON-RPC URL of a node")
+    parser.add_argument("--port", type=int, default=8700, help="port to listen on; 0 picks a free one")
+    parser.add_argument("--budget", default="budget.sqlite", help="SQLite file that records the reserved fees")
+    parser.add_argument("--gas-price-max", type=int, default=50 * 10**9, help="maximum gas price, in peb")
+    parser.add_argument("--per-customer", type=int, default=10**16, help="daily limit for each customer, in peb")
+    parser.add_argument("--in-all", type=int, default=10**18, help="daily limit for all customers together, in peb")
     return parser
 
 
@@ -185,7 +185,7 @@ def main() -> None:
         server = Server(FeePayer(options.node, key, options.contract, options.gas_price_max, budget), options.port)
     except (Refusal, OSError, OverflowError, sqlite3.Error) as error:
         parser.exit(1, f"{parser.prog}: {error}\n")
-    print(f"{key.public_key.to_checksum_address()} pays at {server.url}", flush=True)
+    print(f"Fee payer {key.public_key.to_checksum_address()} is listening on {server.url}", flush=True)
     with server, suppress(KeyboardInterrupt):
         server.serve_forever()
 

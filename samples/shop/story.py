@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Opens a shop on a running network, and tells what happens to customers who hold no KLAY."""
+"""Deploys a shop on a running network, and shows customers without KLAY buying from it through a fee payer."""
 
 import argparse
 import json
@@ -15,11 +15,11 @@ from http.client import HTTPConnection
 from typing import Any
 from urllib.parse import urlsplit
 
-import klaytn
 from budget import Budget
 from eth_keys.datatypes import PrivateKey
 from eth_utils import decode_hex, encode_hex
 from fee_payer import FeePayer, Refusal, Server
+from firetower import klaytn
 from vyper import compile_code
 from web3 import HTTPProvider, Web3
 from web3.types import TxReceipt
@@ -31,7 +31,17 @@ SEEDS, SPADE, LAMP = range(3)
 
 
 class Surprise(Exception):
-    """The story has gone another way."""
+    """A step did not have the expected result."""
+
+
+def counted(number: int, noun: str) -> str:
+    return f"{number:,} {noun}{'' if number == 1 else 's'}"
+
+
+def in_klay(peb: int) -> str:
+    """Rounded down to four decimals; in peb if that would give zero."""
+    whole, decimals = divmod(peb // 10**14, 10**4)
+    return f"{whole:,}.{decimals:04}".rstrip("0").rstrip(".") + " KLAY" if whole or decimals else f"{peb:,} peb"
 
 
 def new_key() -> PrivateKey:
@@ -47,7 +57,7 @@ class Person:
 
 
 def hand_in(url: str, transaction: klaytn.Transaction) -> str:
-    """Gives a fee payer what a customer has signed. Returns the transaction's hash, or raises Refusal."""
+    """Posts a customer's signed transaction to a fee payer. Returns the transaction's hash, or raises Refusal."""
     with closing(HTTPConnection(urlsplit(url).netloc, timeout=60)) as connection:
         connection.request("POST", "/", json.dumps({"senderRawTransaction": encode_hex(transaction.sender_raw)}))
         response = connection.getresponse()
@@ -71,7 +81,7 @@ class Story:
         self.open_shop()
         self.register()
         with tempfile.TemporaryDirectory() as folder, self.fee_payer(self.url, f"{folder}/budget") as self.payer_url:
-            self.say(f"The fee payer listens at {self.payer_url}, and pays from {self.sponsor.address}.")
+            self.say(f"The fee payer is listening on {self.payer_url} and pays from {self.sponsor.address}.")
             self.first_purchases()
             self.meet_the_rules()
             self.lose_a_key()
@@ -79,33 +89,33 @@ class Story:
 
     def open_shop(self) -> None:
         if not (rich := self.eth.accounts):
-            raise Surprise("the node signs for nobody, so the shop gets no KLAY: start a network without --locked")
+            raise Surprise("the node has no unlocked account to fund the shop from; start the network without --locked")
         gift = {"from": rich[0], "value": 100 * GAS * self.price}
         self.sealed([self.eth.send_transaction(gift | {"to": one.address}) for one in (self.owner, self.sponsor)])
         source = pathlib.Path(__file__).with_name("Shop.vy").read_text(encoding="utf-8")
         factory = self.eth.contract(**compile_code(source, output_formats=["abi", "bytecode"]))
         self.shop = factory(self.as_owner(factory.constructor(self.sponsor.address))["contractAddress"])
-        self.say(f"The shop opens at {self.shop.address}.")
+        self.say(f"The shop is deployed at {self.shop.address}.")
 
     def register(self) -> None:
         listed = self.web3.provider.make_request("council_contracts", [])["result"]
         found = next((one for one in listed if one["name"] == "Contributions"), None)
         if not found:
-            self.say("This network has no economy, so the shop goes on without Proof of Contribution.")
+            self.say("This network has no economy, so the shop runs without Proof of Contribution rewards.")
             return
         self.contributions = self.eth.contract(Web3.to_checksum_address(found["address"]), abi=found["abi"]).functions
         self.as_owner(self.contributions.registerService(self.shop.address, 0))
-        self.say("Its owner registers it for Proof of Contribution.")
+        self.say("The owner registers the shop for Proof of Contribution rewards.")
 
     def first_purchases(self) -> None:
         customers = (self.ann, self.bob, self.cleo)
         self.submit(*(self.purchase(one, SEEDS) for one in customers))
         held = sum(self.eth.get_balance(one.address) for one in customers)
-        self.say(f"Ann, Bob and Cleo hold {held} peb, and each of them buys seeds.")
+        self.say(f"Ann, Bob and Cleo each buy seeds, although they have {held:,} peb between them.")
 
     def meet_the_rules(self) -> None:
         elsewhere = self.purchase(self.cleo, SEEDS, to=(0x400).to_bytes(20, "big"))
-        self.say(f"Cleo calls another contract: {self.refused(elsewhere, HTTPStatus.FORBIDDEN)}.")
+        self.say(f"Cleo calls another contract, and the fee payer refuses: {self.refused(elsewhere, HTTPStatus.FORBIDDEN)}.")
         # Midnight may come in between, and with it a second allowance.
         for nonce in range(1, 2 * ALLOWANCE + 1):
             try:
@@ -113,36 +123,39 @@ class Story:
             except Refusal as refusal:
                 if refusal.status != HTTPStatus.TOO_MANY_REQUESTS:
                     raise
-                self.say(f"Bob buys {nonce - 1} spades, and wants one more: {refusal}.")
+                self.say(f"Bob buys {counted(nonce - 1, 'spade')}, and the fee payer refuses the next one: {refusal}.")
                 return
-        raise Surprise("Bob has met no limit")
+        raise Surprise("Bob never reached his daily limit")
 
     def lose_a_key(self) -> None:
         ann, everyday, recovery, fresh = self.ann, new_key(), new_key(), new_key()
         self.submit(self.update(ann, klaytn.roles(klaytn.public(everyday.public_key), klaytn.public(recovery.public_key))))
-        self.say("Ann gives her account a key for every day, and a recovery key that alone can change keys.")
+        self.say("Ann gives her account two keys: one for transactions, and a recovery key that alone can change keys.")
         ann.key = recovery
         self.submit(self.update(ann, klaytn.roles(klaytn.public(fresh.public_key), klaytn.NIL)))
-        self.say("She loses her phone with the everyday key, and puts a new one in its place with the recovery key.")
+        self.say("She loses the phone with her transaction key, and uses the recovery key to replace it.")
         ann.key = everyday
-        self.say(f"The finder tries the old key: {self.refused(self.purchase(ann, LAMP), HTTPStatus.UNPROCESSABLE_ENTITY)}.")
+        self.say(f"Someone finds the phone and tries the old key: {self.refused(self.purchase(ann, LAMP), HTTPStatus.UNPROCESSABLE_ENTITY)}.")
         ann.key = fresh
         self.submit(self.purchase(ann, LAMP))
         seeds, lamps = (self.shop.functions.goods(ann.address, item).call() for item in (SEEDS, LAMP))
-        self.say(f"Ann buys {lamps} lamp with the new key, and still has her address and {seeds} bag of seeds.")
+        self.say(
+            f"Ann buys {counted(lamps, 'lamp')} with the new key. She keeps her address and {counted(seeds, 'bag')} of seeds.")
 
     def count(self) -> None:
         spent = sum(receipt["gasUsed"] for receipt in self.receipts) * self.price
-        self.say(f"The fee payer has spent {spent:,} peb on {len(self.receipts)} transactions.")
+        self.say(f"The fee payer spent {in_klay(spent)} on {counted(len(self.receipts), 'transaction')}.")
         if self.contributions:
-            # Each epoch counts anew, and one may have ended meanwhile.
-            counted = self.contributions.service(self.shop.address)
-            users, fees = max(counted.call(block_identifier=one["blockNumber"])[1:] for one in self.receipts)
-            self.say(f"The chain counts {users} users and {fees:,} peb of fees in an epoch, at whose end the owner is paid.")
+            # The counts are reset with each epoch, and one may have ended in the meantime.
+            service = self.contributions.service(self.shop.address)
+            users, fees = max(service.call(block_identifier=one["blockNumber"])[1:] for one in self.receipts)
+            self.say(
+                f"The chain credits the shop with {counted(users, 'user')} and {in_klay(fees)} in fees. "
+                "The owner is rewarded at the end of the epoch.")
 
     @contextmanager
     def fee_payer(self, node: str, file: str) -> Iterator[str]:
-        """The URL of a fee payer that runs meanwhile."""
+        """Runs a fee payer for the duration of the `with` block, and yields its URL."""
         budget = Budget(file, per_customer=ALLOWANCE * GAS * self.price, in_all=20 * GAS * self.price)
         with Server(FeePayer(node, self.sponsor.key, decode_hex(self.shop.address), self.price, budget)) as server:
             threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
@@ -173,7 +186,7 @@ class Story:
             if refusal.status != status:
                 raise
             return refusal
-        raise Surprise(f"{hash} was not refused")
+        raise Surprise(f"transaction {hash} should have been refused")
 
     def as_owner(self, call: Any) -> TxReceipt:
         nonce = self.eth.get_transaction_count(self.owner.address)
@@ -185,16 +198,16 @@ class Story:
         receipts = [self.eth.wait_for_transaction_receipt(hash) for hash in hashes]
         for receipt in receipts:
             if not receipt["status"]:
-                raise Surprise(f"{encode_hex(receipt['transactionHash'])} has failed")
+                raise Surprise(f"transaction {encode_hex(receipt['transactionHash'])} failed")
         return receipts
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--node", default="http://127.0.0.1:8545", help="JSON-RPC of a node (default: %(default)s)")
+    parser.add_argument("--node", default="http://127.0.0.1:8545", help="JSON-RPC URL of a node (default: %(default)s)")
     url = parser.parse_args().node
     if not Web3(HTTPProvider(url)).is_connected():
-        sys.exit(f"{parser.prog}: {url} does not answer; `firetower up --economy` starts a network")
+        sys.exit(f"{parser.prog}: no node is responding at {url}; start a network with `firetower up --economy`")
     try:
         Story(url).tell()
     except (Refusal, Surprise) as error:

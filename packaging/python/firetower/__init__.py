@@ -1,4 +1,4 @@
-"""Networks of Firetower for tests: `with firetower.running(folder) as network: ... network.url ...`."""
+"""Runs Firetower networks for tests: `with firetower.running(folder) as network: ... network.url ...`."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from collections.abc import Iterator
 
 
 class FiretowerError(Exception):
-    """The program failed; the text is what it said."""
+    """A `firetower` command failed. The message includes its output."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -26,8 +26,8 @@ class Account:
 class Network:
     """A network that runs in `folder`.
 
-    `url` and `ws_url` are JSON-RPC of the first node, `nodes` has that of each by name (cn1, rn1), and `accounts` are
-    funded, each with its address and key.
+    `url` and `ws_url` are the first node's JSON-RPC endpoints, `nodes` maps each node's name (cn1, rn1) to its URL, and
+    `accounts` are the funded development accounts, each with its address and private key.
     """
 
     def __init__(self, folder: pathlib.Path):
@@ -49,7 +49,7 @@ class Network:
             capture_output=True, encoding="utf-8", check=False)
         if done.returncode != 0:
             raise FiretowerError(
-                f"firetower {shlex.join(command)} ended with {done.returncode}:\n{done.stdout}{done.stderr}")
+                f"firetower {shlex.join(command)} exited with code {done.returncode}:\n{done.stdout}{done.stderr}")
         return done.stdout
 
 
@@ -60,7 +60,7 @@ def program() -> str:
     for path in [*listed, pathlib.Path(__file__).parents[1] / "bin" / "firetower", shutil.which("firetower")]:
         if path and os.access(path, os.X_OK):
             return str(pathlib.Path(path).resolve())
-    raise FiretowerError("the program `firetower` is missing beside its Python package: install the package again")
+    raise FiretowerError("cannot find the `firetower` executable that belongs to this package; reinstall the package")
 
 
 # `up` and `down` belong to a shell that outlives this process: it reads a line, or the end that comes when this process
@@ -78,9 +78,9 @@ exec "$program" down --dir "$folder" 2>&1
 
 @contextlib.contextmanager
 def running(folder: str | os.PathLike[str], *options: str) -> Iterator[Network]:
-    """Brings up a network in the new folder `folder` at free ports, and takes it down at the end; its logs stay.
+    """Starts a network on free ports in the new directory `folder`, and stops it on exit. Its logs are kept.
 
-    `options` are those of `firetower up`. Blocks come as fast as transactions do unless they say otherwise.
+    `options` are passed to `firetower up`. By default, a block is made as soon as there is a transaction.
     """
     folder = pathlib.Path(folder).resolve()
     keeper = subprocess.Popen(
@@ -92,7 +92,7 @@ def running(folder: str | os.PathLike[str], *options: str) -> Iterator[Network]:
         status = keeper.stdout.readline().strip()
         if status != "0":
             said = pathlib.Path(f"{folder}.log").read_text(encoding="utf-8")
-            raise FiretowerError(f"firetower up ended with {status}:\n{said}")
+            raise FiretowerError(f"firetower up exited with code {status}:\n{said}")
         yield Network(folder)
     except BaseException:
         # What is wrong already matters more than how the nodes end.
@@ -100,4 +100,4 @@ def running(folder: str | os.PathLike[str], *options: str) -> Iterator[Network]:
         raise
     said, _ = keeper.communicate("\n")
     if keeper.returncode != 0:
-        raise FiretowerError(f"firetower down ended with {keeper.returncode}:\n{said}")
+        raise FiretowerError(f"firetower down exited with code {keeper.returncode}:\n{said}")

@@ -1,4 +1,4 @@
-"""The fixture `firetower` for pytest, which finds this file by itself."""
+"""The pytest fixture `firetower`. pytest loads this plugin automatically."""
 
 import pytest
 
@@ -11,7 +11,7 @@ def pytest_addoption(parser):
 
 @pytest.fixture(scope="session")
 def firetower(request, tmp_path_factory):
-    """A network that runs as long as the tests do: `firetower.url` is its JSON-RPC, `firetower.accounts` are funded."""
+    """A network for the whole test session: `firetower.url` is its JSON-RPC URL, `firetower.accounts` are funded."""
     folder = tmp_path_factory.mktemp("firetower") / "network"
     try:
         with running(folder, *request.config.getini("firetower_options")) as network:

@@ -1,18 +1,27 @@
-"""Klaytn's 21 types of transactions and its account keys, as docs/klaytn.md has them: encoded, decoded and signed."""
+"""Encodes, decodes and signs Klaytn's 21 transaction types, and encodes and decodes its account keys (docs/klaytn.md).
+
+`firetower.fee_delegation` is a simpler interface for sponsored transactions. Both need the package's `klaytn` extra.
+"""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
 from typing import Any
 
-import rlp
-from eth_keys.datatypes import PrivateKey, PublicKey
-from eth_keys.exceptions import ValidationError
-from eth_utils import keccak
-from rlp.sedes import Binary, CountableList, List, big_endian_int, binary, boolean
+try:
+    import rlp
+    from eth_keys.datatypes import PrivateKey, PublicKey
+    from eth_utils.crypto import keccak
+    from eth_utils.exceptions import ValidationError
+    from rlp.sedes import Binary, CountableList, List, big_endian_int, binary, boolean
+except ModuleNotFoundError as error:
+    raise ModuleNotFoundError(
+        f"firetower.klaytn needs the module {error.name}. Install the wheel with its extra, [klaytn], or run "
+        "`pip install web3`",
+        name=error.name) from error
 
 TRANSFER, MEMO, UPDATE, DEPLOY, EXECUTE, CANCEL, ANCHOR = 0x08, 0x10, 0x20, 0x28, 0x30, 0x38, 0x48
-# Added to one of those: a fee payer bears all of the fee, or `feeRatio` hundredths.
+# Add one of these to a type: a fee payer pays the whole fee, or `feeRatio` percent of it.
 DELEGATED, SHARED = 1, 2
 FIELDS = {
     TRANSFER: ("to", "value", "from"),
@@ -37,7 +46,7 @@ Signatures = tuple[tuple[int, int, int], ...]
 def field_names(number: int) -> list[str]:
     """The fields of a type, in the order in which they are encoded."""
     if number not in TYPES:
-        raise ValueError(f"{number:#04x} is none of Klaytn's types")
+        raise ValueError(f"{number:#04x} is not a Klaytn transaction type")
     kind = number & ~7
     names = ["nonce", "gasPrice", "gas", *FIELDS[kind]]
     if number == kind + SHARED:
@@ -51,7 +60,7 @@ def _forms(number: int) -> list[Any]:
 
 @dataclass(frozen=True)
 class Transaction:
-    """`fields` have the names of the manual; addresses, `input` and `key` are bytes."""
+    """The keys of `fields` are those of `field_names(type)`; addresses, `input` and `key` are bytes."""
 
     type: int
     fields: dict[str, Any]
@@ -62,15 +71,16 @@ class Transaction:
     def __post_init__(self) -> None:
         names = field_names(self.type)
         if set(self.fields) != set(names):
-            raise ValueError(f"type {self.type:#04x} has the fields {', '.join(names)}")
+            raise ValueError(
+                f"type {self.type:#04x} has the fields {', '.join(names)}; found {', '.join(self.fields) or 'none'}")
         if not 1 <= self.fields.get("feeRatio", 1) <= 99:
-            raise ValueError("feeRatio is 1 to 99")
+            raise ValueError(f"feeRatio: expected 1 to 99, found {self.fields['feeRatio']}")
         if self.fee_payer and not self.is_delegated:
-            raise ValueError(f"type {self.type:#04x} has no fee payer")
+            raise ValueError(f"type {self.type:#04x} is not fee-delegated, so it has no fee payer")
 
     @property
     def kind(self) -> int:
-        """What it does, whoever pays."""
+        """The basic type, without fee delegation."""
         return self.type & ~7
 
     @property
@@ -79,12 +89,12 @@ class Transaction:
 
     @property
     def sender_raw(self) -> bytes:
-        """What the sender hands to a fee payer."""
+        """The encoding that the sender passes to a fee payer."""
         return self._encode(self.signatures)
 
     @property
     def raw(self) -> bytes:
-        """What is sent to a node."""
+        """The encoding that is sent to a node."""
         payer = (self.fee_payer, self.fee_payer_signatures) if self.fee_payer else ()
         return self._encode(self.signatures, *payer)
 
@@ -97,18 +107,18 @@ class Transaction:
         return "0x" + keccak(self.raw).hex()
 
     def signed(self, chain_id: int, *keys: PrivateKey) -> Transaction:
-        """The same with the signatures of these keys added to the sender's."""
+        """A copy with a signature by each of these keys added to the sender's signatures."""
         return replace(self, signatures=self.signatures + self._sign([], chain_id, keys))
 
     def paid_by(self, payer: bytes, chain_id: int, *keys: PrivateKey) -> Transaction:
-        """The same with this fee payer, for whom these keys sign, in the place of any other."""
+        """A copy with this fee payer, signed by these keys. It replaces any previous fee payer."""
         return replace(self, fee_payer=payer, fee_payer_signatures=self._sign([payer], chain_id, keys))
 
     def _items(self) -> list[bytes]:
-        return List(_forms(self.type)).serialize([self.fields[name] for name in field_names(self.type)])
+        return list(List(_forms(self.type)).serialize([self.fields[name] for name in field_names(self.type)]))
 
     def _encode(self, *rest: Any) -> bytes:
-        return bytes([self.type]) + rlp.encode([*self._items(), *rest])
+        return bytes([self.type, *rlp.encode([*self._items(), *rest])])
 
     def _sign(self, payer: list[bytes], chain_id: int, keys: tuple[PrivateKey, ...]) -> Signatures:
         digest = keccak(rlp.encode([rlp.encode([self.type, *self._items()]), *payer, chain_id, 0, 0]))
@@ -117,9 +127,9 @@ class Transaction:
 
 
 def decode(raw: bytes) -> Transaction:
-    """A transaction with or without its fee payer's part. Raises ValueError for anything else."""
+    """Decodes a transaction, with or without its fee payer's part. Raises ValueError for anything else."""
     if not raw:
-        raise ValueError("a transaction is not empty")
+        raise ValueError("expected a transaction, found no bytes")
     names, forms = field_names(raw[0]), [*_forms(raw[0]), SIGNATURES]
     try:
         items = rlp.decode(raw[1:])
@@ -127,18 +137,20 @@ def decode(raw: bytes) -> Transaction:
             forms += [OPTIONAL_ADDRESS, SIGNATURES]
         values = List(forms).deserialize(items)
     except (rlp.RLPException, RecursionError, TypeError) as error:
-        raise ValueError(f"this is not the RLP of type {raw[0]:#04x}") from error
+        raise ValueError(f"invalid RLP for a transaction of type {raw[0]:#04x}") from error
     found = Transaction(raw[0], dict(zip(names, values)), *values[len(names):])
     # rlp takes an empty list for the number 0.
     if found._encode(*values[len(names):]) != raw:
-        raise ValueError(f"this is not the RLP of type {raw[0]:#04x}")
+        raise ValueError(f"invalid RLP for a transaction of type {raw[0]:#04x}")
     return found
 
 
-# Account keys are held as JSON-RPC shows them.
+# Account keys have the same form as in JSON-RPC.
 
 AccountKey = dict[str, Any]
-NIL, LEGACY, FAIL = ({"keyType": number, "key": {}} for number in (0, 1, 3))
+NIL: AccountKey = {"keyType": 0, "key": {}}
+LEGACY: AccountKey = {"keyType": 1, "key": {}}
+FAIL: AccountKey = {"keyType": 3, "key": {}}
 PUBLIC, MULTISIG, ROLES = 2, 4, 5
 BARE_KEYS = {b"\x80": NIL, b"\x01\xc0": LEGACY, b"\x03\xc0": FAIL}
 WEIGHTED = List([big_endian_int, CountableList(List([big_endian_int, binary]))])
@@ -168,6 +180,7 @@ def roles(*keys: AccountKey) -> AccountKey:
 
 def encode_key(key: AccountKey) -> bytes:
     number, content = key["keyType"], key["key"]
+    body: bytes | list[Any]
     if number == PUBLIC:
         body = _compress(content)
     elif number == MULTISIG:
@@ -177,12 +190,12 @@ def encode_key(key: AccountKey) -> bytes:
     elif key in BARE_KEYS.values():
         return next(raw for raw, bare in BARE_KEYS.items() if bare == key)
     else:
-        raise ValueError(f"this is no account key: {key}")
-    return bytes([number]) + rlp.encode(body)
+        raise ValueError(f"not an account key: {key}")
+    return bytes([number, *rlp.encode(body)])
 
 
 def decode_key(raw: bytes) -> AccountKey:
-    """What an encoding says, or ValueError. Whether an account can be given the key is for a node to say."""
+    """Decodes an account key, or raises ValueError. Only a node can check whether an account may be given it."""
     if raw in BARE_KEYS:
         return BARE_KEYS[raw]
     expand = PublicKey.from_compressed_bytes
@@ -195,5 +208,5 @@ def decode_key(raw: bytes) -> AccountKey:
         if raw[0] == ROLES:
             return roles(*map(decode_key, rlp.decode(raw[1:], CountableList(binary))))
     except (rlp.RLPException, ValidationError, IndexError, RecursionError, TypeError) as error:
-        raise ValueError("this is not the encoding of an account key") from error
-    raise ValueError("this is not the encoding of an account key")
+        raise ValueError("invalid encoding of an account key") from error
+    raise ValueError("invalid encoding of an account key")
