@@ -112,7 +112,7 @@ class Council(unittest.TestCase):
         volume = self.volume("foreign", user=0)
         self.machine.start("foreign", ["prepare", "--dir", "net"], [(volume, "/var/lib/firetower")])
         self.assertNotEqual(self.machine.finish("foreign"), 0)
-        self.assertRegex(self.machine.log("foreign"), "this folder belongs to user 0, and this program runs as user 999")
+        self.assertRegex(self.machine.log("foreign"), "the current directory belongs to user 0, but this program runs as user 999")
 
     def test_kubernetes(self):
         volume = self.volume("prepared")

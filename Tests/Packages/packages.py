@@ -13,6 +13,7 @@ import subprocess
 import tempfile
 import unittest
 
+import tutorial
 from steps import Shell, awaited, take_first_steps
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
@@ -31,6 +32,14 @@ def test_nothing_is_wrong(network):
     network.run("faults", "--expect", "none")
 """
 [SETTINGS] = re.findall(r"^```ini\n(.*?)^```$", MANUAL, re.DOTALL | re.MULTILINE)
+SHOP = """
+import subprocess, sys
+from firetower import program
+
+def test_the_shop(firetower):
+    subprocess.run([program(), "example", "shop"], check=True)
+    subprocess.run([sys.executable, "shop/story.py", "--node", firetower.url], check=True)
+"""
 
 
 def alone(*command, is_user=True):
@@ -94,6 +103,18 @@ class Packages(unittest.TestCase):
 
     def test_the_wheel_brings_the_command(self):
         self.expect_network(self.environment() / "bin/firetower")
+
+    def test_the_tutorial_works_with_the_wheel(self):
+        # Python and pip's configuration may be readable only by this user.
+        tutorial.run(self.wheel, self.user_folder(), lambda *command: alone(*command, is_user=False))
+
+    def test_the_wheel_runs_the_shop_and_the_examples_of_its_readme(self):
+        home = self.user_folder()
+        readme = (REPOSITORY / "packaging/python/README.md").read_text(encoding="utf-8")
+        (home / "test_readme.py").write_text("".join(re.findall(r"^```python\n(.*?)^```$", readme, re.DOTALL | re.MULTILINE)))
+        (home / "test_shop.py").write_text(SHOP)
+        output, _ = self.pytest(home, "test_readme.py", "test_shop.py").communicate()
+        self.assertIn("3 passed", output)
 
     def test_the_wheel_brings_each_worker_of_pytest_a_network(self):
         home = self.user_folder()

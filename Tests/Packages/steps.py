@@ -51,14 +51,14 @@ def take_first_steps(test, url, shell):
     test.assertEqual(receipt["status"], "0x1")
 
     advice = shell.run("firetower inject double-commit --wait 10s")
-    test.assertIn("Noticed by ", advice)
+    test.assertIn("Detected by ", advice)
     # Its first commit and its prepare both contradict the second: rangers prove what they notice first.
     test.assertIn("committed to ", shell.run(re.search("`(firetower faults show .*?)`", advice)[1]))
     fault, *_ = json.loads(shell.run("firetower faults --json"))
     advice = shell.run(f"firetower faults save {fault['id']} votes.proof")
-    test.assertIn("proven: ", shell.run(re.search("check it offline: (firetower verify-fault .*)", advice)[1]))
+    test.assertIn("proven: ", shell.run(re.search("to verify it offline: (firetower verify-fault .*)", advice)[1]))
 
     order = "firetower inject double-commit --height +1000 --wait 10s"
     waiting = shell.begin(order)
-    awaited("an order to call off", lambda: "called off: 1 fault" in shell.run("firetower inject --call-off"))
-    test.assertIn("did not happen", shell.end(order, waiting, 1))
+    awaited("an order to call off", lambda: "cancelled 1 fault" in shell.run("firetower inject --cancel"))
+    test.assertIn("did not occur", shell.end(order, waiting, 1))
