@@ -50,6 +50,7 @@ extension BridgeClient {
         report(
             "Sent \(token.formatted(transfer.valueOrID)) from \(source.name) as message \(transfer.number), in transaction "
                 + "\(transfer.transaction.hex).")
+        if let problem = await relayerProblem() { report("The transfer is delayed: \(problem).") }
         return await follow(transfer, from: heights, timeout: timeout)
     }
 

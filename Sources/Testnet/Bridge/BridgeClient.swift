@@ -87,7 +87,7 @@ package struct BridgeClient: Sendable {
         for (source, target) in [(parent, child), (child, parent)] {
             // In this order, because both counts only grow unless a chain is rolled back.
             let received = try await target.chain.letters(to: source.chainID).received
-            let sent = try await source.chain.letters(to: target.chainID).sent
+            let sent = try await source.messagesSent(to: target.chainID, expected: received)
             guard received > sent else { continue }
             return "\(target.name) has received \(received.counted("message")), but \(source.name) has sent only "
                 + "\(sent.grouped): it was restored to an earlier state. \(recreate)"

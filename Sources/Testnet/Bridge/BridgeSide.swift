@@ -67,6 +67,16 @@ package struct BridgeSide: Sendable {
         return found == .zero ? nil : found
     }
 
+    /// How many messages the chain has sent to a neighbor. If this node reports fewer than `expected`, it may only be
+    /// behind, so the other nodes are asked too.
+    func messagesSent(to neighbor: UInt64, expected: UInt64) async throws(TestnetError) -> UInt64 {
+        var sent = try await chain.letters(to: neighbor).sent
+        for node in network.record.nodes where sent < expected && network.isRunning(node) {
+            sent = max(sent, try await ChainEnd(RPCAddress(node.rpc)).letters(to: neighbor).sent)
+        }
+        return sent
+    }
+
     /// Sends a transaction and waits for its receipt.
     @discardableResult
     func send(_ input: Bytes, to contract: Address, from sender: Address) async throws(TestnetError) -> JSONTree {

@@ -63,7 +63,7 @@ struct TransferOutcomes {
     ) async throws(TestnetError) {
         let (source, target) = (client.side(destination.opposite), client.side(destination))
         (self.source, bridge) = (source, client.address)
-        // Later events first: each then has its cause among the events that are read after it.
+        // Refunds first, so that the rejection of each is among the deliveries. Arrivals last, for the same reason.
         refunds = Set(try await source.logs(.returned, of: client.address, from: heights.source).map { $0.topic(3) })
         let delivered = try await target.logs(
             .delivered, of: SystemAddress.mailbox, indexed: [UInt256(source.chainID), UInt256(client.address)],
@@ -77,17 +77,20 @@ struct TransferOutcomes {
     /// without code.
     func state(of transfer: BridgeTransfer) async throws(TestnetError) -> BridgeTransfer.State {
         let number = UInt256(transfer.number)
-        guard let delivery = deliveries[number] else { return .inFlight }
-        guard delivery.word(1).isZero else {
-            guard let arrival = arrivals[number], arrival.address(1) == transfer.sender,
-                arrival.address(2) == transfer.recipient, arrival.word(2) == transfer.valueOrID
-            else { return .discarded }
-            return .delivered(token: arrival.address(3), transaction: arrival.transaction)
+        let rejection = deliveries[number].flatMap { $0.word(1).isZero ? $0.failureReason : nil }
+        if refunds.contains(number) {
+            // A forced exit refunds messages that were never rejected.
+            let reason = rejection ?? "the chain is frozen"
+            // The bridge deletes a request when it has paid the refund.
+            let request = try await source.chain.ask(
+                bridge, encodedCall("requests(uint64)", [transfer.number.abiValue]))
+            return request.allSatisfy { $0 == 0 } ? .refunded(reason: reason) : .refundFailed(reason: reason)
         }
-        let reason = delivery.failureReason
-        guard refunds.contains(number) else { return .refunding(reason: reason) }
-        // The bridge deletes a request when it has paid the refund.
-        let request = try await source.chain.ask(bridge, encodedCall("requests(uint64)", [transfer.number.abiValue]))
-        return request.allSatisfy { $0 == 0 } ? .refunded(reason: reason) : .refundFailed(reason: reason)
+        if let rejection { return .refunding(reason: rejection) }
+        guard deliveries[number] != nil else { return .inFlight }
+        guard let arrival = arrivals[number], arrival.address(1) == transfer.sender,
+            arrival.address(2) == transfer.recipient, arrival.word(2) == transfer.valueOrID
+        else { return .discarded }
+        return .delivered(token: arrival.address(3), transaction: arrival.transaction)
     }
 }
