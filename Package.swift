@@ -206,8 +206,8 @@ let tests: [Target] = [
     tests(
         "SystemContractsTests",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts", "Stewardship",
-            "Misconduct", "SampleChain",
+            "Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "FaultProofs", "Wasm", "SystemContracts",
+            "Stewardship", "Misconduct", "SampleChain",
         ]),
     tests(
         "CourtTests",
