@@ -29,8 +29,8 @@ SHOWN = {
     "klaytn.md": ["TxTypeFeeDelegatedValueTransfer 31000 gas"],
     "cheat-codes.md": ["1"],
 }
-# Its Python needs the package that it is about: Tests/Packages/packages.py runs it.
-INSTALLED = "install.md"
+# Their Python needs the installed package: `scripts/test packages` and `scripts/test tutorial` run it.
+INSTALLED = ("install.md", "tutorial-bapp.md")
 METHODS = [REPOSITORY / "docs" / name for name in ("json-rpc.md", "network-methods.md")]
 # Klaytn's families have a method for each of Ethereum's, which the manual does not repeat.
 TWINS = ("klay", "kaia")
@@ -107,7 +107,7 @@ def run(nodes, network, options):
     scripts = queries = 0
     for page in PAGES:
         check_names(page, names)
-        if page.name != INSTALLED:
+        if page.name not in INSTALLED:
             scripts += run_python(page, nodes[0], folder)
         queries += run_sql(page, chain)
     print(f"manual: {scripts} pieces of Python and {queries} queries run, {len(names)} methods are as it says")

@@ -82,7 +82,9 @@ def complaint(words):
     """What is wrong with a call of the program, or None."""
     command = manual_of_program()
     rest = words[1:]
-    while known := {child["commandName"]: child for child in command.get("subcommands", [])}:
+    while known := {
+        name: child for child in command.get("subcommands", []) for name in [child["commandName"], *child.get("aliases", [])]
+    }:
         if rest and rest[0] in known:
             command = known[rest.pop(0)]
         elif "defaultSubcommand" in command:

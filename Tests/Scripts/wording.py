@@ -59,7 +59,13 @@ PATTERNS = [
 # Revert strings of native contracts can reach the state, so they are part of the chain rules.
 FROZEN_DIRECTORY = REPOSITORY / "Sources/Contracts/SystemContracts"
 # Other string literals that must not change, by file name and a part of their text.
-FROZEN_TEXTS: list[tuple[str, str]] = []
+FROZEN_TEXTS = [
+    ("ChainParameter.swift", "hundredths of "),  # revert strings
+    ("EconomyProblem.swift", "the KLAY of a chain below another one"),  # a revert string
+    ("MnemonicWords.swift", "abandon ability able"),  # the BIP-39 word list
+    ("NodeStatus.swift", "no seat"),  # a value in `status --json`
+    ("ScenarioFile.swift", "timeout and patience are two names"),  # names a key of scenarios
+]
 
 # The page that a search for each term must find.
 SEARCHES = {
@@ -75,6 +81,7 @@ SEARCHES = {
 
 FENCE = re.compile(r"^```(\w*)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
 SWIFT_TOKEN = re.compile(r'//[^\n]*|/\*.*?\*/|(?P<hashes>#*)(?P<quotes>"""|")|[()]', re.DOTALL)
+PRECONDITION = re.compile(r"\bprecondition(?:Failure)?\(")
 
 
 def read(file):
@@ -161,8 +168,10 @@ class SwiftLiterals:
 
 
 def messages(source):
-    """The literals that people read. One without a space is a name: a JSON field, an option, an enumerated value."""
-    return [(line, text) for line, text in SwiftLiterals(source).found if " " in text]
+    """The literals that users read. One without a space is a name, and a precondition's is for maintainers."""
+    lines = source.split("\n")
+    found = SwiftLiterals(source).found
+    return [(line, text) for line, text in found if " " in text and not PRECONDITION.search(lines[line - 1])]
 
 
 class WordingTests(unittest.TestCase):
@@ -237,6 +246,7 @@ class CheckerTests(unittest.TestCase):
         source = '// "a liar"\nf("letters", "no \\(g(seat, "of \\"it\\"")) left", #"a \\(b)"#, """\n  x "y"\n  """)'
         expected = [(2, 'of "it"'), (2, "no … left"), (2, "a \\(b)"), (2, '\n  x "y"\n  ')]
         self.assertEqual(expected, messages(source))
+        self.assertEqual([], messages('precondition(isWhole, "hundredths add up")'))
 
 
 if __name__ == "__main__":
