@@ -47,7 +47,7 @@ struct `The condition of a chain` {
     @Test func `is good where everybody is there`() {
         let (condition, states) = condition { _ in }
         #expect(condition.goesOn && condition.cause == nil)
-        #expect(condition.text == "The chain goes on: block 12, just now.")
+        #expect(condition.text == "The chain is live: block 12, just now.")
         #expect(Set(states) == ["running"])
     }
 
@@ -55,11 +55,18 @@ struct `The condition of a chain` {
         let (_, seats) = condition { statuses in
             for index in statuses.indices { statuses[index].hasSeat = index == 0 }
         }
-        #expect(seats == ["running", "no seat", "no seat", "no seat", "running", "running"])
+        #expect(seats == ["running", "not in council", "not in council", "not in council", "running", "running"])
         let (condition, states) = condition { statuses in
             for index in 0..<4 { statuses[index].state = .stopped }
         }
         #expect(states.suffix(2) == ["running", "running"] && !condition.text.contains("Cut off"))
+    }
+
+    @Test func `keeps the JSON value of a validator that is not in the council`() {
+        var status = Self.network()[1]
+        status.hasSeat = false
+        let (condition, _) = condition { $0[1] = status }
+        #expect(status.json(in: condition)["condition"] == "no seat")
     }
 
     @Test func `is good where no block comes before somebody wants one`() {
@@ -67,7 +74,8 @@ struct `The condition of a chain` {
             for index in statuses.indices { statuses[index].awaited = "a transaction" }
         }
         #expect(condition.goesOn && condition.cause == nil)
-        #expect(condition.text == "The chain goes on: block 12, 60 min ago. The next one waits for a transaction.")
+        #expect(
+            condition.text == "The chain is live: block 12, 60 min ago. The next block is waiting for a transaction.")
     }
 
     @Test func `is told by the time that the chain was put ahead`() {
@@ -101,8 +109,8 @@ struct `The condition of a chain` {
             }
         }
         #expect(!condition.goesOn && condition.cause == .processes && condition.lastBlock == Self.now - 1)
-        #expect(condition.text.hasPrefix("The chain stands still at block 12 since "))
-        #expect(condition.text.contains("(25 s): a block takes 3 votes of 4, and only 2 can vote."))
+        #expect(condition.text.hasPrefix("The chain has stalled at block 12 since "))
+        #expect(condition.text.contains("(25 s): a block needs 3 of 4 votes, and only 2 can vote."))
         #expect(condition.text.hasSuffix("Stopped: cn3, cn4 (`scripts/testnet up` starts them)."))
         #expect(states == ["no quorum", "no quorum", "stopped", "stopped", "running", "running"])
     }
@@ -110,12 +118,13 @@ struct `The condition of a chain` {
     @Test func `names both sides of a partition, and who is cut off from a quorum`() {
         var (condition, states) = condition(isParted: true) { self.part(&$0, [[0, 1, 4], [2, 3, 5]]) }
         #expect(!condition.goesOn && condition.cause == .partition)
-        #expect(condition.text.contains("cn1 and cn2 | cn3 and cn4; `scripts/testnet heal` mends the links"))
+        #expect(condition.text.contains("cn1 and cn2 | cn3 and cn4; `scripts/testnet heal` restores the links"))
         #expect(states == ["no quorum", "no quorum", "no quorum", "no quorum", "running", "running"])
         (condition, states) = self.condition(isParted: true) { self.part(&$0, [[0, 1, 2, 4], [3, 5]]) }
         #expect(condition.goesOn && condition.cause == .partition)
         #expect(
-            condition.text.contains("Cut off from cn1, cn2 and cn3: cn4, rn2 (`scripts/testnet heal` mends the links).")
+            condition.text.contains(
+                "Cut off from cn1, cn2 and cn3: cn4, rn2 (`scripts/testnet heal` restores the links).")
         )
         #expect(states == ["running", "running", "running", "cut off", "running", "cut off"])
     }
@@ -127,7 +136,7 @@ struct `The condition of a chain` {
         }
         #expect(condition.goesOn && states[4] == "cut off")
         #expect(
-            condition.text.contains("Shut out for a minute: rn1, ")
+            condition.text.contains("Banned for a minute for a protocol violation: rn1 ")
                 && condition.text.contains("`scripts/testnet logs cn1`"))
     }
 
@@ -137,12 +146,12 @@ struct `The condition of a chain` {
         }
         #expect(!condition.goesOn && condition.cause == .votesLost && states[0] == "not voting")
         #expect(
-            condition.text.contains("for want of a record of earlier votes: cn1, cn2, cn3, cn4"))
+            condition.text.contains("Not voting: cn1, cn2, cn3, cn4. The vote log was lost"))
         (condition, states) = self.condition(after: 60) { statuses in
             for index in 0..<2 { statuses[index].halted = "database or disk is full" }
         }
         #expect(!condition.goesOn && condition.cause == .halted && states[0] == "halted")
-        #expect(condition.text.contains("Halted: cn1, cn2: database or disk is full. Mend that, then `"))
+        #expect(condition.text.contains("Halted: cn1, cn2: database or disk is full. Fix that, then run `"))
         (condition, states) = self.condition(after: 60) { statuses in
             for index in 0..<6 {
                 statuses[index].stopped = NodeStatus.Stop(
@@ -150,7 +159,25 @@ struct `The condition of a chain` {
             }
         }
         #expect(!condition.goesOn && condition.cause == .fault && states[0] == "stopped at 12")
-        #expect(condition.text.contains("trust nothing above block 12: two blocks are sealed at height 13."))
+        #expect(condition.text.contains("halted after block 12: two blocks are sealed at height 13."))
+    }
+
+    @Test func `advises no restart to a node that resumes automatically`() {
+        let (condition, _) = condition { $0[0].halted = NodeStatus.waitingPrefix + "the database is locked" }
+        #expect(condition.text.hasSuffix("the database is locked."))
+    }
+
+    @Test func `gives the exact command that recovers the network`() {
+        let nodes = Self.network().map(\.node)
+        func advice(guilty count: Int) -> String {
+            WayBack.Fault(reason: "", lastGood: 11, signers: Array(nodes.prefix(count)), areAllMembers: count == 4)
+                .recoveryAdvice { "`\($0)`" }
+        }
+        #expect(advice(guilty: 0) == "To roll back to block 11, run `recover`.")
+        #expect(advice(guilty: 3).contains("remove cn1, cn2 and cn3 from the council, run `recover`."))
+        #expect(advice(guilty: 3).hasSuffix("keep all validators, run `recover --keep`."))
+        // Without --keep the command would be refused.
+        #expect(advice(guilty: 4).contains("`recover --keep`") && !advice(guilty: 4).contains("`recover`"))
     }
 
     @Test func `is late where nobody is missing and no block comes`() {
@@ -160,7 +187,7 @@ struct `The condition of a chain` {
                 height: 13, round: 4, proposer: proposer.hex, verdict: "no proposal from \(proposer.short) arrived")
         }
         #expect(!condition.goesOn && condition.cause == .unknown)
-        #expect(condition.text.contains("(3 min): in round 4 of block 13 no proposal from cn2 arrived."))
+        #expect(condition.text.contains("(3 min): in round 4 of block 13, no proposal from cn2 arrived."))
     }
 
     @Test func `says how to start a network that is down`() {

@@ -68,7 +68,7 @@ struct `The answer to a fault` {
         let silence = answer(noticed: [])
         #expect(!silence.isNoticed && silence.missing == ["rn1", "rn2"] && silence.absence == nil)
         #expect(answer(noticed: [], applied: false).absence == "cn1: it was called off")
-        #expect(answer(noticed: [], isStuck: true).absence?.hasPrefix("no new block came") == true)
+        #expect(answer(noticed: [], isStuck: true).absence?.hasPrefix("no new block was sealed") == true)
     }
 
     @Test

@@ -45,7 +45,7 @@ struct `A network's folder` {
         let file = try folder.write("dear diary", to: "file")
         #expect(try await up(file).description.contains("Not a directory"))
         try FileManager.default.createSymbolicLink(atPath: "\(folder.path)/link", withDestinationPath: "nowhere")
-        #expect(try await up("\(folder.path)/link").description.contains("a link to nowhere, where there is no folder"))
+        #expect(try await up("\(folder.path)/link").description.contains("link to nowhere, which does not exist"))
         #expect(try folder.text("file") == "dear diary")
     }
 
@@ -67,7 +67,7 @@ struct `A network's folder` {
         try System.removeTree(place.directory(of: "cn1"))
         let again = Up(place, executable: "/bin/false")
         let error = try await #require(throws: TestnetError.self) { try await again.run(.init()) { _ in } }
-        #expect(error.description.contains("cn1 is gone, and with it the key of cn1"))
+        #expect(error.description.contains("cn1 is missing, including the private key of cn1"))
     }
 
     #if os(Linux)

@@ -45,7 +45,7 @@ struct `A network on hosts of its own` {
         #expect(try LocalNetwork(network.folder).record.hosts == network.record.hosts)
         let up = Up(network.folder, executable: "/bin/false")
         let error = await #expect(throws: TestnetError.self) { try await up.run(.init()) { _ in } }
-        #expect(error?.description.contains("hosts of their own") == true, "\(String(describing: error))")
+        #expect(error?.description.contains("separate hosts") == true, "\(String(describing: error))")
         await #expect(throws: TestnetError.self) { try await network.stop(network.record.nodes[0]) }
     }
 

@@ -13,7 +13,9 @@ struct LabReportTests {
     private static func address(_ byte: UInt8) -> Address { Address(Bytes(repeating: byte, count: 20)) }
 
     /// A run in which both rangers flag cn1, so long after the fault.
-    private static func row(_ name: String = "equivocating-proposer", after milliseconds: [Int]) -> LabReport.Row {
+    private static func row(
+        _ name: String = "equivocating-proposer", after milliseconds: [Int], culprit: String = "cn1"
+    ) -> LabReport.Row {
         let flagged = Expectation(
             .flagged(Expectation.Flagging(kinds: ["PAIR"], guilty: .culprits)), within: .seconds(1))
         let disruption = Disruption.inject(fault: name, level: .conduct, by: .proposer)
@@ -25,7 +27,7 @@ struct LabReportTests {
             Observations.Node(name: "rn1", isRanger: true, address: address(2)),
             Observations.Node(name: "rn2", isRanger: true, address: address(3)),
         ])
-        seen.tell(Observations.Act(step: 0, at: .zero, culprits: ["cn1"], effect: .zero))
+        seen.tell(Observations.Act(step: 0, at: .zero, culprits: [culprit], effect: .zero))
         for (ranger, time) in zip(["rn1", "rn2"], milliseconds) {
             seen.now = .milliseconds(time)
             seen.tell(
@@ -47,8 +49,8 @@ struct LabReportTests {
             words == "equivocating-proposer C1 C every ranger 12 ms 40 ms PAIR E6 327 0.5 ms cn1 green"
                 || words == "equivocating-proposer C1 C every ranger 12 ms 40 ms PAIR E6 327 0.4 ms cn1 green")
         #expect(report.markdown[2].hasPrefix("| equivocating-proposer | C1 | C | every ranger | 12 ms |"))
-        #expect(report.summary[0] == "1 of 1 faults detected (1 of 1 scenarios), 0 honest accused")
-        #expect(report.summary[1].hasSuffix("p99 40 ms, block time 1s"))
+        #expect(report.summary[0] == "1 of 1 fault detected or tolerated (1 of 1 scenario), 0 honest nodes accused")
+        #expect(report.summary[1].hasSuffix("maximum 40 ms, block time 1s"))
         #expect(report.json["green"] == .bool(true) && report.json["p99ToAllRangers"] == .integer(40))
     }
 
@@ -60,11 +62,18 @@ struct LabReportTests {
         let scenario = report.rows[0].scenario
         report.add(LabReport.Row(scenario, assessment: nil, failure: "no ports", took: .seconds(1)))
         #expect(!report.isGreen)
-        #expect(report.summary[0] == "1 of 2 faults detected (2 of 4 scenarios), 0 honest accused")
+        #expect(report.summary[0] == "1 of 2 faults detected or tolerated (2 of 4 scenarios), 0 honest nodes accused")
         #expect(report.rows[1].reasons.contains { $0.contains("rn2 flagged no PAIR") })
         #expect(report.lines[4].hasSuffix("RED"))
         let last = try #require(report.json["scenarios"]?.items?.last)
         #expect(last["reasons"]?.items == ["no ports"] && last["first"] == .null)
+    }
+
+    @Test func `an honest node that is accused is counted`() {
+        var report = LabReport()
+        report.add(Self.row(after: [12], culprit: "cn2"))
+        #expect(report.json["honestAccused"] == .integer(1))
+        #expect(report.summary[0].hasSuffix(", 1 honest node accused"))
     }
 
     @Test func `nothing that was run is not green`() {

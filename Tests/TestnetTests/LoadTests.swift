@@ -115,7 +115,7 @@ struct `Load` {
     /// Transfers a second that are asked for, those that come through, and what is said of it.
     @Test(
         arguments: [
-            (2000, 1990, nil), (2000, 1786, "blocks hold 1428 a second in the long run"),
+            (2000, 1990, nil), (2000, 1786, "a sustained rate of 1,428 transfers/s"),
             (2000, 300, "did not keep up"),
             (500, 499, nil), (500, 300, "did not keep up"),
         ] as [(Int, Int, String?)])
@@ -136,7 +136,9 @@ struct `Load` {
         let said = report.lines.first { $0.hasPrefix("slower") }
         guard let words else { return #expect(said == nil) }
         let line = try #require(said)
-        #expect(line.contains("than the \(asked) transfers/s") && line.contains(words) && line.contains("`firetower "))
+        #expect(
+            line.contains("than the requested \(asked.grouped) transfers/s") && line.contains(words)
+                && line.contains("`firetower "))
     }
 
     @Test(arguments: [true, false])
@@ -147,7 +149,7 @@ struct `Load` {
         ledger.saw(Hash32(0, 0, 0, goesBack ? 3 : 1), at: 5)
         let report = ledger.report(from: .now)
         let goal = LoadGoal(count: 100, duration: .seconds(1), blockTime: .seconds(1), perBlock: 1428)
-        #expect(report.lines.contains { $0.hasPrefix("undone") } == goesBack)
+        #expect(report.lines.contains { $0.hasPrefix("rollback") } == goesBack)
         #expect((goal.shortfall(of: report) { $0 } == nil) == goesBack)
     }
 

@@ -70,20 +70,20 @@ struct `A network that exists` {
     }
 
     @Test(arguments: [
-        ("\"council\": 7", "a council of 4"), ("\"rangers\": 0", "2 rangers"), ("\"chainId\": 7", "chain id 1337"),
-        ("\"gasLimit\": 30000000", "a gas limit of 60000000"),
-        ("\"baseFeePerGas\": 0", "a first base fee of 1000000000 peb"),
-        ("\"blockReward\": 1", "a block reward of 9600000000000000000 peb"),
-        ("\"rewardSplit\": {\"proposer\": 100, \"pocFund\": 0, \"kirFund\": 0}", "another split of its rewards"),
-        ("\"committeeSizeMax\": 4", "committees of at most 22"), ("\"accounts\": 11", "10 development accounts"),
-        ("\"accountBalance\": 5", "other balances in its development accounts"),
+        ("\"council\": 7", "4 validators"), ("\"rangers\": 0", "2 rangers"), ("\"chainId\": 7", "chain id 1337"),
+        ("\"gasLimit\": 30000000", "a gas limit of 60,000,000"),
+        ("\"baseFeePerGas\": 0", "an initial base fee of 1,000,000,000 peb"),
+        ("\"blockReward\": 1", "a block reward of 9.6 KLAY"),
+        ("\"rewardSplit\": {\"proposer\": 100, \"pocFund\": 0, \"kirFund\": 0}", "a different reward split"),
+        ("\"committeeSizeMax\": 4", "a maximum committee size of 22"), ("\"accounts\": 11", "10 development accounts"),
+        ("\"accountBalance\": 5", "different balances in its development accounts"),
         (
             "\"mnemonic\": \"legal winner thank year wave sausage worth useful legal winner thank yellow\"",
-            "the accounts of another mnemonic"
+            "accounts from a different mnemonic"
         ),
         (
             "\"alloc\": {\"0x0000000000000000000000000000000000000c0d\": 5}",
-            "other accounts in its first block than alloc names"
+            "genesis accounts that differ from alloc"
         ),
     ])
     func `refuses what only a new chain can have, and says what it has`(member: String, difference: String) throws {

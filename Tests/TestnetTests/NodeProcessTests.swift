@@ -117,7 +117,7 @@ struct `A node's process` {
         wishes.basePort = try Ports.freeBase(nodes: 1)
         let up = Up(place, executable: try script("echo disk on fire; exit 3"))
         let error = try await #require(throws: TestnetError.self) { try await up.run(wishes) { _ in } }
-        #expect(error.description.contains("cn1 stopped by itself"))
+        #expect(error.description.contains("cn1 exited unexpectedly"))
         // Whether the line is there depends on how far the process got before it was looked for.
         try await until { LogTail(path: place.logPath(of: "cn1")).lines == ["disk on fire"] }
     }
@@ -133,7 +133,7 @@ struct `A node's process` {
         let start = ContinuousClock.now
         let up = Up(place, executable: try script(body))
         let error = try await #require(throws: TestnetError.self) { try await up.run(wishes) { _ in } }
-        #expect(error.description.hasPrefix("cn2 stopped by itself"))
+        #expect(error.description.hasPrefix("cn2 exited unexpectedly"))
         #expect(error.description.contains("| no space left"))
         #expect(ContinuousClock.now - start < Readiness.deadline / 2)
         #expect(try LocalNetwork(place).runningNodes.isEmpty)
@@ -162,7 +162,8 @@ struct `A node's process` {
         wishes.basePort = port
         let up = Up(place, executable: try script("echo waiting; exec sleep 60"), deadline: .seconds(2))
         let error = try await #require(throws: TestnetError.self) { try await up.run(wishes) { _ in } }
-        #expect(error.description.hasPrefix("cn1 did not reach an answer at http://127.0.0.1:\(port) (cannot reach"))
+        #expect(
+            error.description.hasPrefix("cn1 did not reach a ready state at http://127.0.0.1:\(port) (cannot reach"))
         #expect(error.description.contains(" within 2s"))
         #expect(error.description.contains("| waiting"))
         #expect(try LocalNetwork(place).runningNodes.isEmpty)

@@ -9,7 +9,7 @@ struct `The progress of a node` {
         ("0x7", "null", "cn1 has block 7"),
         (
             "0x2", #"{"reason":"sealed block 3 breaks stateRoot"}"#,
-            "cn1 stays at block 2 (sealed block 3 breaks stateRoot) and has seen block 5"
+            "cn1 is still at block 2 (sealed block 3 breaks stateRoot) and has seen block 5"
         ),
     ])
     func `is what it has, not what was awaited`(head: String, stopped: String, words: String) async throws {

@@ -146,6 +146,6 @@ struct `A network's ports` {
         let highest = outgoing.lowerBound - 2_000 - 6
         #expect(Ports(base: highest).warning(nodes: 6) == nil)
         let warning = try #require(Ports(base: highest + 1).warning(nodes: 6))
-        #expect(warning.contains("\(outgoing.lowerBound)") && warning.contains("--base-port up to \(highest)"))
+        #expect(warning.contains("\(outgoing.lowerBound)") && warning.contains("--base-port of at most \(highest)"))
     }
 }

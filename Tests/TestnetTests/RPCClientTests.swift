@@ -52,7 +52,7 @@ struct `The RPC client` {
     }
 
     @Test(arguments: [
-        ("", "something else than JSON-RPC"), ("<html>", "something else than JSON-RPC"),
+        ("", "invalid JSON-RPC response"), ("<html>", "invalid JSON-RPC response"),
         ("{}", "neither result nor error"),
         (#"{"id":1,"error":{"code":-32000,"message":"no"}}"#, "no (code -32000)"),
     ])

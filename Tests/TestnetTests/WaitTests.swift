@@ -90,7 +90,7 @@ struct `Waiting for nodes` {
         statuses[3].silentThrough = 9
         let plight = Plight(statuses, quorum: 3)
         #expect(plight.isSilent && plight.silent == ["cn2", "cn4"])
-        #expect(plight.lines[1].hasPrefix("cn2, cn4: does not vote up to block 9"))
+        #expect(plight.lines[1].hasPrefix("cn2, cn4: not voting up to block 9"))
         #expect(try #require(plight.lines.last).contains("Keep all nodes running"))
     }
 
@@ -103,8 +103,8 @@ struct `Waiting for nodes` {
         ]
         #expect(
             Plight(statuses, quorum: 3).lines == [
-                "cn1: not running", "cn2: no answer yet", "cn3: halted: the disk is full",
-                "cn4: has block 7, round 2 of the next: 2 of 3 prepares",
+                "cn1: not running", "cn2: not responding yet", "cn3: halted: the disk is full",
+                "cn4: has block 7, round 2 of the next block: 2 of 3 prepares",
             ])
     }
 }

@@ -60,7 +60,7 @@ struct `The live view` {
         let lines = Self.frame(flags: 2).lines(columns: 120, rows: 40)
         let line = try #require(lines.last)
         #expect(line.hasPrefix("\u{1B}[1;31m") && line.hasSuffix("\u{1B}[0m"))
-        #expect(line.contains("Validator cn1 proposed block 11, but it is wrong (noticed by rn1)"))
+        #expect(line.contains("Validator cn1 proposed block 11, but it is wrong (detected by rn1)"))
         #expect(lines.dropLast().last?.contains("faults: 1") == true)
     }
 

@@ -135,9 +135,9 @@ public enum RPCAddressError: Error, Hashable, Sendable, CustomStringConvertible 
 
     public var description: String {
         switch self {
-        case .badCharacter: "a URL has no spaces and only ASCII characters"
+        case .badCharacter: "a URL must contain only ASCII characters and no spaces"
         case .unknownScheme: "the URL must begin with http:// or https://"
-        case .badHost: "expected a URL such as http://host:8545/path; its host or port is none"
+        case .badHost: "invalid host or port; expected a URL such as http://host:8545/path"
         case .badHeader: "expected a header such as 'Authorization: Bearer TOKEN'"
         }
     }

@@ -122,7 +122,8 @@ public final class RPCClient: Sendable {
         guard complete.count == calls.count else {
             // Too large a batch gets one error, with the id of its first call or with none.
             if let refusal, answers.count == 1 { throw .refused(refusal) }
-            throw .malformed(endpoint, reason: "expected \(calls.count) answers, found \(complete.count)")
+            throw .malformed(
+                endpoint, reason: "expected \(calls.count.counted("response")), found \(complete.count.grouped)")
         }
         return complete
     }
@@ -131,7 +132,7 @@ public final class RPCClient: Sendable {
     public func height() async throws(RPCClientError) -> Height {
         let answer = try await call("eth_blockNumber")
         guard let height = answer.unsigned else {
-            throw .malformed(endpoint, reason: "eth_blockNumber gave \(answer.summary)")
+            throw .malformed(endpoint, reason: "eth_blockNumber returned \(answer.summary)")
         }
         return height
     }
@@ -168,7 +169,7 @@ public final class RPCClient: Sendable {
     public func hindrances() async throws(RPCClientError) -> [String] {
         let answer = try await exchange(ServerQuestion(body: [], report: "/ready"))
         guard let reasons = try document(try content(of: answer))["reasons"]?.array else {
-            throw .malformed(endpoint, reason: "expected reasons")
+            throw .malformed(endpoint, reason: "the field \"reasons\" is missing")
         }
         return reasons.compactMap(\.string)
     }
@@ -217,7 +218,7 @@ public final class RPCClient: Sendable {
         do {
             return try await promise.futureResult.get()
         } catch {
-            throw (error as? RPCClientError) ?? .unreachable(endpoint, reason: "\(error)")
+            throw (error as? RPCClientError) ?? .unreachable(endpoint, reason: error.readableDescription)
         }
     }
 }

@@ -20,14 +20,15 @@ public enum RPCClientError: Error, Sendable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .unreachable(let endpoint, let reason): "cannot reach \(endpoint): \(reason)"
-        case .timedOut(let endpoint, let after): "no answer from \(endpoint) within \(after.text)"
+        case .timedOut(let endpoint, let after): "no response from \(endpoint) within \(after.text)"
         case .closed(let endpoint): "\(endpoint) closed the connection"
         case .busy(let endpoint, let code, nil): "\(endpoint) is busy: HTTP status \(code)"
         case .busy(let endpoint, let code, let pause?):
-            "\(endpoint) is busy: HTTP status \(code), ask again in \(pause.text)"
-        case .httpStatus(let endpoint, let code): "\(endpoint) answered with HTTP status \(code)"
-        case .answerTooLarge(let endpoint, let limit): "the answer of \(endpoint) exceeds \(limit) bytes"
-        case .malformed(let endpoint, let reason): "\(endpoint) answered with something else than JSON-RPC: \(reason)"
+            "\(endpoint) is busy: HTTP status \(code), retry after \(pause.text)"
+        case .httpStatus(let endpoint, let code): "\(endpoint) returned HTTP status \(code)"
+        case .answerTooLarge(let endpoint, let limit):
+            "the response from \(endpoint) exceeds the limit of \(limit.counted("byte"))"
+        case .malformed(let endpoint, let reason): "\(endpoint) returned an invalid JSON-RPC response: \(reason)"
         case .refused(let refusal): refusal.description
         }
     }

@@ -18,15 +18,15 @@ extension ChainCondition {
 
         let hindrances = words.hindrances
         guard statuses.contains(where: { $0.state != .stopped }) else {
-            (cause, text) = (.down, "No node is running: \(words.command("up")) starts them all, on the same chain.")
+            (cause, text) = (.down, "No node is running. Run \(words.command("up")) to resume the chain.")
             return
         }
-        let place = leader?.height.map { "block \($0)" } ?? "no block that anybody can show"
+        let place = leader?.height.map { "block \($0)" } ?? "an unknown block"
         guard !goesOn else {
             cause = words.cause
             let moment = age.map { $0 < 2 ? ", just now" : ", \(Self.text(ofAge: $0)) ago" } ?? ""
-            let next = awaited.map { " The next one waits for \($0)." } ?? ""
-            let progress = "The chain goes on: \(place)\(moment).\(next)"
+            let next = awaited.map { " The next block is waiting for \($0)." } ?? ""
+            let progress = "The chain is live: \(place)\(moment).\(next)"
             // That blocks come is no good news where they build on what is false.
             let isFalse = cause == .fault
             text = (isFalse ? hindrances + [progress] : [progress] + hindrances).joined(separator: " ")
@@ -34,11 +34,11 @@ extension ChainCondition {
         }
         let since =
             (leader?.headSince).map { " since \(System.clockTime($0)) (\(Self.text(ofAge: age ?? 0)))" } ?? ""
-        let standing = "The chain stands still at \(place)\(since)"
+        let standing = "The chain has stalled at \(place)\(since)"
         guard !assembly.canAgree else {
             cause = words.cause ?? .unknown
             let round =
-                words.round ?? "enough validators are there, and \(words.command("logs")) may say what they wait for"
+                words.round ?? "enough validators are running; check \(words.command("logs")) for the cause"
             text = (["\(standing): \(round)."] + hindrances).joined(separator: " ")
             return
         }
@@ -55,7 +55,7 @@ extension ChainCondition {
         case ..<120: "\(seconds) s"
         case ..<7_200: "\(seconds / 60) min"
         case ..<172_800: "\(seconds / 3_600) h"
-        default: "\(seconds / 86_400) days"
+        default: "\((seconds / 86_400).grouped) days"
         }
     }
 }
@@ -119,18 +119,18 @@ struct ConditionWords {
         case .stopped:
             return "Stopped: \(who) (\(names.count == 1 ? commands("start") : "\(command("up")) starts them"))."
         case .paused: return "Paused: \(who) (\(commands("resume")))."
-        case .silent: return "Without an answer: \(who) (\(commands("logs")) may say why)."
+        case .silent: return "Not responding: \(who) (check \(commands("logs")))."
         case .halted(let why):
             let reason = WatchFrame.cut(why, 300) + (why.hasSuffix(".") ? "" : ".")
             // What a node waits for needs no restart, and it says so itself.
-            let remedy = why.hasPrefix("waiting: ") ? "" : " Mend that, then \(commands("restart"))."
+            let remedy = why.hasPrefix(NodeStatus.waitingPrefix) ? "" : " Fix that, then run \(commands("restart"))."
             return "Halted: \(who): \(reason)\(remedy)"
         case .distrusts(let height, let reason):
-            let verb = names.count == 1 ? "trusts" : "trust"
-            return "\(names.enumeration) \(verb) nothing above block \(height): \(WatchFrame.cut(reason, 200))."
+            return "\(names.enumeration) halted after block \(height): \(WatchFrame.cut(reason, 200))."
         case .votesLost:
-            return "Not voting until every other validator has told what it remembers, for want of a record of earlier "
-                + "votes: \(who)."
+            return
+                "Not voting: \(who). The vote log was lost, so voting resumes after every other validator has reported "
+                + "the votes that it has seen."
         case .cutOff: return cutOffSentence(names, who)
         }
     }
@@ -140,28 +140,27 @@ struct ConditionWords {
         let banners = statuses.filter { status in addresses.contains { status.banned.contains($0) } }.map(\.node.name)
         guard banners.isEmpty else {
             return
-                "Shut out for a minute: \(who), which sent what no honest node sends (\(command("logs \(banners[0])")) "
-                + "says what)."
+                "Banned for a minute for a protocol violation: \(who) (see \(command("logs \(banners[0])")))."
         }
         return "Cut off from \((assembly.sides.first ?? []).enumeration): \(who) (\(remedy))."
     }
 
     private var remedy: String {
-        surroundings.isParted ? "\(command("heal")) mends the links" : "they try to connect again by themselves"
+        surroundings.isParted ? "\(command("heal")) restores the links" : "the nodes retry automatically"
     }
 
     /// Why no block can be made.
     var want: String {
-        guard let votes = assembly.quorum else { return "no node answers" }
+        guard let votes = assembly.quorum else { return "no node responds" }
         let count = assembly.committeeCount
-        let all = votes == 1 ? "the vote of the one validator" : "the votes of all \(votes) validators"
-        let need = votes == count ? all : "\(votes) votes of \(count)"
+        let all = votes == 1 ? "the vote of the only validator" : "the votes of all \(votes) validators"
+        let need = votes == count ? all : "\(votes) of \(count.counted("vote"))"
         guard assembly.sides.count > 1 else {
             let able = assembly.sides.first?.count ?? 0
-            return "a block takes \(need), and \(able == 0 ? "none" : "only \(able)") can vote"
+            return "a block needs \(need), and \(able == 0 ? "none" : "only \(able)") can vote"
         }
         let sides = assembly.sides.map(\.enumeration).joined(separator: " | ")
-        return "a block takes \(need), and those who can vote are cut off from each other: \(sides); \(remedy)"
+        return "a block needs \(need), and the validators that can vote are partitioned: \(sides); \(remedy)"
     }
 
     /// What the validators are at, where enough of them are there.
@@ -169,8 +168,11 @@ struct ConditionWords {
         let deciding = statuses.compactMap(\.deciding).max { ($0.height, $0.round) < ($1.height, $1.round) }
         guard let deciding, let verdict = deciding.verdict else { return nil }
         let text = WatchFrame.cut(statuses.map(\.node).naming(verdict), 200)
-        return "in round \(deciding.round) of block \(deciding.height) \(text)"
+        return "in round \(deciding.round) of block \(deciding.height), \(text)"
     }
+
+    /// The state of a validator that was removed from the council.
+    static let notInCouncil = "not in council"
 
     /// A word or two for each node whose process shows too little.
     var states: [String: String] {
@@ -180,7 +182,7 @@ struct ConditionWords {
             switch assembly.hindrances[name] {
             case .cutOff: states[name] = "cut off"
             case .votesLost: states[name] = "not voting"
-            case nil where status.node.role == .council && status.hasSeat == false: states[name] = "no seat"
+            case nil where status.node.role == .council && status.hasSeat == false: states[name] = Self.notInCouncil
             case nil where !assembly.canAgree && status.node.role == .council: states[name] = "no quorum"
             default: break
             }

@@ -202,7 +202,7 @@ public struct FaultLab: Sendable {
                 watchmen.watching.append(ranger.name)
                 continue
             }
-            watchmen.standing.append((ranger.name, stopped["reason"]?.text ?? "the chain is at fault"))
+            watchmen.standing.append((ranger.name, stopped["reason"]?.text ?? "the chain is invalid"))
             watchmen.isForked = watchmen.isForked || stopped["cause"]?.text == "fork"
         }
         return watchmen
@@ -274,7 +274,7 @@ public struct FaultLab: Sendable {
         if let best = answers.first(where: { $0["divergence"]?.isNull == false }) ?? answers.first {
             return (match, best)
         }
-        throw .operation("fault \(match)", reason: "nobody can explain it")
+        throw .operation("cannot explain fault \(match)", reason: "no node returned an explanation")
     }
 
     /// What shows the fault whose id begins with `id` to whoever knows the genesis: a file for `verify-fault`.
@@ -287,7 +287,7 @@ public struct FaultLab: Sendable {
             }
             if let evidence = fault.evidence { return (match, evidence) }
         }
-        throw .operation("fault \(match)", reason: "no ranger gave the bytes of its proof")
+        throw .operation("cannot save fault \(match)", reason: "no ranger returned its proof")
     }
 
     /// The one id that begins so.
@@ -297,13 +297,15 @@ public struct FaultLab: Sendable {
         guard matches.count == 1, let match = matches.first, !wanted.isEmpty else {
             guard !flags.isEmpty else {
                 throw .operation(
-                    "no fault \(id)", reason: "none is known to \(observers.map(\.name).joined(separator: ", "))")
+                    "unknown fault \(id)", reason: "none is known to \(observers.map(\.name).joined(separator: ", "))")
             }
             // So much of each as tells it from the others.
             let known = (matches.isEmpty ? Set(flags.map(\.id)) : matches).sorted().map { $0.prefix(wanted.count + 10) }
             throw .operation(
-                matches.isEmpty ? "no fault \(id)" : "more than one fault begins with \(id)",
-                reason: "there \(known.count == 1 ? "is" : "are") \(known.joined(separator: ", "))")
+                matches.isEmpty ? "unknown fault \(id)" : "more than one fault begins with \(id)",
+                reason:
+                    "the \(matches.isEmpty ? "known" : "matching") \(known.count == 1 ? "fault is" : "faults are") "
+                    + known.joined(separator: ", "))
         }
         return match
     }

@@ -17,8 +17,8 @@ extension FaultLab {
         let rangers = nodes.filter { $0.role == .ranger }
         guard !rangers.isEmpty else {
             throw .operation(
-                "cannot tell whether there are faults",
-                reason: "no ranger runs that looks for them; \(network.command("status")) says what to do")
+                "cannot check for faults",
+                reason: "no ranger is running; see \(network.command("status"))")
         }
         let heads = try await call("eth_blockNumber", on: nodes)
         let head = heads.compactMap(\.unsigned).max() ?? 0
@@ -26,9 +26,10 @@ extension FaultLab {
         while let (ranger, checked) = try await laggard(among: rangers, below: head) {
             guard ContinuousClock.now - begin < Self.surveyDeadline, !Task.isCancelled else {
                 throw .operation(
-                    "cannot tell whether there are faults",
-                    reason: "\(ranger) has checked the chain up to block \(checked), and it has \(head); "
-                        + "\(network.command("status")) may say why")
+                    "cannot check for faults",
+                    reason:
+                        "\(ranger) has validated only up to block \(checked), but the head is block \(head); see "
+                        + network.command("status"))
             }
             await pause(Self.surveyInterval)
         }

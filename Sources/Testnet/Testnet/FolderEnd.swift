@@ -49,7 +49,7 @@ extension NetworkFolder {
             try await NodeProcess.stop(stray.identity, name: stray.name)
         }
         let names = strays.map(\.text).joined(separator: ", ")
-        report("ended \(names), still running although \(path) had been deleted or changed")
+        report("stopped \(names), left running after \(path) was deleted or changed")
         return true
     }
 }

@@ -9,7 +9,8 @@ extension LocalNetwork {
     /// - Returns: What it has then.
     public func fund(_ address: Address, with amount: UInt256) async throws(TestnetError) -> UInt256 {
         guard let node = record.nodes.first(where: { isRunning($0) }) else {
-            throw .operation("cannot fund \(address)", reason: "no node runs; start the network: \(command("up"))")
+            throw .operation(
+                "cannot fund \(address)", reason: "no node is running; start the network with \(command("up"))")
         }
         let client = client(node, timeout: .seconds(30))
         defer { client.close() }
@@ -33,8 +34,8 @@ extension LoadAccounts {
     fileprivate func transfer(_ amount: UInt256, to address: Address) async throws(TestnetError) {
         for hash in try await fund([(address, amount)]) {
             try await network.wait(
-                within: Self.deadline, orSay: "\(hash.text ?? "the transfer") waits for a block",
-                "none came within \(Self.deadline.text): see \(network.command("status"))"
+                within: Self.deadline, orSay: "\(hash.text ?? "the transfer") is still pending",
+                "it was not included within \(Self.deadline.text); see \(network.command("status"))"
             ) { () async throws(TestnetError) in
                 try await !results([RPCRequest("eth_getTransactionReceipt", hash)])[0].isNull
             }

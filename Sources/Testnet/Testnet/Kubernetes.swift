@@ -58,7 +58,9 @@ public struct Kubernetes: Sendable {
         guard bytes.count < Self.configMapBytesMax else {
             throw .operation(
                 "cannot write the network for Kubernetes",
-                reason: "its genesis takes \(bytes.count) bytes, and a ConfigMap holds \(Self.configMapBytesMax)")
+                reason:
+                    "its genesis is \(bytes.count.counted("byte")), but a ConfigMap is limited to "
+                    + Self.configMapBytesMax.grouped)
         }
         return object(
             "ConfigMap", Self.genesisName, ["data": ["genesis.json": .string(String(decoding: bytes, as: UTF8.self))]])

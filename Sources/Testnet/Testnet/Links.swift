@@ -63,7 +63,7 @@ public struct Links: Sendable {
         for name in sides.flatMap(\.self) { _ = try network.record.node(name) }
         let named = sides.flatMap(\.self)
         guard Set(named).count == named.count else {
-            throw .operation("cannot part the network so", reason: "a node stands on two sides")
+            throw .operation("invalid partition", reason: "a node is listed more than once")
         }
         var cut: [Edge] = []
         for (index, side) in sides.enumerated() {

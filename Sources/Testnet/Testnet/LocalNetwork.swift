@@ -45,9 +45,8 @@ public struct LocalNetwork: Sendable {
         throw .operation(
             "cannot \(doing)",
             reason:
-                "the nodes of this network have hosts of their own, where each is started with "
-                + "`\(Invocation.alone("run --config …"))`: "
-                + "by docker compose, Kubernetes or you")
+                "the nodes of this network run on separate hosts; start them with Docker Compose, Kubernetes or "
+                + "`\(Invocation.alone("run --config …"))`")
     }
 
     public func client(_ node: NodeRecord, timeout: Duration = .seconds(5)) -> RPCClient {
@@ -108,7 +107,8 @@ public struct LocalNetwork: Sendable {
         let data = System.absolute(settings.dataDirectory)
         for other in [settings.keyPath, settings.genesisPath, folder.configPath(of: node.name)]
         where System.absolute(other).hasPrefix("\(data)/") {
-            throw .operation("cannot delete the data of \(node.name)", reason: "\(other) lies among it, in \(data)")
+            throw .operation(
+                "cannot delete the data of \(node.name)", reason: "the data directory \(data) also contains \(other)")
         }
         return data
     }

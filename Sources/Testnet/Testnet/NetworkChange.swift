@@ -32,7 +32,7 @@ extension LocalNetwork {
     private func adopting(_ genesis: Genesis, _ report: (String) -> Void) throws(TestnetError) -> LocalNetwork {
         guard genesis.hash != record.genesisHash else { return self }
         try refuseWhileRunning(
-            "\(folder.genesisPath) was edited: it now begins the chain \(genesis.hash.hex), and the nodes run "
+            "\(folder.genesisPath) was edited: its genesis hash is now \(genesis.hash.hex), but the running nodes use "
                 + "\(record.genesisHash.hex)")
         report("\(folder.genesisPath) was edited: block 0 is now \(genesis.hash.hex)")
         var record = record
@@ -98,7 +98,8 @@ extension LocalNetwork {
         guard running.isEmpty else {
             throw .operation(
                 what,
-                reason: "\(running.joined(separator: ", ")) running: run "
+                reason:
+                    "\(running.joined(separator: ", ")) still running; run "
                     + "`\(Invocation.testnet("down", in: folder.path))` first")
         }
     }
@@ -149,51 +150,51 @@ struct Demand {
         // Nodes may have come and gone since the manifest was given, and the genesis may have been edited: only what is
         // new in the manifest speaks against them.
         let chain: [(key: String, isSame: Bool, words: String)] = [
-            ("council", manifest.council == record.council.count, "a council of \(record.council.count)"),
-            (
-                "rangers", manifest.rangers == record.rangers.count,
-                "\(record.rangers.count) ranger\(record.rangers.count == 1 ? "" : "s")"
-            ),
-            ("gasLimit", manifest.gasLimit == genesis.gasLimit, "a gas limit of \(genesis.gasLimit)"),
+            ("council", manifest.council == record.council.count, record.council.count.counted("validator")),
+            ("rangers", manifest.rangers == record.rangers.count, record.rangers.count.counted("ranger")),
+            ("gasLimit", manifest.gasLimit == genesis.gasLimit, "a gas limit of \(genesis.gasLimit.grouped)"),
             (
                 "baseFeePerGas", (manifest.baseFeePerGas ?? Provision.baseFeePerGas) == genesis.baseFeePerGas,
-                "a first base fee of \(genesis.baseFeePerGas) peb"
+                "an initial base fee of \(genesis.baseFeePerGas.grouped) peb"
             ),
             (
                 "blockReward", (manifest.blockReward ?? usual.blockReward) == rules.blockReward,
-                "a block reward of \(rules.blockReward) peb"
+                "a block reward of "
+                    + rules.blockReward.formattedKLAY(versus: manifest.blockReward ?? usual.blockReward).own
             ),
-            ("rewardSplit", manifest.rewardSplit == rules.rewardSplit, "another split of its rewards"),
+            ("rewardSplit", manifest.rewardSplit == rules.rewardSplit, "a different reward split"),
             (
                 "committeeSizeMax", (manifest.committeeSizeMax ?? usual.committeeSizeMax) == rules.committeeSizeMax,
-                "committees of at most \(rules.committeeSizeMax)"
+                "a maximum committee size of \(rules.committeeSizeMax.grouped)"
             ),
             (
                 "development", manifest.isForDevelopment == rules.isForDevelopment,
-                rules.isForDevelopment
-                    ? "time and state that clients can change" : "no time and state that clients can change"
+                rules.isForDevelopment ? "cheat codes enabled" : "cheat codes disabled"
             ),
             (
                 "codeBytesMax", (manifest.codeBytesMax ?? usual.codeBytesMax) == rules.codeBytesMax,
-                "contracts of at most \(rules.codeBytesMax) bytes"
+                "a contract size limit of \(rules.codeBytesMax.counted("byte"))"
             ),
             (
                 "economy", manifest.economy == rules.economy,
-                rules.economy == nil ? "no economy" : "an economy with other numbers"
+                rules.economy == nil ? "no economy" : "different economy settings"
             ),
             (
                 "children", manifest.children == rules.canHaveChildren,
-                "\(rules.canHaveChildren ? "a" : "no") place for chains below it"
+                "child chains \(rules.canHaveChildren ? "enabled" : "disabled")"
             ),
             (
                 "klaytnTransactions", manifest.klaytnTransactions == rules.hasKlaytnTransactions,
-                rules.hasKlaytnTransactions ? "Klaytn's transactions" : "Ethereum's transactions alone"
+                "Klaytn transaction types \(rules.hasKlaytnTransactions ? "enabled" : "disabled")"
             ),
             ("court", manifest.court == rules.hasCourt, rules.hasCourt ? "a court" : "no court"),
-            ("mnemonic", isMnemonic(of: record), "the accounts of another mnemonic"),
-            ("accounts", manifest.accounts == record.accounts.count, "\(record.accounts.count) development accounts"),
-            ("accountBalance", hasBalances(of: record), "other balances in its development accounts"),
-            ("alloc", hasAllocation(of: record, genesis), "other accounts in its first block than alloc names"),
+            ("mnemonic", isMnemonic(of: record), "accounts from a different mnemonic"),
+            (
+                "accounts", manifest.accounts == record.accounts.count,
+                record.accounts.count.counted("development account")
+            ),
+            ("accountBalance", hasBalances(of: record), "different balances in its development accounts"),
+            ("alloc", hasAllocation(of: record, genesis), "genesis accounts that differ from alloc"),
         ]
         return chain.first { newKeys.contains($0.key) && !$0.isSame }?.words
     }

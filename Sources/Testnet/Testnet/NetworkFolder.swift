@@ -68,7 +68,7 @@ public struct NetworkFolder: Hashable, Sendable {
         try System.makeDirectories(path)
         guard System.exists(path) else {
             let target = System.target(ofLink: path) ?? "nowhere"
-            throw .operation("cannot use \(path)", reason: "it is a link to \(target), where there is no folder")
+            throw .operation("cannot use \(path)", reason: "it is a symbolic link to \(target), which does not exist")
         }
     }
 

@@ -7,7 +7,9 @@ extension LocalNetwork {
     public func command(_ arguments: String) -> String { "`\(Invocation.testnet(arguments, in: folder.path))`" }
 
     /// What to say to whoever asks something of a network without a single process.
-    public var isDown: TestnetError { .operation("the network is not running", reason: "\(command("up")) starts it") }
+    public var isDown: TestnetError {
+        .operation("the network is not running", reason: "start it with \(command("up"))")
+    }
 
     /// Asks again and again, until something is there.
     ///
@@ -44,7 +46,7 @@ extension LocalNetwork {
                 let followed = (try? await client.followedHeight()) ?? head
                 let seen = followed > head ? " and has seen block \(followed)" : ""
                 let reason = stopped?["reason"]?.text.map { " (\(WatchFrame.cut($0, 100)))" } ?? ""
-                return "\(node.name) stays at block \(head)\(reason)\(seen)"
+                return "\(node.name) is still at block \(head)\(reason)\(seen)"
             }
             await pause(.milliseconds(20))
         }

@@ -47,6 +47,8 @@ public struct NodeStatus: Sendable {
     public var stopped: Stop?
     /// Why the node itself can go on no more, such as a disk that fails.
     public var halted: String?
+    /// `halted` starts with this if the node will resume without a restart.
+    public static let waitingPrefix = "waiting: "
     /// A validator that has lost the record of its votes signs none up to this height; nil for all others.
     public var silentThrough: Height?
     /// Node keys that it has seen at two addresses: their own addresses in the council or among rangers.
@@ -77,6 +79,12 @@ public struct NodeStatus: Sendable {
         if let stopped { return "stopped at \(stopped.lastGoodHeight)" }
         if halted != nil { return "halted" }
         return condition.states[node.name] ?? state.rawValue
+    }
+
+    /// The value of "condition" in `status --json`. Scripts compare it, so it keeps its released spelling.
+    private func conditionValue(in condition: ChainCondition) -> String {
+        let text = stateText(in: condition)
+        return text == ConditionWords.notInCouncil ? "no seat" : text
     }
 
     /// A council node's view of the round in which it is.
@@ -111,7 +119,7 @@ public struct NodeStatus: Sendable {
             "stoppedAt": number(stopped?.lastGoodHeight), "stopReason": text(stopped?.reason),
             "stopFault": text(stopped?.fault), "halted": text(halted),
             "keyClashes": .array(keyClashes.map { .string($0) }),
-            "condition": .string(stateText(in: condition)), "headTime": number(headTime),
+            "condition": .string(conditionValue(in: condition)), "headTime": number(headTime),
             "links": links.map { .array($0.map { .string(condition.names[$0] ?? $0.checksummed) }) } ?? .null,
             "silentThrough": number(silentThrough), "hasSeat": hasSeat.map { .bool($0) } ?? .null,
             "chain": condition.json,
@@ -235,7 +243,7 @@ extension NodeStatus {
     static func awaited(_ answer: JSONTree) -> String? {
         switch answer["clock"]?["blocks"]?.text {
         case "onDemand": "a transaction"
-        case "byHand": "an order, such as evm_mine"
+        case "byHand": "a mining call such as evm_mine"
         default: nil
         }
     }

@@ -29,8 +29,8 @@ struct Plight: Equatable {
         var lines = groups.map { "\($0.names.joined(separator: ", ")): \(WatchFrame.cut($0.words, 400))" }
         if isSilent {
             lines.append(
-                "a block takes \(quorum) votes of \(council.count), and \(silent.joined(separator: ", ")) may not vote "
-                    + "yet. Keep all nodes running: they recover by themselves")
+                "a block needs \(quorum) of \(council.count.counted("vote")), and \(silent.joined(separator: ", ")) "
+                    + "cannot vote yet. Keep all nodes running: they recover automatically")
         }
         self.lines = lines
     }
@@ -52,7 +52,7 @@ struct Plight: Equatable {
                 guard !Task.isCancelled else { return }
                 let plight = await Plight(of: network)
                 guard plight != told, !Task.isCancelled else { continue }
-                report("still waiting; the nodes say:")
+                report("still waiting; node status:")
                 for line in plight.lines { report("  \(line)") }
                 told = plight
             }
@@ -87,14 +87,14 @@ extension NodeStatus {
     fileprivate var plight: String {
         if state == .stopped { return "not running" }
         if state == .paused { return "paused" }
-        if trouble != nil { return "no answer yet" }
+        if trouble != nil { return "not responding yet" }
         if let stopped { return "\(stateText). \(stopped.advice)" }
         if halted != nil { return stateText }
         if let silentThrough {
-            return "does not vote up to block \(silentThrough): it has lost the record of its votes"
+            return "not voting up to block \(silentThrough), because its vote log was lost"
         }
         let head = height.map { "has block \($0)" } ?? "has no block"
         guard let deciding else { return head }
-        return "\(head), round \(deciding.round) of the next\(deciding.verdict.map { ": \($0)" } ?? "")"
+        return "\(head), round \(deciding.round) of the next block\(deciding.verdict.map { ": \($0)" } ?? "")"
     }
 }

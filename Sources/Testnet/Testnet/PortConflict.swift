@@ -158,7 +158,7 @@ struct PortClaim: Equatable {
             var conflict = PortConflict(claim.endpoint)
             while let patience = conflict?.patience, ContinuousClock.now < start + patience, !Task.isCancelled {
                 if conflict == .closing, !isReported {
-                    report("waiting for port \(claim.endpoint.port): a connection there has just ended")
+                    report("waiting for port \(claim.endpoint.port), which a recently closed connection still occupies")
                     isReported = true
                 }
                 await pause(.milliseconds(250))
@@ -176,20 +176,23 @@ struct PortClaim: Equatable {
         let (what, holder): (String, PortHolder?)
         switch conflict {
         case .refused(let reason):
-            return "\(node) cannot listen at \(endpoint): \(reason)"
+            return "\(node) cannot listen on \(endpoint): \(reason)"
         case .closing:
-            return "\(node) cannot listen at \(endpoint): a closed connection still has the port. Try again in a minute"
+            return
+                "\(node) cannot listen on \(endpoint): a recently closed connection still occupies the port. Try "
+                + "again in a minute"
         case .taken(let by):
-            (what, holder) = ("\(node) cannot listen at \(endpoint): \(PortHolder.text(by)) has that port", by)
+            (what, holder) = ("\(node) cannot listen on \(endpoint): the port is in use by \(PortHolder.text(by))", by)
         case .shadowed(let by):
             let other = Endpoint(host: "::1", port: endpoint.port)
             what =
-                "\(PortHolder.text(by)) listens at \(other), and programs that look for \"localhost\" may reach it "
-                + "instead of \(node) at \(endpoint)"
+                "\(PortHolder.text(by)) is listening on \(other), so clients that connect to \"localhost\" may reach "
+                + "it instead of \(node) at \(endpoint)"
             holder = by
         }
-        let end = holder?.node.map { "end that network: \(Invocation.testnet("down", in: $0.directory))" }
-        let advice = [canMove ? "use another --base-port" : nil, end ?? "stop what listens there"].compactMap(\.self)
+        let end = holder?.node.map { "stop that network: \(Invocation.testnet("down", in: $0.directory))" }
+        let advice = [canMove ? "use another --base-port" : nil, end ?? "stop the program that uses the port"]
+            .compactMap(\.self)
         let text = advice.joined(separator: ", or ")
         return "\(what). \(text.prefix(1).uppercased())\(text.dropFirst())"
     }

@@ -34,10 +34,11 @@ struct Ports {
         let ranges = [0, Self.webSocketOffset, Self.listenOffset].map { base + $0...base + $0 + max(nodes, 1) - 1 }
         guard let shared = ranges.first(where: { $0.overlaps(outgoing) }) else { return nil }
         let highest = outgoing.lowerBound - Self.listenOffset - nodes
-        let advice = highest >= 1_024 ? "; with a --base-port up to \(highest) that cannot happen" : ""
-        return "note: ports \(shared.lowerBound) to \(shared.upperBound) are among those that the system gives to "
-            + "outgoing connections (\(outgoing.lowerBound) to \(outgoing.upperBound)), so that any program may "
-            + "have one by chance\(advice)"
+        let advice = highest >= 1_024 ? "; to avoid this, use a --base-port of at most \(highest)" : ""
+        return
+            "note: ports \(shared.lowerBound) to \(shared.upperBound) overlap the ephemeral port range "
+            + "(\(outgoing.lowerBound) to \(outgoing.upperBound)), so an outgoing connection of any program may "
+            + "occupy one\(advice)"
     }
 }
 
@@ -63,6 +64,6 @@ extension Ports {
             let ports = Ports(base: first + (offset + turn) % count * step)
             if ports.areFree(nodes: nodes), System.claim(port: ports.base) { return ports.base }
         }
-        throw .operation("cannot start a network", reason: "no \(3 * nodes) free ports")
+        throw .operation("cannot start a network", reason: "cannot find \((3 * nodes).counted("free port"))")
     }
 }

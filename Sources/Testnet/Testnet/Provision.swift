@@ -1,4 +1,5 @@
 internal import Chain
+internal import Client
 public import Configuration
 internal import Crypto
 internal import Primitives
@@ -206,7 +207,7 @@ public struct Provision: Sendable {
                 gasLimit: manifest.gasLimit, baseFeePerGas: manifest.baseFeePerGas ?? Self.baseFeePerGas,
                 accounts: funded + challengers)
         } catch {
-            throw .operation("the manifest describes no chain", reason: "\(error)")
+            throw .operation("cannot create a genesis from the manifest", reason: error.readableDescription)
         }
     }
 

@@ -51,7 +51,7 @@ public struct Readiness: Sendable {
             guard !patience.isOver(sign, at: clock.now) else {
                 let awaited =
                     head.map { "block \(height) (it is at \($0))" }
-                    ?? "an answer at \(node.url)" + (lastError.map { " (\($0))" } ?? "")
+                    ?? "a ready state at \(node.url)" + (lastError.map { " (\($0))" } ?? "")
                 throw .late(node: node.name, awaited: awaited, after: deadline, log: network.process(node).log)
             }
             await pause(Self.interval)
@@ -63,7 +63,7 @@ public struct Readiness: Sendable {
         let genesis = try await client.call("eth_getBlockByNumber", "0x0", false)
         guard let hash = genesis["hash"]?.text else { throw .malformed(node.rpc, reason: "block 0 has no hash") }
         guard hash == network.record.genesisHash.hex else {
-            throw .malformed(node.rpc, reason: "its chain begins with \(hash)")
+            throw .malformed(node.rpc, reason: "it runs a different chain, with genesis hash \(hash)")
         }
     }
 }
@@ -84,7 +84,7 @@ extension RPCClient {
     func followedHeight() async throws(RPCClientError) -> Height {
         let answer = try await call("ranger_status")
         guard let height = answer["followedHeight"]?.unsigned else {
-            throw .malformed(endpoint, reason: "ranger_status gave \(answer.summary)")
+            throw .malformed(endpoint, reason: "ranger_status returned \(answer.summary)")
         }
         return height
     }

@@ -10,8 +10,8 @@ extension Reports {
         let caution =
             isUnguarded
             ? [
-                "No ranger runs: this is what validators know. They prove wrong votes, not wrong blocks; "
-                    + "\(network.command("logs")) has what they refuse."
+                "No ranger is running, so this list comes from the validators. They prove invalid votes but not "
+                    + "invalid blocks; \(network.command("logs")) shows the blocks that they reject."
             ] : []
         guard !flags.isEmpty else {
             return ["No fault is known to \(observers.map(\.name).enumeration)."] + caution
@@ -26,7 +26,7 @@ extension Reports {
         let hints = flags.gravest.map { gravest in
             let isAlone = flags.allSatisfy { $0.id == gravest.id }
             let command = network.command("faults show \(gravest.id.prefix(10))")
-            return ["", "\(command) explains \(isAlone ? "it" : "the gravest of them")."]
+            return ["", "\(command) explains \(isAlone ? "it" : "the most severe one")."]
         }
         return table.lines + (hints ?? []) + caution
     }
@@ -57,11 +57,11 @@ extension Reports {
 
     /// What the levels of faults mean, one line each.
     public static let levels = [
-        "S  signed by enough validators to seal the block; honest ones and rangers stop below it",
-        "P  only proposed: honest validators refuse the block, and the chain goes on",
-        "F  a fork: two blocks are sealed at one height",
-        "G  sent to rangers without enough signatures",
-        "C  not in a block, but in what a node says or does not say",
+        "S  sealed: a quorum signs the block; honest nodes halt before it",
+        "P  proposal: honest validators reject the block; the chain stays live",
+        "F  fork: two blocks are sealed at the same height",
+        "G  gossip: the block is sent to rangers without enough seals",
+        "C  conduct: the fault is in a node's messages or silence, not in a block",
     ]
 }
 

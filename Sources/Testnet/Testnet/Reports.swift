@@ -23,7 +23,7 @@ public enum Reports {
         for (index, account) in network.record.accounts.enumerated() {
             table.add("\(index)", account.address.checksummed, account.secret.hex)
         }
-        let wealth = first.balance.isZero ? "Accounts with what was sent here" : "\(first.balance.inKLAY) each"
+        let wealth = first.balance.isZero ? "Accounts (no genesis balance)" : "\(first.balance.formattedKLAY) each"
         return ["\(wealth), mnemonic \"\(network.record.mnemonic)\":"] + table.lines
     }
 
@@ -66,19 +66,20 @@ public enum Reports {
             advices.append(stopped.advice)
             let proof =
                 stopped.fault.map {
-                    " \(network.command("faults show \($0.prefix(10))")) tells what happened, and how to save the proof."
+                    " \(network.command("faults show \($0.prefix(10))")) explains the fault and how to save the proof."
                 } ?? ""
             let advice = Invocation.pastable(WatchFrame.cut(stopped.advice, 600), in: network.folder.path)
             notices.append(
                 network.parentNode == nil
-                    ? "\(advice)\(proof) In this network, \(network.command("recover")) does that."
-                    : "\(proof.dropFirst()) What comes of it is up to its parent, whom a ranger shows the proof.")
+                    ? "\(advice)\(proof) To roll back this network, run \(network.command("recover"))."
+                    : "\(proof.dropFirst()) A ranger submits the proof to the parent chain, which decides on "
+                        + "the rollback.")
         }
         for address in statuses.flatMap(\.keyClashes) {
             let name = statuses.first { $0.node.address.hex == address.lowercased() }?.node.name ?? address
             let notice =
-                "Two processes use the key of \(WatchFrame.cut(name, 60)): end one of them, or their votes will "
-                + "contradict each other."
+                "Two processes are using the key of \(WatchFrame.cut(name, 60)). Stop one of them, or they will cast "
+                + "conflicting votes."
             if !notices.contains(notice) { notices.append(notice) }
         }
         return notices

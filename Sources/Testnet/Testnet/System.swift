@@ -25,7 +25,7 @@ enum System {
     /// Makes the folder at `path` unless it is there.
     static func makeDirectory(_ path: String, mode: UInt16 = 0o755) throws(TestnetError) {
         guard unsafe mkdir(path, mode_t(mode)) != 0, errno != EEXIST else { return }
-        throw .operation("cannot make \(path)", reason: SettingsFile.reason(path))
+        throw .operation("cannot create \(path)", reason: SettingsFile.reason(path))
     }
 
     /// Makes the folder at `path` and those above it unless they are there.
@@ -49,7 +49,7 @@ enum System {
     /// The names in a folder, sorted, without "." and "..".
     static func contents(of directory: String) throws(TestnetError) -> [String] {
         guard let stream = unsafe opendir(directory) else {
-            throw .operation("cannot read the folder \(directory)", reason: systemReason())
+            throw .operation("cannot read the directory \(directory)", reason: systemReason())
         }
         defer { unsafe closedir(stream) }
         var names: [String] = []

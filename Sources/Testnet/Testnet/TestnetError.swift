@@ -43,42 +43,43 @@ public enum TestnetError: Error, Sendable, CustomStringConvertible {
         switch self {
         case .configuration(let error): error.description
         case .noNetwork(let directory):
-            "no network in \(directory): make one with `\(Invocation.testnet("up", in: directory))`, or pass --dir"
+            "no network in \(directory): create one with `\(Invocation.testnet("up", in: directory))`, or pass --dir"
         case .notOurs(let directory):
-            "\(directory) holds something else than a network, and is left alone: pass --dir with a new or empty folder"
+            "\(directory) is not a Firetower network and was not changed: pass --dir with a new or empty directory"
         case .damaged(let directory, let error):
-            "\(error). Put the file back if you have a copy; to stop its nodes and forget the network: "
+            "\(error). Restore the file from a backup, or stop the nodes and delete the network: "
                 + Invocation.testnet("reset", in: directory)
         case .lostNode(let node, let directory):
-            "\(directory)/\(node) is gone, and with it the key of \(node). Put it back if you have a copy. The other nodes "
-                + "start one by one with `\(Invocation.testnet("start NODE", in: directory))`; to begin a new chain: "
+            "\(directory)/\(node) is missing, including the private key of \(node). Restore it from a backup, or start "
+                + "the other nodes one at a time with `\(Invocation.testnet("start NODE", in: directory))`. To start "
+                + "over with a new chain: "
                 + Invocation.testnet("reset", in: directory)
         case .otherShape(let directory, let difference):
-            "the network in \(directory) has \(difference): forget it with "
-                + "`\(Invocation.testnet("reset", in: directory))` first, or use another --dir. Nodes come and go while it "
-                + "runs: see `\(Invocation.testnet("add --help"))`"
+            "the network in \(directory) has \(difference): delete it first with "
+                + "`\(Invocation.testnet("reset", in: directory))`, or use another --dir. To add nodes to a running "
+                + "network, see `\(Invocation.testnet("add --help"))`"
         case .unknownNode(let name, let known): "no node \(name): this network has \(known.joined(separator: ", "))"
         case .portTaken(let text): text
         case .onlyNode(let node, let hasOthers, let directory):
-            "no other node runs that could give \(node) the chain again, so its data stays. "
+            "\(node) cannot resync because no other node is running; its data was kept. "
                 + (hasOthers
-                    ? "Start the others first: \(Invocation.testnet("up", in: directory))"
-                    : "It is the only one; to begin a new chain: \(Invocation.testnet("reset", in: directory))")
-        case .busy(let directory): "another command is at work in \(directory): try again when it has finished"
-        case .died(let node, let log): "\(node) stopped by itself\n\(log)"
+                    ? "Start the other nodes first: \(Invocation.testnet("up", in: directory))"
+                    : "It is the only node. To start over with a new chain: "
+                        + Invocation.testnet("reset", in: directory))
+        case .busy(let directory): "another command is using \(directory): try again when it has finished"
+        case .died(let node, let log): "\(node) exited unexpectedly\n\(log)"
         case .late(let node, let awaited, let after, let log):
             "\(node) did not reach \(awaited) within \(after.text)\n\(log)"
         case .silentCouncil(let nodes, let directory):
-            "no new block yet: \(nodes.joined(separator: ", ")) may not vote, because the record of what they signed "
-                + "before is lost. All nodes were left running, and recover by themselves; see "
-                + "`\(Invocation.testnet("status", in: directory))`"
+            "no new block yet: \(nodes.joined(separator: ", ")) cannot vote after losing the vote log. All nodes are "
+                + "still running and will recover automatically; see `\(Invocation.testnet("status", in: directory))`"
         case .interrupted(let running, let directory):
             running.isEmpty
-                ? "interrupted: everything that was started is stopped again"
+                ? "interrupted: all nodes that this command started have been stopped"
                 : "interrupted: \(running.joined(separator: ", ")) still running; "
                     + "`\(Invocation.testnet("down", in: directory))` stops all nodes"
-        case .waitGivenUp: "interrupted: the network runs on, and what was asked of it may still come about"
-        case .immortal(let node, let process): "\(node): process \(process) did not end even after SIGKILL"
+        case .waitGivenUp: "interrupted: the network is still running, and the request may still take effect"
+        case .immortal(let node, let process): "\(node): process \(process) did not exit even after SIGKILL"
         case .notRunning(let node): "\(node) is not running"
         case .stillRunning(let nodes): "\(nodes.joined(separator: ", ")) still running"
         case .unanswered(let node, .refused(let refusal)): "\(node): \(refusal.message)"
@@ -97,8 +98,8 @@ extension TestnetError {
             return .unanswered(node: node.name, error)
         }
         return .operation(
-            "\(node.name) commits no faults and disturbs no links",
-            reason: "the network was made with \"allowFaultInjection\": false")
+            "fault injection is disabled on \(node.name)",
+            reason: "the network was created with \"allowFaultInjection\": false")
     }
 }
 

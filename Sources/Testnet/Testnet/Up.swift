@@ -87,8 +87,8 @@ public struct Up: Sendable {
         if try !folder.holdsNetwork() {
             guard wishes.merged.hosts == nil else {
                 throw .operation(
-                    "cannot start the nodes", reason: "the manifest gives them hosts of their own: see `prepare --help`"
-                )
+                    "cannot start the nodes",
+                    reason: "the manifest assigns them to separate hosts; see `prepare --help`")
             }
             _ = try Provision.mnemonic(of: wishes.merged)
             try await makeRoom(for: wishes.merged, report)
@@ -108,7 +108,7 @@ public struct Up: Sendable {
             let claims = try PortClaim.all(of: stopped, in: folder)
             try await PortClaim.check(claims, canMove: isWhole, isNew: false, report)
         }
-        if !isWhole { report("starting what is stopped: \(stopped.map(\.name).joined(separator: ", "))") }
+        if !isWhole { report("starting the stopped nodes: \(stopped.map(\.name).joined(separator: ", "))") }
         do throws(TestnetError) {
             let outcome = try await Plight.telling(of: network, report) { () throws(TestnetError) in
                 try await start(stopped, of: network, resumed: isThere, report)
@@ -121,7 +121,7 @@ public struct Up: Sendable {
                 do throws(TestnetError) { _ = try await network.stopAll(stopped) } catch { return error }
                 return nil
             }.value
-            if let failure { report("not everything that was started is stopped again: \(failure)") }
+            if let failure { report("could not stop all nodes that this command started: \(failure)") }
             guard case .interrupted = error else { throw error }
             throw .interrupted(running: network.runningNodes.map(\.name), directory: folder.path)
         }
@@ -152,7 +152,7 @@ public struct Up: Sendable {
         try folder.removeRemains()
         let record = try Provision(manifest, in: folder).write(timestampMilliseconds: System.wallMilliseconds())
         report(
-            "made \(folder.path): council nodes \(manifest.council), rangers \(manifest.rangers), "
+            "created \(folder.path): \(manifest.council.counted("validator")), \(manifest.rangers.counted("ranger")), "
                 + "block time \(manifest.blockTime.text)")
         return LocalNetwork(folder: folder, record: record)
     }

@@ -17,6 +17,6 @@ public struct UserCommand: Sendable {
     public func run(_ argument: String) async throws(TestnetError) {
         let id = try Spawn.detached(executable: "/bin/sh", arguments: ["-c", text, "sh", argument], log: log)
         guard let code = await Spawn.exitCode(of: id, within: Self.deadline), code != 0 else { return }
-        throw .operation("the command ended with \(code)", reason: "see \(log)")
+        throw .operation("the command exited with code \(code)", reason: "see \(log)")
     }
 }

@@ -37,7 +37,7 @@ public struct Watch: Sendable {
                 for line in lineMode.lines(frame, fresh: isFirst ? [] : fresh) { Console.print(line) }
                 if isFirst, !fresh.isEmpty {
                     let count = Set(fresh.map(\.id)).count
-                    Console.print("Faults known from before: \(count). \(network.command("faults")) lists them.")
+                    Console.print("\(count.counted("earlier fault")); see \(network.command("faults")).")
                 }
             }
             isFirst = false
@@ -95,7 +95,7 @@ struct LineMode {
         if condition.cause != trouble || condition.goesOn != goesOn { lines.append(condition.text) }
         (trouble, goesOn) = (condition.cause, condition.goesOn)
         if let height = frame.leader?.height, height != head {
-            if let head, height < head { lines.append("The chain has gone back: block \(head) was left.") }
+            if let head, height < head { lines.append("The chain was rolled back: block \(head) was discarded.") }
             head = height
             lines.append(frame.headLine)
         }

@@ -16,7 +16,7 @@ struct WatchFrame {
 
     /// "block 12 in round 0 by cn1, sealed by cn1 cn2 cn3".
     var headLine: String {
-        guard let leader, let height = leader.height else { return "no node answers" }
+        guard let leader, let height = leader.height else { return "no node responds" }
         let round = leader.round.map { " in round \($0)" } ?? ""
         let proposer = proposerName(leader).map { " by \($0)" } ?? ""
         let sealers = leader.sealers.map(record.name(of:))
@@ -66,7 +66,7 @@ struct WatchFrame {
         lines += Self.folded(condition.text, columns).map { Self.cut($0, columns, condition.goesOn ? nil : .yellow) }
         let hasRangers = statuses.contains { $0.ranger != nil }
         let faults = faultLines
-        let count = hasRangers ? "\(faults.count)" : "no ranger runs that could notice one"
+        let count = hasRangers ? "\(faults.count)" : "unknown (no ranger is running)"
         lines.append(Self.cut("faults: \(count)", columns, faults.isEmpty ? nil : .red))
         lines += faults.flatMap { Self.folded($0, columns) }.map { Self.cut($0, columns, .red) }
         return Array(lines.prefix(max(1, rows - 1)))
@@ -79,7 +79,7 @@ struct WatchFrame {
             .sorted { ($0.height, $0.guiltyCount, $0.id) > ($1.height, $1.guiltyCount, $1.id) }
             .map { flag in
                 let names = Set((finders[flag.id] ?? []).map(\.ranger)).sorted()
-                return "\(record.nodes.naming(flag.summary)) (noticed by \(names.joined(separator: ", ")))"
+                return "\(record.nodes.naming(flag.summary)) (detected by \(names.joined(separator: ", ")))"
             }
     }
 

@@ -55,14 +55,21 @@ public struct WayBack: Sendable {
             areAllMembers: !members.isEmpty && members.allSatisfy(addresses.contains))
     }
 
+    /// The command that recovers this network; nil if no node has halted because of a fault, and for a child chain,
+    /// whose parent decides.
+    public func recoveryAdvice() async -> String? {
+        guard network.parentNode == nil, let fault = await fault() else { return nil }
+        return fault.recoveryAdvice(command: network.command)
+    }
+
     /// - Throws: Where it is the chain above that decides.
     public func requireOwnDecision() throws(TestnetError) {
         guard network.parentNode != nil else { return }
         throw .operation(
-            "a chain below another one does not go back by itself",
+            "a child chain cannot roll back on its own",
             reason:
-                "its parent would take no commitment any more. After a wrong block the parent sends it back, "
-                + "and the parent's `status` tells of that")
+                "its parent chain would reject its checkpoints. After an invalid block the parent chain orders the "
+                + "rollback; `status` on the parent chain shows its progress")
     }
 
     /// Goes on from block `height`, and returns once all running nodes have the next one.
@@ -78,7 +85,7 @@ public struct WayBack: Sendable {
         let running = network.record.nodes.filter { network.isRunning($0) }
         guard let guide = running.first(where: { !guilty.contains($0) }) ?? running.first else {
             throw .operation(
-                "cannot go back", reason: "no node runs; start the network first: \(network.command("up"))")
+                "cannot roll back", reason: "no node is running; start the network with \(network.command("up"))")
         }
         let left = keepsTransactions ? await transactions(above: height, of: running) : []
         let client = network.client(guide, timeout: Self.deadline)
@@ -91,9 +98,10 @@ public struct WayBack: Sendable {
             _ = try await client.call("testnet_goOn", order)
         } catch .refused(let refusal) where refusal.code == RPCRefusal.unknownMethod {
             throw .operation(
-                "this network cannot go back",
-                reason: "its nodes have no key to decide that with: \(network.command("down")) and "
-                    + "\(network.command("up")) give them one, unless the manifest forbids faults")
+                "this network cannot roll back",
+                reason:
+                    "its nodes have no key to sign a recovery record. Run \(network.command("down")) and "
+                    + "\(network.command("up")) to create one; this requires that the manifest allows fault injection")
         } catch {
             throw .unanswered(node: guide.name, error)
         }
@@ -134,5 +142,16 @@ public struct WayBack: Sendable {
             if hashes.count > found.count { found = hashes }
         }
         return found
+    }
+}
+
+extension WayBack.Fault {
+    /// - Parameter command: Turns arguments into a command that the user can paste.
+    func recoveryAdvice(command: (String) -> String) -> String {
+        let (start, keep) = ("To roll back to block \(lastGood)", command("recover --keep"))
+        guard !areAllMembers else { return "\(start), run \(keep). All validators are guilty, so none can be removed." }
+        guard !signers.isEmpty else { return "\(start), run \(command("recover"))." }
+        return "\(start) and remove \(signers.map(\.name).enumeration) from the council, run \(command("recover")).\n"
+            + "To roll back and keep all validators, run \(keep)."
     }
 }

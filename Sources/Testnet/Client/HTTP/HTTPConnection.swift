@@ -107,7 +107,7 @@ final class HTTPConnection: ChannelInboundHandler {
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         switch error {
         case HTTPParserError.invalidEOFState, DisconnectReason.closedByPeer: break
-        case is HTTPParserError: failure = .malformed(address.endpoint, reason: "\(error)")
+        case is HTTPParserError: failure = .malformed(address.endpoint, reason: error.readableDescription)
         case let reason as DisconnectReason where !isOpen:
             failure = .unreachable(address.endpoint, reason: reason.description)
         default: break
@@ -121,7 +121,9 @@ final class HTTPConnection: ChannelInboundHandler {
         exchange = nil
         isEnding = true
         let silence: RPCClientError =
-            isOpen ? .closed(endpoint) : .unreachable(endpoint, reason: "it hung up before TLS was agreed on")
+            isOpen
+            ? .closed(endpoint)
+            : .unreachable(endpoint, reason: "the server closed the connection during the TLS handshake")
         connections.hasEnded(self, failure ?? silence, lost, mayRepeat: mayRepeat)
         context.fireChannelInactive()
     }

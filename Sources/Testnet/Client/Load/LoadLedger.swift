@@ -136,25 +136,27 @@ public struct LoadReport: Sendable {
     }
 
     public var lines: [String] {
+        let tenths = Int((transfersPerSecond * 10).rounded())
+        let rate = "\((tenths / 10).grouped).\(tenths % 10)"
         var lines = [
-            "sent      \(sent)",
-            "included  \(included)" + (included < sent ? " (\(sent - included) missing)" : ""),
-            "rate      \(Duration.decimal(transfersPerSecond, digits: 1)) transfers/s over "
+            "sent      \(sent.grouped)",
+            "included  \(included.grouped)" + (included < sent ? " (\((sent - included).grouped) missing)" : ""),
+            "rate      \(rate) transfers/s over "
                 + "\(elapsed.seconds(digits: 1)) s",
             "latency   \(latencies.summary) (send to receipt at another node)",
         ]
         if hasGoneBack {
             lines.append(
-                "undone    the chain went back meanwhile: what the blocks that it left held is counted as included, "
-                    + "and later transfers of their senders may wait behind the gap")
+                "rollback  the chain was rolled back during the run: transfers in discarded blocks count as included, "
+                    + "and later transfers from their senders may be stuck behind a nonce gap")
         }
         if let shortfall { lines.append("slower    \(shortfall)") }
-        if failedCount > 0 { lines.append("FAILED    \(failedCount) of them moved nothing") }
+        if failedCount > 0 { lines.append("FAILED    \(failedCount.counted("included transaction")) had no effect") }
         for (reason, count) in refusals.sorted(by: { $0.key < $1.key }) {
-            lines.append("refused   \(count) x \(reason)")
+            lines.append("rejected  \(count.grouped) x \(reason)")
         }
         for (reason, count) in failures.sorted(by: { $0.key < $1.key }) {
-            lines.append("failed    \(count) x \(reason) (tried again)")
+            lines.append("failed    \(count.grouped) x \(reason) (retried)")
         }
         return lines
     }

@@ -37,7 +37,7 @@ public struct Bench: Sendable {
     /// - Parameter report: Is given each figure when it is known, and a line for each step.
     public func run(report: @Sendable @escaping (String) -> Void) async throws(TestnetError) {
         guard !System.exists(folder.path) else {
-            throw .operation("cannot use \(folder.path)", reason: "it exists: remove it or pass --dir")
+            throw .operation("cannot use \(folder.path)", reason: "it already exists; remove it or pass --dir")
         }
         guard System.exists(executable) else {
             throw .operation("cannot run \(executable)", reason: "there is no such file")
@@ -54,7 +54,7 @@ public struct Bench: Sendable {
             }
         } catch {
             // The logs stay for a look.
-            report("left for a look: \(folder.path)")
+            report("kept \(folder.path) for inspection")
             throw error
         }
         try System.removeTree(folder.path)
@@ -73,11 +73,13 @@ public struct Bench: Sendable {
         manifest.allowFaultInjection = false
         wishes.manifest = manifest
         report("")
-        report("4 council nodes and a ranger, block time \(blockTime.text), blocks of \(Self.gasLimit) gas")
+        report("4 validators and 1 ranger, block time \(blockTime.text), block gas limit \(Self.gasLimit.grouped)")
         let place = NetworkFolder("\(folder.path)/\(name)")
         let (network, outcome) = try await Up(place, executable: executable).run(wishes) { _ in }
         if case .started(_, let height, let duration) = outcome {
-            report("start to block \(height) on \(network.record.nodes.count) nodes: \(duration.seconds(digits: 2)) s")
+            report(
+                "start to block \(height) on \(network.record.nodes.count.counted("node")): "
+                    + "\(duration.seconds(digits: 2)) s")
         }
         return network
     }
@@ -116,24 +118,24 @@ public struct Bench: Sendable {
             let before = try await Snapshot(network)
             var (included, rate) = (0, 0.0)
             let full = try await machine.share(nodes: network.record.nodes.count) { () throws(TestnetError) in
-                let load = try await load("as many transfers as they take", .transfer)
+                let load = try await load("transfers at the maximum rate", .transfer)
                 (included, rate) = (load.included, load.transfersPerSecond)
                 return rate
             }
-            report("  that is   \(full)")
+            report("  result    \(full)")
             for line in try await Snapshot(network).growth(since: before) { report(line) }
             let synced = try await machine.share(nodes: 1) { () throws(TestnetError) in
                 try await Double(included) / sync(network).seconds
             }
-            report("a new ranger catches up with these blocks, its start included: \(synced)")
+            report("a new ranger syncs these blocks, including startup: \(synced)")
             let latencies = try await load("at 70 % of that load", .transfer, at: 0.7 * rate).latencies
             report(
-                "  that is   \(Self.times(latencies.value(at: 50), 0.5)) times half a block time at p50, "
-                    + "\(Self.times(latencies.value(at: 99), 1)) times a whole one at p99")
+                "  result    p50 is \(Self.times(latencies.value(at: 50), 0.5)) times half the block time, p99 is "
+                    + "\(Self.times(latencies.value(at: 99), 1)) times the block time")
             let tokens = try await machine.share(nodes: network.record.nodes.count) { () throws(TestnetError) in
-                try await load("transfers of a token", .erc20).transfersPerSecond
+                try await load("token transfers", .erc20).transfersPerSecond
             }
-            report("  that is   \(tokens)")
+            report("  result    \(tokens)")
         }
     }
 
@@ -175,9 +177,9 @@ public struct Bench: Sendable {
                 let limit = 1 / (3 / machine.voteChecks + Double(transfers) / Double(height) / machine.recoveries)
                 let rate = Double(height) / seconds
                 report(
-                    "a new ranger catches up with \(height) blocks of \(transfers) transfers, its start included: "
-                        + "\(Int(rate)) blocks/s, \(Int(100 * rate / limit)) % of the \(Int(limit)) that their signatures alone allow"
-                )
+                    "a new ranger syncs \(height.counted("block")) with \(transfers.counted("transfer")), including "
+                        + "startup: \(Int(rate).grouped) blocks/s, \(Int(100 * rate / limit)) % of the signature "
+                        + "verification limit (\(Int(limit).grouped))")
                 _ = try await network.stop(network.record.node("rn1"))
             }
         }
@@ -196,11 +198,12 @@ public struct Bench: Sendable {
         for (title, receiver) in ways {
             let probe = LatencyProbe(network: network, from: try network.record.node("cn1"), to: receiver)
             let latencies = try await probe.run(count: probes)
-            report("send to receipt \(title), block time 0: \(latencies.summary) (\(latencies.count) transfers)")
+            report(
+                "send to receipt \(title), block time 0: \(latencies.summary) (\(latencies.count.counted("transfer")))")
             let times = Self.times(latencies.value(at: 50), least)
             report(
-                "  that is   \(times) times the \(Duration.decimal(1e3 * least, digits: 1)) ms "
-                    + "that checking signatures and writing three votes to disk take alone")
+                "  result    \(times) times the lower bound of \(Duration.decimal(1e3 * least, digits: 1)) ms for "
+                    + "verifying signatures and writing three votes to disk")
         }
     }
 
@@ -217,7 +220,8 @@ public struct Bench: Sendable {
                 (making.strangers, making.countMax) = (made..<wanted, wanted - made)
                 let first = try await Load(network, making).run { _ in }
                 guard first.included >= wanted - made else {
-                    throw .operation("cannot make \(wanted) accounts", reason: first.lines.joined(separator: "; "))
+                    throw .operation(
+                        "cannot create \(wanted.counted("account"))", reason: first.lines.joined(separator: "; "))
                 }
                 made = wanted
                 var options = LoadOptions(transfersPerSecond: nil, duration: loadDuration)
@@ -225,7 +229,7 @@ public struct Bench: Sendable {
                 let share = try await machine.share(nodes: network.record.nodes.count) { () throws(TestnetError) in
                     try await Load(network, options).run { _ in }.transfersPerSecond
                 }
-                report("\(made) accounts: \(share)")
+                report("\(made.counted("account")): \(share)")
                 report(
                     "  memory of cn1: \(Self.memory(of: network.process(try network.record.node("cn1")).identity?.id))")
                 report("  disk of cn1: \(Self.megabytes(try await Snapshot(network).diskBytes))")
@@ -240,7 +244,7 @@ public struct Bench: Sendable {
         let before = processes.map { $0.flatMap(ProcessTable.processorTime) }
         await pause(rest)
         return processes.indices.map { index in
-            var line = "memory of \(network.record.nodes[index].name) at rest: \(memory(of: processes[index]))"
+            var line = "memory of \(network.record.nodes[index].name) when idle: \(memory(of: processes[index]))"
             if let start = before[index], let end = processes[index].flatMap(ProcessTable.processorTime) {
                 line += "; \(Duration.decimal(100 * ((end - start) / rest), digits: 2)) % of a core"
             }
@@ -251,7 +255,7 @@ public struct Bench: Sendable {
     private static func memory(of process: Int32?) -> String {
         guard let memory = process.flatMap(ProcessMemory.init(of:)) else { return "not measured" }
         let proportional = memory.proportional.map { ", proportional \(megabytes($0))" } ?? ""
-        return "resident \(megabytes(memory.resident))\(proportional), its own \(megabytes(memory.own))"
+        return "resident \(megabytes(memory.resident))\(proportional), private \(megabytes(memory.own))"
     }
 
     /// How often `seconds` go into what was measured.
@@ -292,8 +296,9 @@ private struct Snapshot {
         let blocks = height - before.height
         guard blocks > 0, diskBytes > before.diskBytes else { return ["bytes per block: not measured"] }
         return [
-            "bytes of an empty block: \(before.blockBytes)",
-            "bytes on cn1's disk per block of this load: \((diskBytes - before.diskBytes) / blocks) (\(blocks) blocks)",
+            "bytes of an empty block: \(before.blockBytes.grouped)",
+            "bytes on cn1's disk per block under this load: \(((diskBytes - before.diskBytes) / blocks).grouped) "
+                + "(\(blocks.counted("block")))",
         ]
     }
 }

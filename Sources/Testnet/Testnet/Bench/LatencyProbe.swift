@@ -22,14 +22,14 @@ struct LatencyProbe {
             receiver?.close()
         }
         guard let account = network.record.accounts.first, let key = try? AccountKey(account.secret) else {
-            throw .operation("cannot probe", reason: "the network has no development accounts")
+            throw .operation("cannot measure latency", reason: "the network has no development accounts")
         }
         let accounts = LoadAccounts(network: network, client: sender)
         let feeCap = try await accounts.currentBaseFee() * 1000 + LoadAccounts.tip
         do throws(RPCClientError) {
             let answer = try await sender.call("eth_getTransactionCount", .string(key.address.hex), "pending")
             guard let nonce = answer.unsigned else {
-                throw .malformed(sender.endpoint, reason: "eth_getTransactionCount gave \(answer.summary)")
+                throw .malformed(sender.endpoint, reason: "eth_getTransactionCount returned \(answer.summary)")
             }
             var durations: [Duration] = []
             for step in 0..<UInt64(count) {

@@ -112,16 +112,16 @@ struct MeasuredMachine {
         looking.cancel()
         let (best, then) = (recoveries / Double(nodes), await looking.value * Double(cores) / Double(nodes))
         return
-            "\(Int(rate.rounded())) transfers/s, \(Int(100 * rate / then)) % of the \(Int(then)) that checking signatures "
-            + "alone allowed meanwhile (\(Int(best)) before the run)"
+            "\(Int(rate.rounded()).grouped) transfers/s, \(Int(100 * rate / then)) % of the signature verification "
+            + "limit (\(Int(then).grouped) during the run, \(Int(best).grouped) before it)"
     }
 
     var lines: [String] {
         [
-            "\(processor), \(cores) cores, \(memoryBytes >> 30) GiB",
-            "a durable append of 128 bytes here: \(sync?.summary ?? "not measured")",
-            "checking a vote's signature here: \(Duration.decimal(1e6 * Double(cores) / voteChecks, digits: 1)) µs",
-            "checking a transaction's signature here: \(Duration.decimal(1e6 * Double(cores) / recoveries, digits: 1)) µs",
+            "\(processor), \(cores.counted("core")), \(memoryBytes >> 30) GiB",
+            "durable append of 128 bytes: \(sync?.summary ?? "not measured")",
+            "vote signature verification: \(Duration.decimal(1e6 * Double(cores) / voteChecks, digits: 1)) µs",
+            "transaction signature recovery: \(Duration.decimal(1e6 * Double(cores) / recoveries, digits: 1)) µs",
         ]
     }
 }

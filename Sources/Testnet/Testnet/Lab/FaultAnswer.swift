@@ -45,7 +45,7 @@ public struct FaultAnswer: Sendable {
         if !firsts.isEmpty {
             absence = nil
         } else if isStuck {
-            absence = "no new block came" + (seen.blocks.map(\.height).max().map { " after \($0)" } ?? "")
+            absence = "no new block was sealed" + (seen.blocks.map(\.height).max().map { " after \($0)" } ?? "")
         } else {
             absence = act?.isConfirmed == false ? act?.missed : nil
         }
@@ -62,15 +62,15 @@ public struct FaultAnswer: Sendable {
         if detections.isEmpty {
             lines += silence(in: network)
         } else {
-            let times = detections.map { "\($0.by) after \($0.after.milliseconds) ms" }
-            lines.append("Noticed by \(times.enumeration).")
+            let times = detections.map { "\($0.by) after \($0.after.milliseconds.grouped) ms" }
+            lines.append("Detected by \(times.enumeration).")
             if !missing.isEmpty {
-                lines.append("Not noticed by \(missing.enumeration) within \(patience.text).")
+                lines.append("Not detected by \(missing.enumeration) within \(patience.text).")
             }
         }
         for proof in assessment.proofs {
-            let check = proof.verifying.map { ", checked here in \(Duration.decimal($0.inMilliseconds, digits: 1)) ms" }
-            lines.append("Proof: \(proof.kind) \(proof.rule), \(proof.byteCount) bytes\(check ?? "").")
+            let check = proof.verifying.map { ", verified in \(Duration.decimal($0.inMilliseconds, digits: 1)) ms" }
+            lines.append("Proof: \(proof.kind) \(proof.rule), \(proof.byteCount.counted("byte"))\(check ?? "").")
         }
         if let first = assessment.proofs.first {
             let show = network.command("faults show \(first.id.hex.prefix(10))")
@@ -78,24 +78,24 @@ public struct FaultAnswer: Sendable {
         } else {
             lines += signs.compactMap { $0.trace(of: culprits.enumeration) }
         }
-        return lines + assessment.wrongAccusations.map { "WRONG: \(network.record.nodes.naming($0))." }
+        return lines + assessment.wrongAccusations.map { "FALSE ACCUSATION: \(network.record.nodes.naming($0))." }
     }
 
     private func silence(in network: LocalNetwork) -> [String] {
         guard !isInterrupted else {
             return [
-                "Interrupted: nobody has noticed yet. If block \(scheduled.height) is still to come, the fault will "
-                    + "happen there; \(network.command("inject --call-off")) prevents that."
+                "Interrupted before any node detected the fault. If block \(scheduled.height) is not sealed yet, the "
+                    + "fault will still occur; cancel it with \(network.command("inject --cancel"))."
             ]
         }
         guard let absence else {
             return [
-                "Nobody noticed within \(patience.text)." + (missed.map { " \($0)." } ?? "")
-                    + " \(network.command("logs")) has what the nodes say of block \(scheduled.height)."
+                "No node detected the fault within \(patience.text)." + (missed.map { " \($0)." } ?? "")
+                    + " Check \(network.command("logs")) for block \(scheduled.height)."
             ]
         }
         return [
-            "Nobody noticed, for the fault did not happen: \(absence). \(network.command("status")) shows the chain."
+            "The fault did not occur: \(absence). See \(network.command("status"))."
         ]
     }
 
@@ -123,12 +123,15 @@ extension Expectation.What {
     fileprivate func trace(of culprits: String) -> String? {
         switch self {
         case .notice(.tooFewSeals, _, _):
-            "There is no proof, since such a block convinces nobody: they refused it and dropped its sender, \(culprits)."
+            "There is no fault proof, because a block without enough seals is not evidence: the rangers rejected it "
+                + "and disconnected its sender, \(culprits)."
         case .notice(.proposalRefused, _, _):
-            "There is no proof, since no ranger runs: validators refused the proposal."
-        case .score: "There is no proof, since silence proves nothing: they count it against \(culprits)."
+            "There is no fault proof, because no ranger is running: the validators rejected the proposal."
+        case .score:
+            "There is no fault proof, because silence cannot be proven: it counts against the score of \(culprits)."
         case .reportRejected:
-            "There is no proof against anybody: they refused the false ones and dropped their sender, \(culprits)."
+            "There is no valid fault proof: the nodes rejected the forged proofs and disconnected their "
+                + "sender, \(culprits)."
         default: nil
         }
     }

@@ -59,7 +59,8 @@ struct LabClients: Sendable {
                 switch outcome {
                 case .ended: (made, ended) = (made + 1, ended + 1)
                 case .stillOpen: made += 1
-                case .unreachable(let why): notebook.tell { $0.trouble("a stranger cannot reach \(node.name): \(why)") }
+                case .unreachable(let why):
+                    notebook.tell { $0.trouble("the test client cannot reach \(node.name): \(why)") }
                 }
             }
             notebook.tell { [made, ended] seen in

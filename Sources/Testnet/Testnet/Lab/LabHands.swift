@@ -85,7 +85,7 @@ struct LabHands: Sendable {
             _ = try await together(nodes) { node throws(TestnetError) in try await network.process(node).stop() }
             try await start(nodes)
         case .tearVoteLog: try tearVoteLog(of: nodes[0])
-        default: throw .operation("\(disruption)", reason: "it is no deed of processes")
+        default: throw .operation("\(disruption)", reason: "this action does not apply to processes")
         }
     }
 
@@ -103,18 +103,18 @@ struct LabHands: Sendable {
 
     private func tearVoteLog(of node: NodeRecord) throws(TestnetError) {
         guard network.process(node).state == .stopped else {
-            throw .operation("cannot tear the vote log of \(node.name)", reason: "the node is running")
+            throw .operation("cannot truncate the vote log of \(node.name)", reason: "the node is running")
         }
         let path = "\(network.folder.directory(of: node.name))/data/votes.log"
         guard let size = LogReader.size(path) else {
-            throw .operation("cannot tear the vote log of \(node.name)", reason: "there is no \(path)")
+            throw .operation("cannot truncate the vote log of \(node.name)", reason: "\(path) does not exist")
         }
         // A header of 72 bytes, and at least one record (VoteLogFormat).
         guard size > 100 else {
-            throw .operation("cannot tear the vote log of \(node.name)", reason: "it holds no record")
+            throw .operation("cannot truncate the vote log of \(node.name)", reason: "it contains no record")
         }
         guard unsafe truncate(path, off_t(size) - off_t(Self.tornBytes)) == 0 else {
-            throw .operation("cannot tear \(path)", reason: systemReason())
+            throw .operation("cannot truncate \(path)", reason: systemReason())
         }
     }
 
@@ -151,7 +151,7 @@ struct LabHands: Sendable {
         _ act: inout Observations.Act
     ) async throws(TestnetError) {
         guard case .height(let height, let round) = moment else {
-            throw .operation("cannot inject \(fault)", reason: "a fault inside a node has a height")
+            throw .operation("cannot inject \(fault)", reason: "the step must specify a height")
         }
         var order = FaultOrder(
             fault: fault, level: level.rawValue, node: nil, height: .absolute(height), round: round,

@@ -57,15 +57,15 @@ public struct LabReport: Sendable {
 
     public var summary: [String] {
         let times = provenTimes
-        let percentile = times.value(at: 99).map { Self.milliseconds($0) } ?? "-"
+        let slowest = times.value(at: 100).map { Self.milliseconds($0) } ?? "-"
         let blockTimes = Set(rows.map(\.scenario.blockTime)).sorted().map(\.text).joined(separator: ", ")
         let took = rows.reduce(Duration.zero) { $0 + $1.took }
         return [
-            "\(faults.green) of \(faults.all) faults detected (\(rows.count { $0.isGreen }) of \(rows.count) scenarios), "
-                + "\(honestAccused) honest accused",
-            "time to all rangers, over the \(times.count) scenarios with a proof: p99 \(percentile), "
-                + "block time \(blockTimes)",
-            "the whole lab took \(took.seconds(digits: 0)) s",
+            "\(faults.green) of \(faults.all.counted("fault")) detected or tolerated (\(rows.count { $0.isGreen }) of "
+                + "\(rows.count.counted("scenario"))), \(honestAccused.counted("honest node")) accused",
+            "time until every ranger had the proof, over \(times.count.counted("scenario")) with a fault proof: "
+                + "maximum \(slowest), block time \(blockTimes)",
+            "total time: \(took.seconds(digits: 0)) s",
         ]
     }
 
@@ -90,7 +90,7 @@ public struct LabReport: Sendable {
             assessment?.all.map(Self.milliseconds) ?? "-",
             kinds.isEmpty ? "-" : kinds.joined(separator: ", "), Self.range(proofs.map(\.byteCount)),
             verifying.map { "\(Duration.decimal($0.inMilliseconds, digits: 1)) ms" } ?? "-",
-            assessment.map { $0.convicted.isEmpty ? "nobody" : $0.convicted.joined(separator: ", ") } ?? "-",
+            assessment.map { $0.convicted.isEmpty ? "none" : $0.convicted.joined(separator: ", ") } ?? "-",
             row.isGreen ? "green" : "RED",
         ]
     }
@@ -107,12 +107,12 @@ public struct LabReport: Sendable {
     }
 
     private static func milliseconds(_ duration: Duration) -> String {
-        "\(duration.milliseconds) ms"
+        "\(duration.milliseconds.grouped) ms"
     }
 
     private static func range(_ counts: [Int]) -> String {
         guard let least = counts.min(), let most = counts.max() else { return "-" }
-        return least == most ? "\(least)" : "\(least)–\(most)"
+        return least == most ? least.grouped : "\(least.grouped)–\(most.grouped)"
     }
 
     /// For people at a terminal.

@@ -53,7 +53,7 @@ public struct LabSession: Sendable {
         do throws(TestnetError) {
             let runner = ScenarioRunner(scenario, executable: executable, directory: directory, check: check)
             let outcome = try await runner.run(keeps: keeps, report: report)
-            if keeps { report("its network is kept in \(directory)") }
+            if keeps { report("kept the network in \(directory)") }
             return LabReport.Row(scenario, assessment: outcome.assessment, failure: nil, took: outcome.took)
         } catch {
             return LabReport.Row(
@@ -65,7 +65,7 @@ public struct LabSession: Sendable {
         let took = "\(row.took.seconds(digits: 1)) s"
         guard row.isGreen, let assessment = row.assessment else { return "RED, \(took)" }
         let noticed = assessment.all.map {
-            ", noticed by \(assessment.detectors.joined(separator: ", ")) within \($0.milliseconds) ms"
+            ", detected by \(assessment.detectors.joined(separator: ", ")) within \($0.milliseconds.grouped) ms"
         }
         return "green, \(took)\(noticed ?? "")"
     }

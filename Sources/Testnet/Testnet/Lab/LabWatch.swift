@@ -122,7 +122,7 @@ struct LabWatch: Sendable {
         notebook.tell { seen in
             for fault in faults {
                 guard let id = fault["id"]?.hash, let height = fault["height"]?.unsigned else {
-                    seen.trouble("\(node.name) lists a fault without id or height")
+                    seen.trouble("\(node.name) returned a fault without an id or a height")
                     continue
                 }
                 // A node that has just come back is told old ones again.
@@ -172,7 +172,7 @@ struct LabWatch: Sendable {
             let outcome: Observations.Part.Outcome
             switch order["status"]?.text {
             case "applied": outcome = .applied
-            case "missed": outcome = .missed(order["reason"]?.text ?? "no reason is known")
+            case "missed": outcome = .missed(order["reason"]?.text ?? "unknown reason")
             case "bystander": outcome = .bystander
             default: continue
             }
@@ -215,7 +215,7 @@ struct LabWatch: Sendable {
 
     /// Words by which a node's log says what `Expectation.Notice` means.
     static let words: [(notice: Expectation.Notice, text: String)] = [
-        (.keyClash, "same key"), (.keyClash, "our own key"), (.voteLogRepaired, "vote log tail repaired"),
+        (.keyClash, "same key"), (.voteLogRepaired, "vote log tail repaired"),
         (.stoppedFollowing, "STOPPED at block"), (.proposalRefused, "refused the proposal"),
         (.tooFewSeals, " seals"),
     ]
@@ -255,7 +255,7 @@ struct LabWatch: Sendable {
             guard !notebook.isResting(node.name) else { return }
             let last = LogTail(path: network.folder.logPath(of: node.name), lines: 1).lines.first ?? "no log"
             // Between the look at the process and the question whether it rests, a disruption may have ended it.
-            return notebook.tell { $0.trouble("\(node.name) ended by itself: \(last)") }
+            return notebook.tell { $0.trouble("\(node.name) exited unexpectedly: \(last)") }
         }
         guard let memory = ProcessMemory(of: identity.id) else { return }
         notebook.tell { seen in

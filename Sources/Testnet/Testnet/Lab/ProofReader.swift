@@ -29,7 +29,7 @@ struct ProofReader {
                 let proof = try await read(flag)
                 notebook.tell { $0.tell(proof) }
             } catch {
-                notebook.tell { $0.trouble("the proof \(flag.id.short) of \(flag.node): \(error)") }
+                notebook.tell { $0.trouble("cannot read proof \(flag.id.short) from \(flag.node): \(error)") }
             }
         }
     }

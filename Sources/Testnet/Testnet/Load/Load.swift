@@ -35,7 +35,7 @@ public struct Load: Sendable {
         let gas = try await gas(accounts)
         let feeCap = try await feeCap(for: each * senderCount, gas, accounts)
         let fees = UInt256(UInt64(each)) * feeCap * UInt256(gas)
-        report("funding \(senderCount) senders")
+        report("funding \(senderCount.counted("sender"))")
         let payers = try await options.kind == .feeDelegated ? accounts.feePayers(for: senderCount, needEach: fees) : []
         let senders = try await accounts.senders(senderCount, need: UInt256(UInt64(each)) + (payers.isEmpty ? fees : 0))
         var token: LoadToken?
@@ -44,7 +44,7 @@ public struct Load: Sendable {
             token = try await LoadToken.deploy(for: senders.map(\.key.address), each: each, accounts)
         }
         let receivers = token == nil ? senders.map(\.key.address) : senders.map(\.receiver)
-        report("signing \(each * senderCount) transfers")
+        report("signing \((each * senderCount).counted("transfer"))")
         let plan = LoadPlan(
             chainID: network.record.chainID, token: token, call: options.call, feePayers: payers, receivers: receivers,
             each: each, feeCap: feeCap, gas: gas, strangers: options.strangers)
@@ -74,13 +74,13 @@ public struct Load: Sendable {
         case .feeDelegated:
             guard try network.genesis().rules.hasKlaytnTransactions else {
                 throw .operation(
-                    "nobody can pay the fees of others", reason: "the chain was made without Klaytn's transactions")
+                    "fee delegation is not available", reason: "the chain was created without Klaytn transaction types")
             }
             return GasSchedule.transaction + GasSchedule.feePayer
         case .erc20: return LoadToken.transferGas
         case .call:
             guard let call = options.call else {
-                throw .operation("there is nothing to call", reason: "no contract was named")
+                throw .operation("cannot send calls", reason: "no contract was specified")
             }
             return try await accounts.gas(for: call)
         }
@@ -117,9 +117,10 @@ public struct Load: Sendable {
         let cap = min(baseFee * room + LoadAccounts.tip, affordable)
         guard cap > baseFee * 2 else {
             throw .operation(
-                "cannot send \(total) transfers",
-                reason: "the development accounts cannot pay for them at a base fee of \(baseFee) peb; send fewer; "
-                    + network.wayToMoney)
+                "cannot send \(total.counted("transfer"))",
+                reason:
+                    "the development accounts cannot pay for them at a base fee of \(baseFee.grouped) peb; "
+                    + "send fewer, or \(network.wayToMoney)")
         }
         return cap
     }

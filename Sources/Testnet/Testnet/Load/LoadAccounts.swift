@@ -42,7 +42,7 @@ struct LoadAccounts {
         try await fund(poor.map { (to: $0.key.address, amount: need - $0.balance) })
         try await network.wait(
             within: Self.fundingDeadline, orSay: "cannot fund accounts",
-            "what they need has not arrived within \(Self.fundingDeadline.text): see \(network.command("status"))"
+            "the funds did not arrive within \(Self.fundingDeadline.text); see \(network.command("status"))"
         ) { () async throws(TestnetError) in
             senders = try await read(keys)
             return senders.allSatisfy { $0.balance >= need }
@@ -114,7 +114,7 @@ struct LoadAccounts {
             guard states[payer].balance >= cost else {
                 throw .operation(
                     "cannot fund accounts",
-                    reason: "the development accounts have too little left; \(network.wayToMoney)")
+                    reason: "the development accounts have insufficient funds; \(network.wayToMoney)")
             }
             let transfer = Transaction.signed(
                 Transaction.Content(
@@ -150,7 +150,7 @@ struct LoadAccounts {
             for account in network.record.accounts { keys.append(try AccountKey(account.secret)) }
             return keys
         } catch {
-            throw .operation("a development account has a bad key", reason: error.description)
+            throw .operation("a development account has an invalid private key", reason: error.description)
         }
     }
 
@@ -193,7 +193,7 @@ extension LocalNetwork {
     /// What helps where accounts have too little.
     var wayToMoney: String {
         parentNode == nil
-            ? "to begin a new chain: \(command("reset"))"
-            : "what this chain has comes from its parent: it may be on its way, or send some down"
+            ? "start over with a new chain: \(command("reset"))"
+            : "deposit funds from the parent chain, or wait for pending deposits"
     }
 }

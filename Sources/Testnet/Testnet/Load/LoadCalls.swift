@@ -22,7 +22,7 @@ extension LoadAccounts {
             RPCRequest("eth_estimateGas", request, "latest"),
         ])
         guard answers[0].text != "0x" else {
-            throw .operation("cannot call \(call.contract)", reason: "there is no contract on this chain")
+            throw .operation("cannot call \(call.contract)", reason: "there is no contract at this address")
         }
         return min((answers[1].unsigned ?? 0) * Self.spare, try network.genesis().rules.transactionGasMax)
     }

@@ -25,15 +25,17 @@ struct LoadGoal: Sendable {
         let taken = max(duration, report.elapsed - blockTime * 2 - .seconds(1))
         let reached = Double(report.included) / taken.inSeconds
         guard reached < asked * Self.enough, !report.hasGoneBack else { return nil }
-        let goal = "than the \(Duration.decimal(asked, digits: 0)) transfers/s that were asked for: "
+        let goal = "than the requested \(Int(asked.rounded()).grouped) transfers/s: "
         let lasting = Double(perBlock) / max(blockTime, .milliseconds(1)).inSeconds
         // Who stays below what blocks hold for good was held up by something else.
         guard asked > lasting, reached > lasting * Self.enough else {
-            return goal + "the nodes did not keep up. \(command("status")) shows whether all of them work; if so, this "
-                + "machine is not fast enough"
+            return goal
+                + "the nodes did not keep up. Check them with \(command("status")); if all are running, this machine "
+                + "is not fast enough"
         }
-        return goal + "blocks hold \(Duration.decimal(lasting, digits: 0)) a second in the long run. Above that each "
-            + "costs more than the one before (EIP-1559), until transfers wait for a lower fee. Twice as many fit after "
+        return goal
+            + "the gas target allows a sustained rate of \(Int(lasting.rounded()).grouped) transfers/s. Above that, "
+            + "the base fee rises with each block (EIP-1559) until transfers stay pending. To double the limit, run "
             + "\(command("down")) and \(command("up --block-time \((blockTime / 2).text)"))"
     }
 }

@@ -36,7 +36,7 @@ struct LoadPlan: Sendable {
                 gasLimit: gas,
                 from: sender.address, to: receiver, value: 1, feePayer: payer.address)
             do { return try Transaction(fields.signed(by: [sender], paidBy: [payer])) } catch {
-                throw .operation("cannot sign a transfer", reason: "\(error)")
+                throw .operation("cannot sign a transfer", reason: error.readableDescription)
             }
         }
         let call = call ?? token.map { LoadOptions.Call($0.address, LoadToken.transfer(to: receiver)) }

@@ -35,7 +35,7 @@ package struct LoadToken: Sendable {
     /// The initcode, and (name, symbol, supply) behind it.
     package static func initCode() throws(TestnetError) -> Bytes {
         guard let code = try? Bytes(hex: "0x" + code) else {
-            throw .operation("cannot deploy the token", reason: "its code is not hex")
+            throw .operation("cannot deploy the token", reason: "its bytecode is not valid hex")
         }
         func text(_ text: String) -> Bytes {
             UInt256(UInt64(text.utf8.count)).hash.bytes + Bytes(text.utf8)
@@ -55,7 +55,7 @@ package struct LoadToken: Sendable {
             throw .operation("cannot deploy the token", reason: "the network has no development accounts")
         }
         guard UInt256(UInt64(each)) * UInt256(UInt64(owners.count)) <= supply else {
-            throw .operation("cannot deploy the token", reason: "more than \(supply) transfers were asked for")
+            throw .operation("cannot deploy the token", reason: "more than \(supply.grouped) transfers were requested")
         }
         var payer = Payer(key: key, nonce: try await accounts.read([key])[0].nonce, accounts: accounts)
         let token = LoadToken(address: createAddress(sender: key.address, nonce: payer.nonce))
@@ -116,8 +116,8 @@ package struct LoadToken: Sendable {
             let question = RPCRequest("eth_getTransactionCount", .string(key.address.hex), "latest")
             let (ask, last) = (accounts, nonce)
             try await ask.network.wait(
-                within: LoadToken.deadline, orSay: "cannot hand out the token",
-                "\(calls.count) transactions are not in blocks after \(LoadToken.deadline.text)"
+                within: LoadToken.deadline, orSay: "cannot distribute the token",
+                "\(calls.count.counted("transaction")) did not confirm within \(LoadToken.deadline.text)"
             ) { () async throws(TestnetError) in
                 try await ask.results([question])[0].unsigned ?? 0 >= last
             }

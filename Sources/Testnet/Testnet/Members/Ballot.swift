@@ -45,7 +45,7 @@ struct Ballot: Sendable {
             guard !patience.isOver("\(min(height, last)) \(voted.count)", at: clock.now) else {
                 throw .operation(
                     decision.complaint,
-                    reason: "no block and no further vote came for \(deadline.text): see \(network.command("status"))")
+                    reason: "no new block or vote within \(deadline.text); see \(network.command("status"))")
             }
             guard !Task.isCancelled else { throw .waitGivenUp }
             await pause(Self.interval)
@@ -163,7 +163,7 @@ extension CouncilDecision {
         switch self {
         case .add(let key, _): "\(key.address) did not join the council"
         case .remove(let node): "\(node) did not leave the council"
-        case .set(let parameter, _, _): "the council did not decide on \(parameter.name)"
+        case .set(let parameter, _, _): "the vote on \(parameter.name) did not pass"
         }
     }
 }

@@ -36,7 +36,7 @@ public struct Membership: Sendable {
             .wait(for: node, identity, height: 0, within: Readiness.deadline)
         if role == .council {
             // With a seat and without the chain it would be a vote that is missing.
-            let head = try await Ballot(network, through: voice(except: node, else: "add a member")).head()
+            let head = try await Ballot(network, through: voice(except: node, else: "add a validator")).head()
             try await Readiness(network: network, report: report)
                 .wait(for: node, identity, height: head, within: Readiness.deadline)
         }
@@ -101,12 +101,12 @@ public struct Membership: Sendable {
             throw .operation(
                 "cannot remove \(name)",
                 reason:
-                    "it carries the letters of this chain, and has the key for that; \(network.command("kill \(name)")) "
-                    + "shows what happens without it")
+                    "it is this chain's relayer and has the relayer key. To test the chain without it, run "
+                    + network.command("kill \(name)"))
         }
         // Members may also have voted a ranger in, by JSON-RPC.
         if node.role == .council || network.runningNodes.contains(where: { $0 != node }) {
-            let voice = try await voice(except: node, else: "take it out of the council")
+            let voice = try await voice(except: node, else: "remove it from the council")
             try await voteOut(node.address, named: name, through: voice)
         }
         report(try await network.process(node).stop().text(name))
@@ -123,9 +123,10 @@ public struct Membership: Sendable {
         guard try network.genesis().rules.hasParameterVotes else {
             throw .operation(
                 "the council cannot vote on \(parameter.name)",
-                reason: "this chain was made before it could; to begin a new one: " + network.command("reset"))
+                reason: "this chain was created without parameter votes; to start over with a new chain: "
+                    + network.command("reset"))
         }
-        let ballot = Ballot(network, through: try await voice(else: "let the council vote"))
+        let ballot = Ballot(network, through: try await voice(else: "start the vote"))
         var height = Height(0)
         if let wish { height = wish.height(from: try await ballot.head()) }
         try await ballot.decide(.set(parameter, values, from: height), within: Self.deadline)
@@ -139,7 +140,7 @@ public struct Membership: Sendable {
         guard genesis.rules.hasCouncilVotes else {
             throw .operation(
                 "the council cannot change",
-                reason: "this chain was made before members could vote on that; to begin a new one: "
+                reason: "this chain was created without membership votes; to start over with a new chain: "
                     + network.command("reset"))
         }
     }
@@ -160,13 +161,14 @@ public struct Membership: Sendable {
         guard let reward = node.rewardAddress else { return }
         let ballot = Ballot(network, through: try await voice(except: node, else: "add it to the council"))
         guard try await !ballot.members().contains(node.address) else {
-            return report("\(node.name) is in the council already")
+            return report("\(node.name) is already in the council")
         }
         if let staked = try await network.stake(for: node, reward, through: ballot.client) {
-            report("\(node.name) has \(staked.inKLAY) at stake")
+            report("\(node.name) has staked \(staked.formattedKLAY)")
         }
         try await ballot.decide(.add(key.publicKey, rewardAddress: reward), within: Self.deadline)
-        report("\(node.name) is in the council, now of \(try await ballot.members().count)")
+        report(
+            "\(node.name) joined the council, which now has \(try await ballot.members().count.counted("validator"))")
     }
 
     private func voteOut(
@@ -177,10 +179,10 @@ public struct Membership: Sendable {
         guard members.contains(member) else { return }
         try requireVotes()
         guard members.count > 1 else {
-            throw .operation("cannot remove \(name)", reason: "it is the last member of the council")
+            throw .operation("cannot remove \(name)", reason: "it is the last validator in the council")
         }
         try await ballot.decide(.remove(member), within: Self.deadline)
-        report("\(name) has left the council, now of \(members.count - 1)")
+        report("\(name) left the council, which now has \((members.count - 1).counted("validator"))")
     }
 
     /// A running node to ask and to send votes through: one that has the whole chain.
@@ -195,7 +197,7 @@ public struct Membership: Sendable {
         guard let voice = current.first(where: { $0.role == .council }) ?? current.first else {
             throw .operation(
                 "cannot \(purpose)",
-                reason: "no other node runs and answers; see \(network.command("status")), start what is stopped: "
+                reason: "no other node is responding; see \(network.command("status")), and start stopped nodes with "
                     + network.command("up"))
         }
         return voice
@@ -211,7 +213,11 @@ public struct Membership: Sendable {
         let count = role == .council ? record.council.count : record.rangers.count
         let countMax = role == .council ? TestnetManifest.councilMax : TestnetManifest.rangersMax
         guard count < countMax, let example = record.nodes.first else {
-            throw .operation("cannot add a node", reason: "there are \(count), which is the most")
+            throw .operation(
+                "cannot add a node",
+                reason:
+                    "the network already has the maximum of \(count.counted(role == .council ? "validator" : "ranger"))"
+            )
         }
         let key = NodeKey()
         let node = try NodeRecord(role, key.publicKey.address, in: network)
@@ -298,7 +304,7 @@ extension LocalNetwork {
             let address = try Provision.account(index, of: wallet).address
             if !taken.contains(address) { return address }
         }
-        throw .operation("cannot add a member", reason: "no account is left that could be paid")
+        throw .operation("cannot add a validator", reason: "all reward accounts are in use")
     }
 }
 
