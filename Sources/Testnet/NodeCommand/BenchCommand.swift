@@ -1,39 +1,43 @@
 import ArgumentParser
 import Client
 import Configuration
+import Primitives
 import Testnet
 
 /// `node bench`: what `scripts/bench` runs.
 struct BenchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "bench", abstract: "Measures networks of four council nodes on this machine.",
+        commandName: "bench", abstract: "Benchmark a network of four validators on this machine.",
         discussion: """
-            Prints transfers a second, latency from send to receipt, start to block 1, sync, memory and bytes a \
-            block. Nothing else should run meanwhile.
+            Reports throughput, latency from send to receipt, time from start to block 1, sync speed, memory use and \
+            bytes per block. Run it on an otherwise idle machine.
             """)
 
-    @Option(help: "How long to send transfers.")
+    @Option(help: "How long to send transfers, in seconds.")
     var seconds = 60
-    @Option(help: "Transfers sent one by one for the latency.")
+    @Option(help: "The number of transfers to send one at a time to measure latency.")
     var probes = 300
-    @Option(help: "The port of the first node's JSON-RPC.")
+    @Option(help: "The JSON-RPC port of the first node.")
     var basePort = Bench.basePortDefault
-    @Option(name: .customLong("dir"), help: "A folder that does not exist yet, on the disk to measure.")
+    @Option(name: .customLong("dir"), help: "A directory on the disk to measure. It must not exist yet.")
     var directory = ".bench"
-    @Option(help: "Instead, measure with 10,000 accounts, ten times as many, and so on up to this number.")
+    @Option(
+        help: "Measure state growth instead: with 10,000 accounts, then ten times as many, and so on up to this number."
+    )
     var accounts: Int?
     @OptionGroup var program: ExecutableOptions
 
     func validate() throws {
         guard (1...3600).contains(seconds) else {
-            throw ValidationError("--seconds: expected 1 to 3600, found \(seconds)")
+            throw ValidationError("--seconds: expected 1 to 3,600, found \(seconds)")
         }
         guard (1...100_000).contains(probes) else {
-            throw ValidationError("--probes: expected 1 to 100000, found \(probes)")
+            throw ValidationError("--probes: expected 1 to 100,000, found \(probes)")
         }
         if let accounts, !(Bench.accountsMin...LoadOptions.transactionsMax).contains(accounts) {
             throw ValidationError(
-                "--accounts: expected \(Bench.accountsMin) to \(LoadOptions.transactionsMax), found \(accounts)")
+                "--accounts: expected \(Bench.accountsMin.grouped) to \(LoadOptions.transactionsMax.grouped), "
+                    + "found \(accounts)")
         }
         guard (1024...TestnetManifest.basePortMax).contains(basePort) else {
             throw ValidationError("--base-port: expected 1024 to \(TestnetManifest.basePortMax), found \(basePort)")

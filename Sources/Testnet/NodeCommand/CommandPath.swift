@@ -18,16 +18,21 @@ enum CommandPath {
             }
             if word == "help" {
                 asksForHelp = true
-            } else if let next = known.first(where: { $0._commandName == word }) {
+            } else if let next = known.first(where: { $0.names.contains(word) }) {
                 command = next
                 path.append(word)
             } else {
                 throw UnknownCommand(
-                    word: word, place: [root._commandName] + path, known: known.map { $0._commandName })
+                    word: word, place: [root._commandName] + path, known: known.flatMap { $0.names })
             }
         }
         return path + (asksForHelp ? ["--help"] : [])
     }
+}
+
+extension ParsableCommand {
+    /// The command's name, followed by its aliases.
+    fileprivate static var names: [String] { [_commandName] + configuration.aliases }
 }
 
 /// A word that names no command where it stands.
@@ -40,7 +45,7 @@ struct UnknownCommand: Error, CustomStringConvertible {
         let place = place.joined(separator: " ")
         let hint =
             nearest(to: word, among: known).map { "did you mean `\(place) \($0)`?" }
-            ?? "there are \(known.joined(separator: ", "))"
+            ?? "the commands are \(known.joined(separator: ", "))"
         return "`\(place)` has no command \(word): \(hint)"
     }
 }

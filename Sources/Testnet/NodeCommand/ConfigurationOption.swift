@@ -9,7 +9,7 @@ struct ConfigurationOption: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "The node's configuration, JSON; without it, what $\(Self.variable) names.", valueName: "file"))
+            "The node's JSON configuration file (default: $\(Self.variable)).", valueName: "file"))
     var config: String?
 
     private var file: String? { config ?? ProcessInfo.processInfo.environment[Self.variable] }

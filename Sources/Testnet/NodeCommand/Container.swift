@@ -12,7 +12,7 @@ enum Container {
     /// Waits for SIGINT or SIGTERM, and stops the network then.
     static func keep(_ folder: NetworkFolder) async throws(TestnetError) {
         let signals = StopSignals()
-        say("the network runs as long as this container: Ctrl-C or SIGTERM stops it")
+        say("the network runs until this container stops; press Ctrl-C or send SIGTERM to stop it")
         let signal = await signals.first()
         say("stopping: \(signal)")
         try await folder.down { say($0) }

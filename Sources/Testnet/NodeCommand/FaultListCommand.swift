@@ -6,24 +6,24 @@ import Testnet
 
 struct FaultListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "Lists what the rangers have proven, and against whom.",
+        commandName: "list", abstract: "List the faults that rangers have proven, and the guilty validators.",
         discussion: """
-            With --expect it answers a test. It exits with 0 if exactly these faults are known, 1 if there are others \
-            or one is missing, and 2 if that cannot be told, as when no ranger runs. Rangers first get time to look at \
-            the newest block.
+            With --expect, the exit code reports the result: 0 if exactly the expected faults are known, 1 if one is \
+            missing or there are others, and 2 if the check is not possible, for example because no ranger is running. \
+            The command first waits for the rangers to validate the latest block.
             """)
 
     @Option(
         parsing: .upToNextOption,
         help: ArgumentHelp(
-            "Fail unless just these faults are known: none, or names from `inject --list`.", valueName: "fault"))
+            "Fail unless exactly these faults are known: `none`, or names from `inject --list`.", valueName: "fault"))
     var expect: [String] = []
     @Option(
-        help: ArgumentHelp("With --expect: how long expected faults may take to turn up: 10s.", valueName: "time"))
+        help: ArgumentHelp("With --expect: how long to wait for the expected faults, such as 10s.", valueName: "time"))
     var wait: DurationArgument?
-    @Option(help: ArgumentHelp("Only faults in this block or above it.", valueName: "height"))
+    @Option(help: ArgumentHelp("List only faults at this height or above.", valueName: "height"))
     var since: UInt64 = 0
-    @Flag(help: "Print an array with one object for each fault and ranger; \"ranger\" names who has it.")
+    @Flag(help: "Print a JSON array with one object per fault and ranger. The field \"ranger\" names the ranger.")
     var json = false
     @OptionGroup var options: FolderOptions
 
@@ -35,13 +35,13 @@ struct FaultListCommand: AsyncParsableCommand {
                 guard let fault = Injection.Fault(rawValue: name) else {
                     let hint = nearest(to: name, among: Injection.Fault.allCases.map(\.rawValue))
                     throw ValidationError(
-                        "--expect: expected none or names of faults, found \(name)"
+                        "--expect: expected `none` or fault names, found \(name)"
                             + (hint.map { "; did you mean \($0)?" } ?? ""))
                 }
                 guard fault.isProvable else {
                     throw ValidationError(
-                        "--expect: \(name) leaves no proof to list; `inject \(name) --wait 10s` tells who notices"
-                    )
+                        "--expect: \(name) produces no fault proof; use `inject \(name) --wait 10s` to see which "
+                            + "nodes detect it")
                 }
                 return fault
             }
@@ -51,7 +51,7 @@ struct FaultListCommand: AsyncParsableCommand {
     func validate() throws {
         let wanted = try self.wanted
         guard wait == nil || !wanted.isEmpty else {
-            throw ValidationError("--wait goes with --expect and names of faults, which may take a while to turn up")
+            throw ValidationError("--wait requires --expect with at least one fault name")
         }
     }
 

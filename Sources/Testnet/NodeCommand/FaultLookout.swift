@@ -23,7 +23,8 @@ struct FaultLookout {
         guard hasRangers else {
             observers = lab.observers.map(\.name)
             caution =
-                "no ranger runs: only validators can notice, and \(network.command("logs")) has what they refuse"
+                "no ranger is running, so only validators can detect the fault; \(network.command("logs")) shows "
+                + "what they reject"
             return
         }
         // Whoever has stopped executes no block any more, but still sees who votes twice.
@@ -35,13 +36,13 @@ struct FaultLookout {
         let names = watchmen.standing.map(\.name).joined(separator: ", ")
         guard !watchmen.watching.isEmpty else {
             throw TestnetError.operation(
-                "nobody would notice \(fault.rawValue)",
+                "no node would detect \(fault.rawValue)",
                 reason:
-                    "\(names) look at no new block, since \(first.reason). To go on from the block "
-                    + "before: \(network.command("recover --keep"))")
+                    "\(names) stopped validating new blocks because \(first.reason). To roll back to the last good "
+                    + "block, run \(network.command("recover --keep"))")
         }
         observers = watchmen.watching
-        caution = "\(names) will not notice: no new block is looked at there, since \(first.reason)"
+        caution = "\(names) stopped validating new blocks and will not detect the fault, because \(first.reason)"
     }
 
     /// What can be seen where it is noticed; any of these is enough.
@@ -53,9 +54,10 @@ struct FaultLookout {
             case .tooFewSeals:
                 guard hasRangers else {
                     throw .operation(
-                        "nobody would notice \(fault.rawValue)",
+                        "no node would detect \(fault.rawValue)",
                         reason:
-                            "only rangers are sent such a block, and none runs; \(network.command("up")) starts them")
+                            "such a block is sent only to rangers, and none is running; start them with "
+                            + network.command("up"))
                 }
                 return [.notice(.tooFewSeals, by: .everyRanger, about: .anybody)]
             case .silentValidator: return [.score(.unheard, of: .culprits, atLeast: 1)]
@@ -83,7 +85,7 @@ struct FaultLookout {
         let condition = ChainCondition(await reader.read(), in: ChainSurroundings(network))
         reader.close()
         guard condition.goesOn else {
-            throw .operation("\(fault.rawValue) cannot happen", reason: condition.text)
+            throw .operation("cannot inject \(fault.rawValue)", reason: condition.text)
         }
     }
 }

@@ -6,21 +6,21 @@ import Testnet
 
 struct FundCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "fund", abstract: "Gives an account KLAY.",
-        discussion: "Example: fund 0x00000000000000000000000000000000000a11ce 500")
+        commandName: "fund", abstract: "Send KLAY to an account (the faucet).",
+        discussion: "Example: fund 0x00000000000000000000000000000000000a11ce 500", aliases: ["faucet"])
 
-    @Argument(help: "The account's address.")
+    @Argument(help: "The address of the account.")
     var address: String
-    @Argument(help: "In KLAY: 500, 0.25.")
+    @Argument(help: "The amount in KLAY, such as 500, 0.25 or 10,000.")
     var amount: String
     @OptionGroup var options: FolderOptions
 
     private var account: Address? { try? Address(hex: address) }
-    private var peb: UInt256? { UInt256(inKLAY: "\(amount) KLAY") ?? UInt256(inKLAY: amount) }
+    private var peb: UInt256? { UInt256(typedKLAY: amount) }
 
     func validate() throws {
         guard account != nil else {
-            throw ValidationError("expected an address of 40 hex digits after 0x, found \"\(address)\"")
+            throw ValidationError("expected an address (0x followed by 40 hex digits), found \"\(address)\"")
         }
         guard peb != nil else { throw ValidationError("expected an amount in KLAY, such as 500, found \"\(amount)\"") }
     }
@@ -29,6 +29,6 @@ struct FundCommand: AsyncParsableCommand {
         guard let account, let peb else { return }
         let network = try options.network()
         let balance = try await interruptible { () throws(TestnetError) in try await network.fund(account, with: peb) }
-        say("\(account.checksummed) has \(balance.inKLAY)")
+        say("\(account.checksummed) has \(balance.formattedKLAY)")
     }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Calls
+import Client
 import Configuration
 import Crypto
 import EthereumChain
@@ -11,42 +12,45 @@ import Testnet
 /// `node import --trust-seals CHAIN --genesis FILE`: serves an Ethereum chain that others have sealed.
 struct ImportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "import", abstract: "Replays an Ethereum chain from a file and serves it by JSON-RPC, read-only.",
+        commandName: "import", abstract: "Replay an Ethereum chain from a file and serve it over read-only JSON-RPC.",
         discussion: """
-            The files hold the encodings of all blocks, one behind the other, as geth exports them: packed by gzip or \
-            not, in bytes or as hex in a text, in any order, some blocks in several files. Every block from the \
-            genesis on (or from the state that --state names) is executed, and must give the roots that its header \
-            names. Who sealed a block is taken on trust, so --trust-seals must be given. Rules go from Homestead to \
-            Osaka. All of it is held in memory.
+            The files contain concatenated RLP-encoded blocks, as exported by geth. They can be binary or hex text, \
+            and can be gzipped. They can be given in any order and can overlap. Every block is executed, starting at \
+            the genesis or at the state given with --state, and must produce the roots in its header. Seals are not \
+            verified, so --trust-seals is required. Hard forks from Homestead to Osaka are supported. The whole chain \
+            is kept in memory.
             """)
 
-    @Flag(help: "Take seals, proof of work and what the beacon chain decided on trust.")
+    @Flag(help: "Trust seals, proof of work and the beacon chain's decisions without verifying them.")
     var trustSeals = false
 
-    @Argument(help: ArgumentHelp("The chain, in one file or several: concatenated block RLP.", valueName: "chain"))
+    @Argument(help: ArgumentHelp("One or more files of concatenated RLP-encoded blocks.", valueName: "chain"))
     var chain: [String]
 
-    @Option(help: ArgumentHelp("The genesis as geth writes it, JSON.", valueName: "file"))
+    @Option(help: ArgumentHelp("The genesis file, in geth's JSON format.", valueName: "file"))
     var genesis: String
 
     @Option(
         help: ArgumentHelp(
-            "All accounts after some block, JSON: earlier blocks are not executed, and their state is not served.",
+            "A JSON dump of all accounts after some block. Earlier blocks are not executed, and their state "
+                + "is not served.",
             valueName: "file"))
     var state: String?
 
-    @Option(help: ArgumentHelp("Where to serve JSON-RPC over HTTP.", valueName: "host:port"))
+    @Option(help: ArgumentHelp("The address to serve JSON-RPC on.", valueName: "host:port"))
     var rpc = "127.0.0.1:8545"
 
-    @Option(help: ArgumentHelp("Another address for WebSocket, which --rpc speaks too.", valueName: "host:port"))
+    @Option(
+        help: ArgumentHelp(
+            "An additional address for WebSocket. The --rpc address also accepts WebSocket.", valueName: "host:port"))
     var ws: String?
 
     func validate() throws {
         guard trustSeals else {
-            throw ValidationError("an Ethereum chain's seals cannot be checked here; give --trust-seals to trust them")
+            throw ValidationError("the seals of an Ethereum chain cannot be verified; pass --trust-seals to trust them")
         }
         for text in [rpc, ws].compactMap(\.self) where (try? Endpoint(parsing: text)) == nil {
-            throw ValidationError("\(text) is no host:port")
+            throw ValidationError("expected host:port, found \(text)")
         }
     }
 
@@ -68,7 +72,7 @@ struct ImportCommand: AsyncParsableCommand {
             }
             server = try await RPCServer.start(configuration, chain: imported, node: ImportedNode(imported))
         } catch {
-            log.critical("cannot import: \(error)")
+            log.critical("cannot import: \(error.readableDescription)")
             throw ExitCode.failure
         }
         log.info("serving JSON-RPC on port \(server.port)")
@@ -84,8 +88,8 @@ struct ImportCommand: AsyncParsableCommand {
         let accounts = try state.map { file throws(ImportProblem) in try DocumentFields(file: file).accounts() }
         let files = try chain.map { file throws(ImportProblem) in try ChainFile(file) }
         let imported = try ImportedChain(genesisBlock, files, state: accounts)
-        log.info(
-            "replayed blocks \(imported.firstState + 1) to \(imported.headHeight) in \(clock.now - start)")
+        let time = (clock.now - start).formattedTime
+        log.info("replayed blocks \(imported.firstState + 1) to \(imported.headHeight) in \(time)")
         return imported
     }
 }

@@ -3,56 +3,58 @@ import Configuration
 import FaultProofs
 import Lab
 import Misconduct
+import Primitives
 import Testnet
 
 struct InjectCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "inject", abstract: "Makes a node misbehave in a block that is yet to come.",
+        commandName: "inject", abstract: "Inject a fault: make a node misbehave in an upcoming block.",
         discussion: """
-            Levels of faults:
+            Fault levels:
             \(Reports.levels.joined(separator: "\n"))
 
-            With --wait it answers a test. It exits with 0 if somebody noticed the fault, 1 if nobody did, if the \
-            fault did not happen, or if an honest node was accused, and 2 if the fault could not be ordered.
+            With --wait, the exit code reports the result: 0 if the fault was detected; 1 if it was not detected, did \
+            not occur, or an honest node was accused; 2 if it could not be injected.
 
-            A round above 0 is reached because the proposers before it keep silent.
+            To reach a round above 0, the proposers of the earlier rounds stay silent.
 
-            To begin with: `\(Invocation.testnet("inject wrong-state-root --level P --wait 10s"))`
+            Example: `\(Invocation.testnet("inject wrong-state-root --level P --wait 10s"))`
             """)
 
-    @Argument(help: "The fault's name; see --list.")
+    @Argument(help: "The name of the fault; see --list.")
     var fault: String?
-    @Option(help: ArgumentHelp("Who misbehaves (default: whose turn it is).", valueName: "name"))
+    @Option(help: ArgumentHelp("The faulty node (default: the proposer of the block).", valueName: "name"))
     var node: String?
-    @Option(help: "A block's number, or +N: the N-th block from now.")
+    @Option(help: "A block number, or +N for the Nth block from now.")
     var height = HeightArgument(.ahead(2))
-    @Option(help: "P, S, F, G or C (default: the fault's usual one).")
+    @Option(help: "The fault level, by name or by code (default: the first level that --list shows for the fault).")
     var level: String?
-    @Option(help: "The round of the height, up to 4 (default: the fault's usual one).")
+    @Option(help: "The consensus round, at most 4 (default: depends on the fault).")
     var round: UInt64?
-    @Option(help: "Chooses among the forms of a fault; the same seed gives the same one.")
+    @Option(help: "Selects a variant of the fault. The same seed gives the same variant.")
     var seed: UInt64 = 0
     @Option(
         help: ArgumentHelp(
-            "Wait until the fault is noticed, for so long after it happened, and say by whom: 10s.", valueName: "time"))
+            "Wait up to this long after the fault occurs, such as 10s, and report which nodes detected it.",
+            valueName: "time"))
     var wait: DurationArgument?
-    @Flag(help: "With --wait: print the answer as one object.")
+    @Flag(help: "With --wait: print the result as a JSON object.")
     var json = false
-    @Flag(help: "Print the faults that nodes can commit.")
+    @Flag(help: "List the faults that can be injected.")
     var list = false
-    @Flag(help: "Withdraw every fault that was ordered and has not begun.")
+    @Flag(name: [.long, .customLong("cancel")], help: "Cancel all injected faults that have not started yet.")
     var callOff = false
     @OptionGroup var options: FolderOptions
 
     func validate() throws {
         guard [fault != nil, list, callOff].count(where: { $0 }) == 1 else {
-            throw ValidationError("give a fault's name, --list or --call-off")
+            throw ValidationError("expected exactly one of a fault name, --list and --cancel")
         }
         guard wait.map({ $0.duration > .zero }) ?? true else {
-            throw ValidationError("--wait: expected more than 0, as nobody notices anything in no time")
+            throw ValidationError("--wait: expected more than 0")
         }
-        guard !json || wait != nil else { throw ValidationError("--json goes with --wait") }
-        guard fault != nil || wait == nil else { throw ValidationError("--wait goes with a fault's name") }
+        guard !json || wait != nil else { throw ValidationError("--json requires --wait") }
+        guard fault != nil || wait == nil else { throw ValidationError("--wait requires a fault name") }
     }
 
     func run() async throws {
@@ -60,10 +62,7 @@ struct InjectCommand: AsyncParsableCommand {
             for line in Reports.faultKinds(Injection.Fault.allCases.map(FaultLab.Kind.init)) { say(line) }
         } else if callOff {
             let count = try await FaultLab(try options.network()).callOff()
-            say(
-                count == 0
-                    ? "no fault is ahead that could be called off"
-                    : "called off: \(count) fault\(count == 1 ? "" : "s")")
+            say(count == 0 ? "no pending fault to cancel" : "cancelled \(count.counted("fault"))")
         } else if let name = fault {
             guard let wait else { return try await order(name) }
             try await ask(name, for: wait.duration)
@@ -80,9 +79,9 @@ struct InjectCommand: AsyncParsableCommand {
         say(Self.announcement(fault, scheduled))
         let proof =
             fault.isProvable
-            ? "\(network.command("faults")) what it was"
-            : "\(network.command("logs")) what they say: nothing of it can be proven"
-        say(lookout.caution ?? "\(network.command("watch")) shows when somebody notices, \(proof)")
+            ? "\(network.command("faults")) lists the fault proof"
+            : "\(network.command("logs")) shows what the nodes report (this fault produces no proof)"
+        say(lookout.caution ?? "\(network.command("watch")) shows when the fault is detected, and \(proof)")
     }
 
     private static func announcement(_ fault: Injection.Fault, _ scheduled: FaultLab.Scheduled) -> String {
@@ -95,15 +94,18 @@ struct InjectCommand: AsyncParsableCommand {
         let hint =
             nearest(to: name, among: Injection.Fault.allCases.map(\.rawValue)).map { "did you mean \($0)? " } ?? ""
         let list = Invocation.testnet("inject --list")
-        throw TestnetError.operation("no fault \(name)", reason: "\(hint)`\(list)` shows them all")
+        throw TestnetError.operation("unknown fault \(name)", reason: "\(hint)`\(list)` lists all faults")
     }
 
-    private func level(of fault: Injection.Fault) -> String { level?.uppercased() ?? fault.levels[0].rawValue }
+    private static let levelCodes = ["sealed": "S", "proposal": "P", "fork": "F", "gossip": "G", "conduct": "C"]
+
+    /// The code of the level that --level gives by name or by code.
+    private var levelCode: String? { level.map { Self.levelCodes[$0.lowercased()] ?? $0.uppercased() } }
+
+    private func level(of fault: Injection.Fault) -> String { levelCode ?? fault.levels[0].rawValue }
 
     private func order(of fault: Injection.Fault) -> FaultOrder {
-        FaultOrder(
-            fault: fault.rawValue, level: level?.uppercased(), node: node, height: height.wish, round: round, seed: seed
-        )
+        FaultOrder(fault: fault.rawValue, level: levelCode, node: node, height: height.wish, round: round, seed: seed)
     }
 
     // MARK: With an answer

@@ -7,11 +7,15 @@ import Testnet
 struct NodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: Invocation.name,
-        abstract: "Firetower: a blockchain test network on this machine that you can break on purpose.",
+        abstract: "Firetower: a local blockchain test network with fault injection.",
         discussion: """
-            To begin: `\(Invocation.testnet("up"))` starts four validators and two rangers, who check them. \
-            `\(Invocation.testnet("inject double-commit --wait 10s"))` makes a validator lie and says who noticed. \
-            `\(Invocation.testnet("reset"))` stops and removes everything.
+            To get started:
+              \(Invocation.testnet("up"))
+                Start four validators, and two rangers that verify their blocks.
+              \(Invocation.testnet("inject double-commit --wait 10s"))
+                Make a validator sign two blocks, and see which nodes detect it.
+              \(Invocation.testnet("reset"))
+                Stop the network and delete its data.
             """,
         version: RunningNode.version,
         groupedSubcommands: [

@@ -6,8 +6,10 @@ import Testnet
 /// `node ready --config FILE`: for whatever looks after containers and services, which knows a node by its command.
 struct ReadyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "ready", abstract: "Asks a running node whether it is ready for clients.",
-        discussion: "Ends with 0 if it is, else with 1, and says why: as a container's health check.")
+        commandName: "ready", abstract: "Check whether a running node is ready to serve clients.",
+        discussion:
+            "Exits with 0 if the node is ready. Otherwise prints the reasons and exits with 1. Use it as a container "
+            + "health check.")
 
     @OptionGroup var configuration: ConfigurationOption
 

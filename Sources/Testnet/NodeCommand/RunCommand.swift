@@ -1,4 +1,5 @@
 import ArgumentParser
+import Client
 import Configuration
 import Crypto
 import Logging
@@ -7,9 +8,10 @@ import Testnet
 /// `node run --config FILE`: one validator or ranger, in the foreground until it is told to stop.
 struct RunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "run", abstract: "Runs one node until SIGINT or SIGTERM.",
+        commandName: "run", abstract: "Run one node in the foreground until SIGINT or SIGTERM.",
         discussion: """
-            The configuration file names key, genesis, data folder and endpoints; see `\(Invocation.testnet("prepare"))`.
+            The configuration file specifies the key, genesis, data directory and endpoints. \
+            `\(Invocation.testnet("prepare"))` creates it.
 
             \(NodeLimit.help)
             """)
@@ -40,7 +42,7 @@ struct RunCommand: AsyncParsableCommand {
             let signal = await end.value
             return log.info("stopped while starting: \(signal)")
         } catch {
-            log.critical("cannot start: \(error)")
+            log.critical("cannot start: \(error.readableDescription)")
             throw ExitCode.failure
         }
         let signal = await end.value

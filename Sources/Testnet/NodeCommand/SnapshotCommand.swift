@@ -4,15 +4,15 @@ import Testnet
 
 struct SnapshotCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "snapshot", abstract: "Keeps whole networks as they are at a moment, and brings them back.",
+        commandName: "snapshot", abstract: "Save, list and restore snapshots of a whole network.",
         subcommands: [SaveSnapshotCommand.self, ListSnapshotsCommand.self, RestoreSnapshotCommand.self])
 }
 
 struct SaveSnapshotCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "save", abstract: "Copies the network into its folder snapshots, while it goes on.")
+        commandName: "save", abstract: "Copy the network to its snapshots directory, without stopping it.")
 
-    @Argument(help: "A name for it.")
+    @Argument(help: "The name of the snapshot.")
     var name: String
     @OptionGroup var options: FolderOptions
 
@@ -23,7 +23,7 @@ struct SaveSnapshotCommand: AsyncParsableCommand {
 }
 
 struct ListSnapshotsCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(commandName: "list", abstract: "Shows them, the oldest first.")
+    static let configuration = CommandConfiguration(commandName: "list", abstract: "List the snapshots, oldest first.")
 
     @OptionGroup var options: FolderOptions
 
@@ -36,16 +36,16 @@ struct ListSnapshotsCommand: AsyncParsableCommand {
 
 struct RestoreSnapshotCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "restore", abstract: "Brings a snapshot back, in the place of its network or beside it.",
-        discussion: "What the network has done since is lost, unless --to names another folder.")
+        commandName: "restore", abstract: "Restore a snapshot, replacing the network or as a second network.",
+        discussion: "All blocks after the snapshot are lost, unless --to names another directory.")
 
-    @Argument(help: "Its name, or the path of its folder, such as ./before-upgrade, where it comes from elsewhere.")
+    @Argument(help: "The name of the snapshot, or the path of a snapshot directory, such as ./before-upgrade.")
     var name: String
-    @Option(help: ArgumentHelp("A folder for a second network.", valueName: "folder"))
+    @Option(help: ArgumentHelp("Restore as a second network in this directory.", valueName: "directory"))
     var to: String?
     @Option(
         help: ArgumentHelp(
-            "Where its first node answers; 0 finds free ports, which is usual with --to.", valueName: "port"))
+            "The JSON-RPC port of the first node; 0 picks free ports (default with --to).", valueName: "port"))
     var basePort: Int?
     @OptionGroup var program: ExecutableOptions
     @OptionGroup var options: FolderOptions
@@ -54,9 +54,10 @@ struct RestoreSnapshotCommand: AsyncParsableCommand {
         if let basePort, basePort != 0, !(1_024...TestnetManifest.basePortMax).contains(basePort) {
             throw ValidationError("--base-port: expected 1024 to \(TestnetManifest.basePortMax), found \(basePort)")
         }
-        guard to != "" else { throw ValidationError("--to: expected a folder's path, found nothing") }
+        guard to != "" else { throw ValidationError("--to: expected a directory, found an empty string") }
         guard to.map({ NetworkFolder($0) }) != options.folder else {
-            throw ValidationError("--to: that is the network itself; without --to the snapshot takes its place")
+            throw ValidationError(
+                "--to: this is the network's own directory; omit --to to replace the network with the snapshot")
         }
     }
 
@@ -79,6 +80,6 @@ struct RestoreSnapshotCommand: AsyncParsableCommand {
             if to != nil { try Snapshots(options.folder).forgetUnstarted(target) }
             throw error
         }
-        say("\(name) goes on from block \(height): \(network.record.nodes.first?.url ?? "")")
+        say("restored \(name) at block \(height): \(network.record.nodes.first?.url ?? "")")
     }
 }

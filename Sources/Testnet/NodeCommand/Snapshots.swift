@@ -36,7 +36,7 @@ struct Snapshots {
     /// - Throws: Where it cannot be a folder's name.
     func path(of name: String) throws -> String {
         guard PlainName.isOne(name) else {
-            throw TestnetError.operation("\"\(name)\" cannot name a snapshot", reason: "expected \(PlainName.words)")
+            throw TestnetError.operation("invalid snapshot name \"\(name)\"", reason: "expected \(PlainName.words)")
         }
         return "\(place)/\(name)"
     }
@@ -46,7 +46,7 @@ struct Snapshots {
         let target = try path(of: name)
         guard !files.fileExists(atPath: target) else {
             throw TestnetError.operation(
-                "there is a snapshot \(name) already", reason: "delete \(target), or take another name")
+                "snapshot \(name) already exists", reason: "delete \(target) or choose another name")
         }
         let record = try folder.record()
         let part = "\(place)/.\(name)"
@@ -103,17 +103,19 @@ struct Snapshots {
             throw TestnetError.operation(
                 "there is no snapshot \(name)",
                 reason: isFolder
-                    ? "for the folder write ./\(name)" : names.isEmpty ? "none was saved" : "there are: \(names)")
+                    ? "to restore from that directory, use ./\(name)"
+                    : names.isEmpty ? "no snapshot has been saved" : "the snapshots are \(names)")
         }
         let isNetwork = files.fileExists(atPath: target.recordPath)
         guard !isNetwork || target == folder else {
-            throw TestnetError.operation("cannot restore to \(target.path)", reason: "another network is there")
+            throw TestnetError.operation(
+                "cannot restore to \(target.path)", reason: "the directory contains another network")
         }
         if target != folder, let found = try? files.contentsOfDirectory(atPath: target.path),
             !found.allSatisfy({ $0 == Self.draftName })
         {
             throw TestnetError.operation(
-                "cannot restore to \(target.path)", reason: "it holds something else than a network, and is left alone")
+                "cannot restore to \(target.path)", reason: "the directory is not empty; it was not changed")
         }
         let draft = NetworkFolder("\(target.path)/\(Self.draftName)")
         try remove(draft.path)

@@ -9,18 +9,18 @@ import Testnet
 
 struct FaultsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "faults", abstract: "Lists, explains and saves the faults that rangers have proven.",
+        commandName: "faults", abstract: "List, explain and save the faults that rangers have proven.",
         subcommands: [FaultListCommand.self, FaultShowCommand.self, FaultSaveCommand.self],
         defaultSubcommand: FaultListCommand.self)
 }
 
 struct FaultShowCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "show", abstract: "Explains a fault: who did what, how it is proven, and what to do.")
+        commandName: "show", abstract: "Explain a fault: what happened, how it is proven, and what to do.")
 
-    @Argument(help: "The fault's id, or how it begins; the gravest fault without.")
+    @Argument(help: "The fault id or a prefix of it (default: the most severe fault).")
     var id: String?
-    @Flag(help: "Print the ranger's answer as it is.")
+    @Flag(help: "Print the ranger's JSON response unchanged.")
     var json = false
     @OptionGroup var options: FolderOptions
 
@@ -31,19 +31,20 @@ struct FaultShowCommand: AsyncParsableCommand {
         say("fault \(id)")
         let text = (answer["text"]?.items ?? []).compactMap(\.text)
         for line in Reports.explanation(text, network) { say(line) }
+        if let advice = await WayBack(network).recoveryAdvice() { say("\n\(advice)") }
     }
 }
 
 struct FaultSaveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "save",
-        abstract: "Writes a proof to a file that `\(Invocation.name) verify-fault` checks on any machine.")
+        abstract: "Save a fault proof to a file that `\(Invocation.name) verify-fault` can check on any machine.")
 
-    @Argument(help: "The fault's id, or how it begins.")
+    @Argument(help: "The fault id or a prefix of it.")
     var id: String
     @Argument(help: "The file to write.")
     var file: String
-    @Flag(help: "Put the genesis into the file as well, so that it can be checked with nothing else.")
+    @Flag(help: "Include the genesis, so that the proof can be verified without a genesis file.")
     var bundle = false
     @OptionGroup var options: FolderOptions
 
@@ -52,10 +53,10 @@ struct FaultSaveCommand: AsyncParsableCommand {
         let (id, evidence) = try await FaultLab(network).evidence(id)
         guard bundle else {
             try SettingsFile.write(evidence, to: file)
-            say("wrote \(evidence.count) bytes of proof \(id) to \(file)")
+            say("wrote proof \(id) to \(file) (\(evidence.count.counted("byte")))")
             let genesis = Invocation.quoted(network.folder.genesisPath)
             let check = Invocation.alone("verify-fault \(Invocation.quoted(file)) --genesis \(genesis)")
-            return say("check it offline: \(check)")
+            return say("to verify it offline: \(check)")
         }
         let genesis = try GenesisFile(file: network.folder.genesisPath).genesis
         var whole = try FaultBundle(checking: evidence)
@@ -64,38 +65,43 @@ struct FaultSaveCommand: AsyncParsableCommand {
         // A genesis may be too large for a bundle: better to say so here than on the empty machine.
         _ = try FaultBundle(checking: bytes)
         try SettingsFile.write(bytes, to: file)
-        say("wrote \(bytes.count) bytes, with \(evidence.count) of proof \(id) and the genesis, to \(file)")
+        say(
+            "wrote proof \(id) and the genesis to \(file) (\(bytes.count.counted("byte")), \(evidence.count.grouped) "
+                + "of them for the proof)")
         let check = "verify-fault \(Invocation.quoted(file)) --genesis-hash \(genesis.hash)"
-        say("check it anywhere: \(Invocation.alone(check))")
+        say("to verify it on any machine: \(Invocation.alone(check))")
     }
 }
 
 struct LoadCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "load", abstract: "Sends many transfers and measures how fast they get into blocks.")
+        commandName: "load", abstract: "Send transactions at a given rate and measure throughput and latency.")
 
-    @Option(help: "Transfers a second, spread over all nodes; 0 is as many as blocks take.")
+    @Option(help: "Transactions per second, spread over the validators; 0 sends as many as blocks can include.")
     var tps = 500.0
-    @Option(help: "How long to send.")
+    @Option(help: "How long to send transactions.")
     var duration = DurationArgument(.seconds(30))
     @Option(
         help:
-            "transfer (of KLAY), fee-delegated (the same, and others pay the fees), erc20 (of a token) or call (of the contract --to)."
+            """
+            The kind of transaction: transfer (KLAY), fee-delegated (KLAY, with a fee payer), erc20 (a token) or call \
+            (the contract given with --to).
+            """
     )
     var kind = "transfer"
-    @Option(help: ArgumentHelp("With --kind call: the contract that all senders call.", valueName: "address"))
+    @Option(help: ArgumentHelp("With --kind call: the contract to call.", valueName: "address"))
     var to: String?
-    @Option(help: ArgumentHelp("With --kind call: what they call it with: 0x and hex digits.", valueName: "hex"))
+    @Option(help: ArgumentHelp("With --kind call: the calldata, as 0x-prefixed hex.", valueName: "hex"))
     var data: String?
-    @Option(help: "Accounts that send; they are funded first.")
+    @Option(help: "The number of sending accounts. They are funded first.")
     var senders = 200
     @OptionGroup var options: FolderOptions
 
     func validate() throws {
-        guard tps >= 0, tps <= 1_000_000 else { throw ValidationError("--tps: expected 0 to 1000000, found \(tps)") }
+        guard tps >= 0, tps <= 1_000_000 else { throw ValidationError("--tps: expected 0 to 1,000,000, found \(tps)") }
         guard duration.duration > .zero else { throw ValidationError("--duration: expected more than 0") }
         guard (1...LoadOptions.sendersMax).contains(senders) else {
-            throw ValidationError("--senders: expected 1 to \(LoadOptions.sendersMax), found \(senders)")
+            throw ValidationError("--senders: expected 1 to \(LoadOptions.sendersMax.grouped), found \(senders)")
         }
         guard LoadOptions.Kind(rawValue: kind) != nil else {
             let known = LoadOptions.Kind.allCases.map(\.rawValue).joined(separator: ", ")
@@ -106,7 +112,7 @@ struct LoadCommand: AsyncParsableCommand {
 
     private func call() throws -> LoadOptions.Call? {
         guard kind == LoadOptions.Kind.call.rawValue else {
-            guard to == nil, data == nil else { throw ValidationError("--to and --data go with --kind call") }
+            guard to == nil, data == nil else { throw ValidationError("--to and --data require --kind call") }
             return nil
         }
         guard let to, let contract = try? Address(hex: to) else {

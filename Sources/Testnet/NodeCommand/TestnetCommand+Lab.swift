@@ -1,5 +1,6 @@
 import ArgumentParser
 import Chain
+import Client
 import Configuration
 import Crypto
 import FaultProofs
@@ -12,19 +13,18 @@ import Testnet
 struct RunScenarioCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run-scenario",
-        abstract: "Runs one scenario of the lab and says whether everything went as it expects.",
+        abstract: "Run one lab scenario and check its expectations.",
         discussion: """
-            Starts a new network with a folder and ports of its own, does what the file says, and watches every node. \
-            Exits with 0 if all that the file expects was seen, with 130 if it was interrupted, else with 1: also if a \
-            fault could not be committed. \
-            Ends everything that it started, on Ctrl-C too.
+            Starts a new network with its own directory and ports, runs the steps of the scenario, and observes every \
+            node. Exits with 0 if all expectations are met, with 130 if interrupted, and with 1 otherwise, including \
+            when a fault could not be injected. Stops every process that it started, even on Ctrl-C.
             """)
 
-    @Argument(help: "A scenario file, NAME.json, or the name of one of the lab.")
+    @Argument(help: "A scenario file (NAME.json), or the name of a built-in scenario.")
     var file: String
-    @Flag(help: "Print an object with the verdict, its reasons, times and proofs, and no progress.")
+    @Flag(help: "Print only a JSON object with the verdict, reasons, timings and proofs.")
     var json = false
-    @Flag(help: "Keep the network's folder for a look at logs and databases.")
+    @Flag(help: "Keep the network's directory, to inspect its logs and databases.")
     var keep = false
     @OptionGroup var program: ExecutableOptions
 
@@ -47,26 +47,31 @@ struct RunScenarioCommand: AsyncParsableCommand {
 
 struct LabCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "lab", abstract: "Commits every known fault, each in a network of its own, and shows who noticed.",
+        commandName: "lab",
+        abstract: "Inject every known fault, each into a new network, and report which nodes detect it.",
         discussion: """
-            Runs all scenarios of a folder, one after the other. FIRST and ALL say how long after the fault the first \
-            and the last of those who can notice it did, to within 10 ms; VERIFY says how long its slowest proof took \
-            to check. Exits with 0 if every scenario is green, else with 1.
+            Runs all scenarios in a directory, one at a time. FIRST and ALL are the times from the fault to its first \
+            and last detection, accurate to 10 ms. VERIFY is the time to verify the slowest proof. Exits with 0 if \
+            every scenario passes (green), and with 1 otherwise.
             """)
 
     private static let usualFolder = "configs/scenarios"
 
-    @Flag(help: "Print one object with every scenario, and no progress.")
+    @Flag(help: "Print only a JSON object with the results of all scenarios.")
     var json = false
     @Flag(help: "Print the table as Markdown.")
     var markdown = false
-    @Option(parsing: .upToNextOption, help: "Only these: names of scenarios or faults, or ids such as B1.")
+    @Option(
+        parsing: .upToNextOption,
+        help: "Run only these scenarios: scenario names, fault names, or fault ids such as B1.")
     var only: [String] = []
     @Option(
         help: ArgumentHelp(
-            "A folder of scenario files (default: configs/scenarios, else those in the program).", valueName: "folder"))
+            "A directory of scenario files (default: configs/scenarios if it exists, otherwise the "
+                + "built-in scenarios).",
+            valueName: "directory"))
     var scenarios: String?
-    @Flag(help: "Keep the networks' folders.")
+    @Flag(help: "Keep the networks' directories.")
     var keep = false
     @OptionGroup var program: ExecutableOptions
 
@@ -97,7 +102,7 @@ struct LabCommand: AsyncParsableCommand {
         }
         if let stranger = only.first(where: { name in !all.contains { matches($0, name) } }) {
             let known = all.map(\.name).joined(separator: ", ")
-            throw ValidationError("--only: no scenario \(stranger); there are \(known)")
+            throw ValidationError("--only: unknown scenario \(stranger); the scenarios are \(known)")
         }
         return all.filter { scenario in only.contains { matches(scenario, $0) } }
     }
@@ -121,7 +126,7 @@ enum LabProofs {
             _ = try verify(try FaultBundle(checking: evidence), genesis: genesis, spec: \.spec, scheme: P256())
             return (ContinuousClock.now - start, nil)
         } catch {
-            return (ContinuousClock.now - begin, "\(error)")
+            return (ContinuousClock.now - begin, error.readableDescription)
         }
     }
 }

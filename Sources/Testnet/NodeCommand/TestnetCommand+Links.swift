@@ -3,14 +3,16 @@ import Testnet
 
 struct PartitionCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "partition", abstract: "Cuts all links between two sides: partition cn1,cn2 / cn3,cn4.",
+        commandName: "partition", abstract: "Partition the network by cutting the links between groups of nodes.",
         discussion: """
-            Sides are separated by / and may be more than two. A node on no side keeps its links to all, so name the \
-            rangers too where no block shall pass. Replaces a partition before it; `heal` ends it. A node that is \
-            started anew has all its links until the next command.
+            Example: partition cn1,cn2 / cn3,cn4
+
+            There can be more than two groups. A node that is in no group keeps all its links and can relay blocks, so \
+            include the rangers for a complete partition. The new partition replaces the previous one, and `heal` ends \
+            it. A restarted node has all its links until the next partition, delay or heal command.
             """)
 
-    @Argument(parsing: .remaining, help: "Names with commas between them, sides with / between them.")
+    @Argument(parsing: .remaining, help: "Groups of comma-separated node names, with / between the groups.")
     var sides: [String]
     @OptionGroup var options: FolderOptions
 
@@ -22,7 +24,7 @@ struct PartitionCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard parsed.count >= 2, parsed.allSatisfy({ !$0.isEmpty }) else {
-            throw ValidationError("expected at least two sides, such as: cn1,cn2 / cn3,cn4")
+            throw ValidationError("expected at least two groups, such as cn1,cn2 / cn3,cn4")
         }
     }
 
@@ -31,29 +33,34 @@ struct PartitionCommand: AsyncParsableCommand {
         let cut = try await Links(network).partition(parsed)
         say("cut: \(cut.map(\.description).joined(separator: " "))")
         say(
-            "\(network.command("status")) shows who can still seal blocks, \(network.command("heal")) mends the links")
+            "\(network.command("status")) shows which nodes can still seal blocks, and \(network.command("heal")) "
+                + "restores the links")
     }
 }
 
 struct DelayCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "delay", abstract: "Makes messages between nodes arrive later: delay cn1-cn2 200ms.",
-        discussion: "Adds to a partition or to other delays; 0 ends the delay of these links, "
-            + "`\(Invocation.testnet("heal"))` everything.")
+        commandName: "delay", abstract: "Add latency to the links between nodes.",
+        discussion: """
+            Example: delay cn1-cn2 200ms
 
-    @Argument(help: "cn1-cn2, cn1 for all links of one node, or all.")
+            A partition and delays on other links stay in effect. A delay of 0 removes the delay from the given links, \
+            and `\(Invocation.testnet("heal"))` removes all delays and partitions.
+            """)
+
+    @Argument(help: "One link (cn1-cn2), all links of one node (cn1), or all.")
     var links: LinksArgument
-    @Argument(help: "In each direction: 200ms, 1s; at most 60s.")
+    @Argument(help: "The delay in each direction, such as 200ms or 1s; at most 60s.")
     var delay: DurationArgument
-    @Option(help: "Up to so much more, at random for each message.")
+    @Option(help: "The maximum extra delay, chosen at random for each message.")
     var jitter = DurationArgument(.zero)
-    @Option(help: "Chooses the random delays; the same seed gives the same ones.")
+    @Option(help: "The seed for the jitter. The same seed gives the same delays.")
     var seed: UInt64 = 0
     @OptionGroup var options: FolderOptions
 
     func validate() throws {
         guard delay.duration + jitter.duration <= .seconds(60) else {
-            throw ValidationError("expected at most 60s, jitter included")
+            throw ValidationError("the delay plus the jitter must be at most 60s")
         }
     }
 
@@ -63,22 +70,22 @@ struct DelayCommand: AsyncParsableCommand {
             links.choice, by: delay.duration, jitter: jitter.duration, seed: seed)
         let names = edges.map(\.description).joined(separator: " ")
         guard delay.duration + jitter.duration > .zero else { return say("no delay on \(names)") }
-        let more = jitter.duration > .zero ? ", and up to \(jitter.defaultValueDescription) more," : ""
+        let more = jitter.duration > .zero ? " plus up to \(jitter.defaultValueDescription) of jitter" : ""
         say(
-            "every message takes \(delay.defaultValueDescription) longer\(more) on \(names); "
-                + "\(network.command("heal")) ends that")
+            "messages on \(names) are delayed by \(delay.defaultValueDescription)\(more); \(network.command("heal")) "
+                + "removes the delay")
     }
 }
 
 struct HealCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "heal", abstract: "Ends every partition and delay.")
+        commandName: "heal", abstract: "Remove all partitions and delays.")
 
     @OptionGroup var options: FolderOptions
 
     func run() async throws {
         try await Links(try options.network()).heal()
-        say("all links are as they were")
+        say("all links are restored")
     }
 }
 

@@ -6,21 +6,21 @@ import Testnet
 
 struct AddCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "add", abstract: "Adds nodes to a running network: members of the council, or rangers.",
+        commandName: "add", abstract: "Add validators or rangers to a running network.",
         discussion: """
-            A new member fetches the chain first. Then the others vote it in, and it seals blocks from the next one on. \
-            `add council rn1` does so with a node that is there already.
+            A new validator first syncs the chain. The council then votes it in, and it seals blocks from the next \
+            block on. `add validator rn1` votes in an existing node.
             """)
 
     enum Role: String, ExpressibleByArgument, CaseIterable {
-        case council, ranger
+        case council, validator, ranger
     }
 
-    @Argument(help: "council or ranger.")
+    @Argument(help: "The role of the node; council and validator mean the same.")
     var role: Role
-    @Argument(help: "With council: a node that is there already, such as a ranger.")
+    @Argument(help: "An existing node to add to the council, such as a ranger.")
     var node: String?
-    @Option(help: "How many new nodes.")
+    @Option(help: "The number of nodes to add.")
     var count = 1
     @OptionGroup var program: ExecutableOptions
     @OptionGroup var options: FolderOptions
@@ -29,8 +29,9 @@ struct AddCommand: AsyncParsableCommand {
         guard (1...TestnetManifest.councilMax).contains(count) else {
             throw ValidationError("--count: expected 1 to \(TestnetManifest.councilMax), found \(count)")
         }
-        guard node == nil || (role == .council && count == 1) else {
-            throw ValidationError("only `add council` takes the name of a node, and one at a time")
+        guard node == nil || (role != .ranger && count == 1) else {
+            throw ValidationError(
+                "a node name is allowed only with `add validator` or `add council`, and without --count")
         }
     }
 
@@ -47,10 +48,10 @@ struct AddCommand: AsyncParsableCommand {
 struct RemoveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove",
-        abstract: "Takes nodes out of a running network: the others vote a member out first.",
-        discussion: "Their processes end, and their folders are deleted with keys, data and logs.")
+        abstract: "Remove nodes from a running network. Validators are voted out first.",
+        discussion: "The nodes are stopped, and their directories are deleted, including keys, data and logs.")
 
-    @Argument(help: "Names of nodes: cn4, rn2; or the address of a member that this network does not run.")
+    @Argument(help: "Node names, such as cn4 or rn2, or the address of a validator that runs outside this network.")
     var nodes: [String]
     @OptionGroup var program: ExecutableOptions
     @OptionGroup var options: FolderOptions
@@ -68,16 +69,18 @@ struct RemoveCommand: AsyncParsableCommand {
 
 struct VoteCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "vote", abstract: "Lets the council vote for another value of a parameter of the chain.",
+        commandName: "vote", abstract: "Change a chain parameter by a council vote.",
         discussion: ChainParameter.allCases.map { "\($0.name): \($0.meaning)." }.joined(separator: "\n\n")
             + "\n\nExample: vote block.gaslimit 60000000 --height +10")
 
-    @Argument(help: "Its name, as below.")
+    @Argument(help: "The name of the parameter, from the list above.")
     var parameter: String
-    @Argument(help: "Its value; of a split all three shares: 34/54/12.")
+    @Argument(help: "The new value. For a reward split, give all three shares, such as 34/54/12.")
     var value: String
     @Option(
-        help: ArgumentHelp("The first block that goes by it: 120, or +5 for the fifth from now.", valueName: "height"))
+        help: ArgumentHelp(
+            "The first block that uses the new value: a block number, or +N for the Nth block from now.",
+            valueName: "height"))
     var height: HeightArgument?
     @OptionGroup var program: ExecutableOptions
     @OptionGroup var options: FolderOptions
@@ -87,7 +90,7 @@ struct VoteCommand: AsyncParsableCommand {
     func validate() throws {
         guard let known else {
             let names = ChainParameter.allCases.map(\.name).joined(separator: ", ")
-            throw ValidationError("there is no parameter \"\(parameter)\"; there are \(names)")
+            throw ValidationError("unknown parameter \"\(parameter)\"; the parameters are \(names)")
         }
         guard known.values(named: value) != nil else {
             throw ValidationError("\(known.name) is \(known.meaning); found \"\(value)\"")
@@ -105,10 +108,10 @@ struct VoteCommand: AsyncParsableCommand {
 
 extension NodeRole {
     fileprivate init(_ role: AddCommand.Role) {
-        self = role == .council ? .council : .ranger
+        self = role == .ranger ? .ranger : .council
     }
 }
 
 extension NodeRecord {
-    fileprivate var place: String { "\(name) answers at \(url)" }
+    fileprivate var place: String { "\(name) is listening at \(url)" }
 }

@@ -5,9 +5,9 @@ import Testnet
 struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
-        abstract: "Shows every node and whether the chain goes on; if not, why, and what to do.")
+        abstract: "Show the state of every node and whether the chain is live, with advice if it is not.")
 
-    @Flag(help: "Print an array with one object for each node; \"chain\" says in each how the chain does.")
+    @Flag(help: "Print a JSON array with one object per node. The field \"chain\" describes the state of the chain.")
     var json = false
     @OptionGroup var options: FolderOptions
 
@@ -37,7 +37,7 @@ struct StatusCommand: AsyncParsableCommand {
 struct WatchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "watch",
-        abstract: "Shows new blocks, who signs them, and faults as they are proven, until Ctrl-C.")
+        abstract: "Show new blocks, their signers and proven faults as they arrive, until Ctrl-C.")
 
     @OptionGroup var options: FolderOptions
 
@@ -48,19 +48,19 @@ struct WatchCommand: AsyncParsableCommand {
 
 struct LogsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "logs", abstract: "Shows the last lines of one node's log, or of every node's.")
+        commandName: "logs", abstract: "Print the last lines of the nodes' logs.")
 
-    @Argument(help: "A node's name; all nodes without.")
+    @Argument(help: "The name of a node (default: all nodes).")
     var node: String?
-    @Flag(name: .shortAndLong, help: "Go on printing what is appended, until Ctrl-C.")
+    @Flag(name: .shortAndLong, help: "Keep printing new lines until Ctrl-C.")
     var follow = false
-    @Option(name: [.customShort("n"), .long], help: "How many lines of each log.")
+    @Option(name: [.customShort("n"), .long], help: "The number of lines to print from each log.")
     var lines = 40
     @OptionGroup var options: FolderOptions
 
     func validate() throws {
         guard (0...10_000).contains(lines) else {
-            throw ValidationError("--lines: expected 0 to 10000, found \(lines)")
+            throw ValidationError("--lines: expected 0 to 10,000, found \(lines)")
         }
     }
 
@@ -71,7 +71,7 @@ struct LogsCommand: AsyncParsableCommand {
 }
 
 struct StopCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(commandName: "stop", abstract: "Stops one node.")
+    static let configuration = CommandConfiguration(commandName: "stop", abstract: "Stop a node.")
 
     @OptionGroup var target: NodeOptions
 
@@ -85,7 +85,7 @@ struct StopCommand: AsyncParsableCommand {
 
 struct StartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "start", abstract: "Starts one node and waits until it answers.")
+        commandName: "start", abstract: "Start a node and wait until it responds.")
 
     @OptionGroup var program: ExecutableOptions
     @OptionGroup var target: NodeOptions
@@ -93,15 +93,17 @@ struct StartCommand: AsyncParsableCommand {
     func run() async throws {
         let (network, node) = try target.resolve()
         let isStarted = try await start(node, of: network, executable: try program.path())
-        guard !isStarted else { return say("\(node.name) answers at \(node.url)") }
+        guard !isStarted else { return say("\(node.name) is listening at \(node.url)") }
         let isPaused = network.process(node).state == .paused
-        say("\(node.name) is \(isPaused ? "paused: \(network.command("resume \(node.name)"))" : "running already")")
+        say(
+            "\(node.name) is "
+                + (isPaused ? "paused; resume it with \(network.command("resume \(node.name)"))" : "already running"))
     }
 }
 
 struct RestartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "restart", abstract: "Stops one node, starts it again and waits until it answers.")
+        commandName: "restart", abstract: "Restart a node and wait until it responds.")
 
     @OptionGroup var program: ExecutableOptions
     @OptionGroup var target: NodeOptions
@@ -111,7 +113,7 @@ struct RestartCommand: AsyncParsableCommand {
         let executable = try program.path()
         say(try await network.stop(node).text(node.name))
         _ = try await start(node, of: network, executable: executable)
-        say("\(node.name) answers at \(node.url)")
+        say("\(node.name) is listening at \(node.url)")
     }
 }
 
@@ -129,7 +131,7 @@ private func leavingRunning<Value: Sendable>(
         return try await interruptible(work)
     } catch TestnetError.late(let name, let awaited, let after, let log) {
         let stop = Invocation.testnet("stop \(name)", in: network.folder.path)
-        say("\(name) was left running, and may still come; to end it: \(stop)")
+        say("\(name) is still running and may become ready later; to stop it: \(stop)")
         throw TestnetError.late(node: name, awaited: awaited, after: after, log: log)
     }
 }
@@ -137,10 +139,11 @@ private func leavingRunning<Value: Sendable>(
 struct ResyncCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "resync",
-        abstract: "Gives one node the chain anew: stops it, deletes its data, starts it.",
+        abstract: "Delete a node's data and sync the chain again from its peers.",
         discussion: """
-            Its key, configuration and log stay. Another node must be running. A council node does not vote at first, \
-            so that it cannot contradict what it signed before; until then the others have to agree without it.
+            Stops the node, deletes its data and starts it again. Its key, configuration and log are kept. At least \
+            one other node must be running. A resynced validator does not vote at first, so that it cannot contradict \
+            its earlier votes. During that time the other validators must reach a quorum without it.
             """)
 
     @OptionGroup var program: ExecutableOptions
@@ -152,15 +155,15 @@ struct ResyncCommand: AsyncParsableCommand {
         try await leavingRunning(node, of: network) { () throws(TestnetError) in
             try await network.resync(node, executable: executable) { say($0) }
         }
-        say("\(node.name) answers at \(node.url) and fetches the chain from the other nodes")
-        if node.role == .council { say("it votes again as soon as that is safe") }
-        say("to see how far it is: \(Invocation.testnet("status", in: network.folder.path))")
+        say("\(node.name) is listening at \(node.url) and syncing from its peers")
+        if node.role == .council { say("it will resume voting as soon as that is safe") }
+        say("to see its progress: \(Invocation.testnet("status", in: network.folder.path))")
     }
 }
 
 struct KillCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "kill", abstract: "Ends one node at once (SIGKILL), as a crash would.")
+        commandName: "kill", abstract: "Kill a node (SIGKILL) to simulate a crash.")
 
     @OptionGroup var target: NodeOptions
 
@@ -173,7 +176,7 @@ struct KillCommand: AsyncParsableCommand {
 
 struct PauseCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "pause", abstract: "Freezes one node (SIGSTOP): alive, connected and silent.")
+        commandName: "pause", abstract: "Pause a node (SIGSTOP). It keeps its connections but does not respond.")
 
     @OptionGroup var target: NodeOptions
 
@@ -186,7 +189,7 @@ struct PauseCommand: AsyncParsableCommand {
 
 struct ResumeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "resume", abstract: "Lets a paused node go on (SIGCONT).")
+        commandName: "resume", abstract: "Resume a paused node (SIGCONT).")
 
     @OptionGroup var target: NodeOptions
 

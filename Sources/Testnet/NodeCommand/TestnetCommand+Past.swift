@@ -6,15 +6,17 @@ import Testnet
 struct RecoverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",
-        abstract: "After a bad sealed block or a fork: goes on from the last good block, without those who signed it.",
+        abstract: "Recover from an invalid sealed block or a fork by rolling back to the last good block.",
         discussion: """
-            Whoever is proven guilty loses its seat in the council, and watches from then on; `add council NAME` gives it \
-            another one. Transactions of the blocks that are left wait for a block again.
+            Validators that are proven guilty are removed from the council and continue as observers. `add validator \
+            NAME` votes one back in. Transactions from the discarded blocks return to the transaction pool.
             """)
 
-    @Flag(help: "Everybody keeps its seat: for faults that were ordered.")
+    @Flag(
+        name: [.long, .customLong("keep-validators")],
+        help: "Keep the guilty validators in the council, for example after an injected fault.")
     var keep = false
-    @Flag(help: "Only say what would be done.")
+    @Flag(help: "Print what would be done, and change nothing.")
     var dryRun = false
     @OptionGroup var options: FolderOptions
 
@@ -22,16 +24,18 @@ struct RecoverCommand: AsyncParsableCommand {
         let network = try options.network()
         let way = WayBack(network)
         try way.requireOwnDecision()
-        guard let fault = await way.fault() else { return say("nothing to recover from: no node has stopped") }
+        guard let fault = await way.fault() else {
+            return say("nothing to recover from: no node has halted because of a fault")
+        }
         let names = fault.signers.map(\.name).joined(separator: ", ")
         say("\(fault.reason)\(names.isEmpty ? "" : "; signed by \(names)")")
         guard keep || !fault.areAllMembers else {
             throw TestnetError.operation(
-                "nobody would be left in the council",
-                reason: "\(network.command("recover --keep")) leaves everybody their seat")
+                "no validator would be left in the council",
+                reason: "run \(network.command("recover --keep")) to keep all validators")
         }
         let guilty = keep ? [] : fault.signers
-        say("going on from block \(fault.lastGood)\(guilty.isEmpty ? "" : " without \(names)")")
+        say("rolling back to block \(fault.lastGood)\(guilty.isEmpty ? "" : " and removing \(names) from the council")")
         guard !dryRun else { return }
         let outcome = try await interruptible { () throws(TestnetError) in
             try await way.goOn(from: fault.lastGood, without: guilty, keepsTransactions: true)
@@ -39,19 +43,19 @@ struct RecoverCommand: AsyncParsableCommand {
         say("block \(outcome.height + 1) reached every running node after \(outcome.duration.seconds(digits: 2)) s")
         outcome.tellOfTransactions()
         for node in guilty {
-            say("to give \(node.name) its seat again: \(network.command("add council \(node.name)"))")
+            say("to add \(node.name) to the council again: \(network.command("add council \(node.name)"))")
         }
     }
 }
 
 struct RewindCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "rewind", abstract: "Takes all running nodes back to a block of the past, and goes on from there.",
-        discussion: "Nodes that do not run follow when they start.")
+        commandName: "rewind", abstract: "Roll back the chain to an earlier block and continue from there.",
+        discussion: "Stopped nodes roll back when they start again.", aliases: ["rollback"])
 
-    @Argument(help: "The last block that stays.")
+    @Argument(help: "The last block to keep.")
     var height: UInt64
-    @Flag(help: "Transactions of the blocks that are left wait for a block again.")
+    @Flag(help: "Return the transactions of the discarded blocks to the transaction pool.")
     var keepTransactions = false
     @OptionGroup var options: FolderOptions
 
@@ -62,8 +66,7 @@ struct RewindCommand: AsyncParsableCommand {
             try await way.goOn(from: height, keepsTransactions: keeps)
         }
         say(
-            "the chain goes on from block \(outcome.height): every running node is there after "
-                + "\(outcome.duration.seconds(digits: 2)) s")
+            "rolled back to block \(outcome.height) on every running node in \(outcome.duration.seconds(digits: 2)) s")
         outcome.tellOfTransactions()
     }
 }
@@ -73,7 +76,8 @@ extension WayBack.Outcome {
         let (left, kept) = transactions
         guard left > 0 else { return }
         say(
-            "\(kept) of \(left) transactions of the left blocks wait for a block, or have one again"
-                + (kept < left ? "; the others follow if these make them possible" : ""))
+            "\(kept.grouped) of \(left.counted("transaction")) from the discarded blocks "
+                + "\(kept == 1 ? "is" : "are") pending or included again"
+                + (kept < left ? "; the rest will be retried, in case they depend on these" : ""))
     }
 }

@@ -6,26 +6,28 @@ import Testnet
 struct PrepareCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "prepare",
-        abstract: "Makes a network's folder and starts nothing: for containers and supervisors.",
+        abstract: "Create a network's directory without starting it, for containers and process supervisors.",
         discussion: """
-            Each node is then started with `\(Invocation.alone("run --config DIR/NAME/config.json"))`.
+            Start each node with `\(Invocation.alone("run --config DIR/NAME/config.json"))`.
 
-            Where each node has a machine of its own, "hosts" in the manifest says which: {"cn1": "192.0.2.1", …}, or \
-            "{node}.example.org" for all.
+            If each node runs on its own machine, set "hosts" in the manifest: either {"cn1": "192.0.2.1", …} or a \
+            pattern for all nodes, such as "{node}.example.org".
             """)
 
-    @Option(help: ArgumentHelp("Settings of the network.", valueName: "file"))
+    @Option(help: ArgumentHelp("A JSON file with the network's settings.", valueName: "file"))
     var manifest: String?
-    @Flag(help: "Each node runs in a container of its own, where the others find it by its name, such as cn1.")
+    @Flag(help: "Configure each node for its own container, with the node's name, such as cn1, as its host name.")
     var containers = false
-    @Option(help: ArgumentHelp("Also writes the network for `kubectl apply --server-side -f`.", valueName: "file"))
+    @Option(
+        help: ArgumentHelp(
+            "Also write Kubernetes objects for `kubectl apply --server-side -f` to this file.", valueName: "file"))
     var kubernetes: String?
     @Option(help: ArgumentHelp("The container image that Kubernetes runs (default: firetower).", valueName: "name"))
     var image: String?
     @OptionGroup var options: FolderOptions
 
     func validate() throws {
-        guard image == nil || kubernetes != nil else { throw ValidationError("--image goes with --kubernetes") }
+        guard image == nil || kubernetes != nil else { throw ValidationError("--image requires --kubernetes") }
     }
 
     func run() throws {
@@ -38,7 +40,7 @@ struct PrepareCommand: ParsableCommand {
         guard let kubernetes else { return }
         let text = try Kubernetes(network, image: image ?? "firetower").yaml()
         try SettingsFile.write(Bytes(text.utf8), to: kubernetes, mode: 0o600)
-        say("\nstart it in a cluster: kubectl apply --server-side -f \(Invocation.quoted(kubernetes))")
-        say("\(kubernetes) has the nodes' keys: keep it to yourself")
+        say("\nto start it in a cluster: kubectl apply --server-side -f \(Invocation.quoted(kubernetes))")
+        say("\(kubernetes) contains the nodes' private keys: do not share it")
     }
 }

@@ -7,7 +7,7 @@ import Testnet
 struct TestnetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "testnet",
-        abstract: "The commands for networks by their longer form: `testnet up` is `up`.",
+        abstract: "The long form of the network commands: `testnet up` is the same as `up`.",
         subcommands: forNetworks + forNodes + forFaults + forTheLab)
 
     static let forNetworks: [any ParsableCommand.Type] = [
@@ -30,21 +30,21 @@ struct TestnetCommand: AsyncParsableCommand {
 
 /// Where the network is.
 struct FolderOptions: ParsableArguments {
-    @Option(name: .customLong("dir"), help: "The network's folder.")
+    @Option(name: .customLong("dir"), help: "The network's directory.")
     var directory = Invocation.usualDirectory
     @Option(
         help: ArgumentHelp(
-            "A chain below the one in that folder, by its name: shop, or shop/till for one below that.",
+            "Use a child chain of the network, such as shop, or shop/till for a child of that chain.",
             valueName: "name"))
     var child: String?
 
     func validate() throws {
         // As a shell leaves it of a variable that is not set.
-        guard !directory.isEmpty else { throw ValidationError("--dir: expected a folder's path, found nothing") }
+        guard !directory.isEmpty else { throw ValidationError("--dir: expected a directory, found an empty string") }
         do {
             _ = try child.map(NetworkFolder(directory).child)
         } catch {
-            throw ValidationError("--child: \(error)")
+            throw ValidationError("--child: \(error.readableDescription)")
         }
     }
 
@@ -77,7 +77,9 @@ struct FolderOptions: ParsableArguments {
 
 /// Which program the nodes run.
 struct ExecutableOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("The program that nodes run: another build of node.", valueName: "path"))
+    @Option(
+        help: ArgumentHelp(
+            "The program that the nodes run, such as another build (default: this program).", valueName: "path"))
     var executable: String?
 
     func path() throws -> String { try executable ?? ThisProgram.path() }
@@ -85,7 +87,7 @@ struct ExecutableOptions: ParsableArguments {
 
 /// A single node, by name.
 struct NodeOptions: ParsableArguments {
-    @Argument(help: "A node's name: cn1, rn2.")
+    @Argument(help: "The name of a node, such as cn1 or rn2.")
     var node: String
 
     @OptionGroup var options: FolderOptions
@@ -114,47 +116,56 @@ struct DurationArgument: ExpressibleByArgument {
 
 struct UpCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "up", abstract: "Starts a network and waits until every node has block 1; resumes a stopped one.",
+        commandName: "up", abstract: "Start a new network, or resume a stopped one, and wait until it produces blocks.",
         discussion: "\(ports)\n\n\(NodeLimit.help)")
 
     private static let ports = """
-        Ports: the first node answers clients at the base port, 8545, and each further node at the next one. \
-        WebSocket is 1,000 above, and where nodes reach each other 2,000 above. A second network beside this one: \
-        up --dir other --base-port 8645. Stay below 30,000: systems give higher ports to outgoing connections. \
-        A stopped network moves to another base port with its chain: up --base-port 21000.
+        Ports: the first node serves JSON-RPC on the base port, and each further node on the next port. A node's \
+        WebSocket port is 1,000 higher, and its peer-to-peer port is 2,000 higher. Keep ports below 30000, because the \
+        operating system uses higher ones for outgoing connections.
+
+        To run a second network: up --dir other --base-port 8645
+        To move a stopped network to other ports: up --base-port 21000
         """
 
-    @Option(help: ArgumentHelp("Validators, cn1… (default: 4).", valueName: "number"))
+    @Option(
+        name: [.long, .customLong("validators")],
+        help: ArgumentHelp("The number of validators, named cn1, cn2, … (default: 4).", valueName: "number"))
     var council: Int?
-    @Option(help: ArgumentHelp("Rangers, who check them, rn1… (default: 2).", valueName: "number"))
+    @Option(help: ArgumentHelp("The number of rangers, named rn1, rn2, … (default: 2).", valueName: "number"))
     var rangers: Int?
     @Option(
         help: ArgumentHelp(
-            "The least time between two blocks; 0 is as fast as it goes (default: 1s).", valueName: "time"))
+            "The minimum time between blocks; 0 means no delay (default: 1s).", valueName: "time"))
     var blockTime: DurationArgument?
     @Option(
         help: ArgumentHelp(
-            "Where the first node answers; 0 finds free ports for a new network (default: 8545).", valueName: "port"))
+            "The JSON-RPC port of the first node; 0 picks free ports for a new network (default: 8545).",
+            valueName: "port"))
     var basePort: Int?
-    @Flag(name: .customLong("locked"), help: "A new network's nodes sign for nobody: eth_accounts is empty.")
+    @Flag(
+        name: [.customLong("locked"), .customLong("lock-accounts")],
+        help: "Lock the development accounts: nodes sign no transactions, and eth_accounts is empty.")
     var isLocked = false
     @Flag(
         name: .customLong("economy"),
-        help: "Members of a new network have stakes to lose, and whoever contributes is paid.")
+        help: "Enable staking, slashing and contribution rewards on a new network.")
     var hasEconomy = false
     @Flag(
         name: .customLong("children"),
-        help: "Other chains can stand below the new one, whatever the manifest says; usual where it says nothing.")
+        help: "Allow child chains on a new network, even if the manifest disables them. They are allowed by default.")
     var canHaveChildren = false
     @Option(
         help: ArgumentHelp(
-            "Has a new chain stand below another one, which judges it: JSON-RPC of a node there.", valueName: "url"))
+            "Create a child chain of the chain whose JSON-RPC endpoint is at this URL.", valueName: "url"))
     var parent: String?
-    @Option(help: ArgumentHelp("Settings of the network; the options above override them.", valueName: "file"))
+    @Option(
+        help: ArgumentHelp("A JSON file with the network's settings. The options above override it.", valueName: "file")
+    )
     var manifest: String?
     @Option(
         help: ArgumentHelp(
-            "How long to wait without any progress (default: 60s, and more where blocks are slow).", valueName: "time"))
+            "How long to wait without progress (default: 60s, or more with a long block time).", valueName: "time"))
     var timeout: DurationArgument?
     @OptionGroup var program: ExecutableOptions
     @OptionGroup var options: FolderOptions
@@ -182,7 +193,7 @@ struct UpCommand: AsyncParsableCommand {
         wishes.parentNode = try parent ?? options.parentNode()
         if Container.isOurs, wishes.manifest?.document["rpcHost"] == nil { wishes.rpcHost = Container.rpcHost }
         let (network, outcome) = try await start(wishes, isNew: isNew)
-        if let first = network.record.nodes.first { say("watch it in a browser: \(first.url)\n") }
+        if let first = network.record.nodes.first { say("dashboard: \(first.url)\n") }
         for line in Reports.nodes(network) { say(line) }
         say("")
         for line in Reports.accounts(network) { say(line) }
@@ -192,15 +203,15 @@ struct UpCommand: AsyncParsableCommand {
         reader.close()
         switch outcome {
         case .alreadyRunning:
-            say("already running: every node's process exists. \(condition.text)")
+            say("all nodes are already running. \(condition.text)")
         case .started(let resumed, let height, let startToBlock):
             let seconds = startToBlock.seconds(digits: 2)
             if condition.cause != .fault, condition.cause != .halted {
                 say(
-                    "\(resumed ? "resumed" : "up"): block \(height) reached every started node \(seconds) s after "
-                        + "the first process")
+                    "\(resumed ? "resumed" : "up"): block \(height) reached every started node \(seconds) s after the "
+                        + "first one started")
             } else {
-                say("up \(seconds) s after the first process started. \(condition.text)")
+                say("up \(seconds) s after the first node started. \(condition.text)")
             }
         }
         try await settle(network, isNew: isNew)
@@ -235,27 +246,31 @@ struct UpCommand: AsyncParsableCommand {
         do {
             if try await interruptible({ () throws(TestnetError) in try await network.settle() }) {
                 say(
-                    "chain \(network.record.chainID) stands below its parent now. In some seconds each account has a tenth "
-                        + "of what it has there")
+                    "chain \(network.record.chainID) is registered with its parent chain. In a few seconds each "
+                        + "account will receive a tenth of its balance there")
                 if network.record.rangers.isEmpty {
-                    Console.complain("without a ranger nobody shows the parent what its council seals wrongly\n")
+                    Console.complain(
+                        "warning: this chain has no ranger, so invalid blocks will not be reported to the "
+                            + "parent chain\n")
                 }
             }
         } catch {
             if isNew || error is ExitCode { throw error }
             // It goes on without: what the two have to tell each other waits.
-            Console.complain("between it and its parent: \(error)\n")
+            Console.complain("warning: cannot connect this chain to its parent chain: \(error.readableDescription)\n")
         }
         for (name, child) in network.folder.children {
             let isUp = (try? LocalNetwork(child).runningNodes.isEmpty) == false
-            say("below it: \(name)" + (isUp ? "" : ", which is stopped: \(Invocation.testnet("up", in: child.path))"))
+            say(
+                "child chain: \(name)"
+                    + (isUp ? "" : " (stopped); to start it: \(Invocation.testnet("up", in: child.path))"))
         }
     }
 }
 
 struct DownCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "down", abstract: "Stops every node; `up` goes on with the same chain.")
+        commandName: "down", abstract: "Stop all nodes and keep their data. `up` resumes the same chain.")
 
     @OptionGroup var options: FolderOptions
 
@@ -266,10 +281,12 @@ struct DownCommand: AsyncParsableCommand {
 
 struct ResetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "reset", abstract: "Stops every node and removes the network's folder.",
-        discussion: "With --child it first brings home what people have on the chain, as far as their keys are here.")
+        commandName: "reset", abstract: "Stop all nodes and delete the network's directory.",
+        discussion:
+            "With --child, first withdraws funds to the parent chain for all accounts whose private keys are known "
+            + "to the network.")
 
-    @Flag(help: "Leave what people have on a child to its parent.")
+    @Flag(name: [.long, .customLong("force")], help: "With --child: delete the chain without withdrawing funds first.")
     var now = false
     @OptionGroup var options: FolderOptions
 
@@ -281,8 +298,8 @@ struct ResetCommand: AsyncParsableCommand {
             } catch let error as TestnetError {
                 if case .waitGivenUp = error { throw error }
                 throw TestnetError.operation(
-                    "the chain is still there, for people would lose what they have on it",
-                    reason: "\(error). \(Invocation.testnet("reset --now", in: folder.path)) removes it all the same")
+                    "the child chain was not deleted, because its users' funds could not be withdrawn",
+                    reason: "\(error). To delete it anyway: \(Invocation.testnet("reset --now", in: folder.path))")
             }
         }
         try await options.folder.reset { say($0) }
