@@ -176,7 +176,7 @@ import Testing
                 #expect(try stopped.integer("lastGoodHeight") == 2 && stopped.integer("height") == 3)
                 #expect(
                     stopped["reason"]
-                        == .string("block 3 was sealed, but its balances do not follow from its transactions"))
+                        == .string("block 3 was sealed, but its state root does not match its transactions"))
                 #expect(stopped["signers"] == .array([.string(members[0].hex)]) && stopped["fault"] == .null)
                 #expect(stopped["advice"] == .string(stop.advice) && stopped["cause"] == .string("invalidBlock"))
                 #expect(try status.integer("archivedVotes") == 12 && status.integer("archivedHeights") == 3)

@@ -74,7 +74,7 @@ async function missed() {
     if (latest.some(({ status }) => status === "waiting")) continue;
     const reasons = latest.filter(({ status }) => status === "missed").map(({ reason }) => reason);
     // Whoever was to begin knows why; the others only saw that nothing came.
-    return reasons.find((reason) => !reason.includes("without this node's part")) ?? reasons[0] ?? null;
+    return reasons.find((reason) => !reason.includes("without this node's participation")) ?? reasons[0] ?? null;
   }
   return null;
 }

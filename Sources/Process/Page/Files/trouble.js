@@ -28,7 +28,7 @@ const wrongs = {
 /** What a validator did that signed two things of which an honest one signs one. */
 const lies = {
   E1: "committed to two conflicting blocks", E2: "prepared two conflicting blocks",
-  E3: "prepared one block and committed to another", E4: "committed to a block and later denied it",
+  E3: "prepared one block and committed to another", E4: "committed to a block and omitted it from a later round change",
   E5: "sent two conflicting round changes", E6: "proposed two conflicting blocks",
 };
 
@@ -68,7 +68,7 @@ function story({ height, faults, main, isBlock, isDrill, isOver }, unseated) {
   }
   if (!isBlock) {
     const deed = main.kind === "JUSTIFICATION" ? "proposed a block without justification" : lies[main.rule] ?? "signed conflicting messages";
-    return [`${guilty} ${deed} at height ${height}.`, `The signatures prove the fault. Consensus was not affected, and the chain is live. ${unseated}`];
+    return [`${guilty} ${deed} at height ${height}.`, `The signatures prove the fault. It did not affect consensus. ${unseated}`];
   }
   const wrong = findings.get(main.id)?.wrong ?? wrongs[main.rule] ?? "violates the chain rules";
   const isSealed = findings.get(main.id)?.isSealed ?? main.guilty.length > 1;
@@ -243,7 +243,7 @@ function evidence(fault, isMain) {
         [el("a", { href: `#/address/${to}` }, to), " was due ", amount(due), " and received ", paid < 0n ? "a negative amount" : amount(paid)]]),
     ]),
     // What the facts have said already is left out.
-    isMain ? [...told.story.filter((line) => !line.includes(told.expected) && !(fault.drill && line.includes("no intent"))), ...(told.changes ?? [])].map((line) => el("p", {}, named(line))) : null,
+    isMain ? [...told.story.filter((line) => !line.includes(told.expected) && !(fault.drill && line.includes("software bug"))), ...(told.changes ?? [])].map((line) => el("p", {}, named(line))) : null,
     // It would convict whoever held the drill.
     fault.drill ? null : el("p", { class: "buttons" }, el("button", { onclick: (event) => save(event.target, fault) }, "Download proof"),
       el("span", { class: "hint" }, " Anyone can verify it with the genesis file from the network's directory: ",
