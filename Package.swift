@@ -274,7 +274,7 @@ let tests: [Target] = [
 
 let package = Package(
     name: "firetower",
-    platforms: [.macOS(.v15)],
+    platforms: [.macOS(.v26)],
     products: [.executable(name: "node", targets: ["NodeCommand"])],
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),

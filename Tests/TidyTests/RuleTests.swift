@@ -22,6 +22,22 @@ struct `The rules` {
         func pure(_ name: String, uses dependencies: [Target.Dependency] = []) -> Target { .target(name: name) }
         """)
 
+    @Test(arguments: [
+        "var ends = [16 of Int](repeating: 0)", "func f(_ ends: [count of Int]) {}", "let a: InlineArray<2, Int>",
+        "let a: [_ of (Int, Int)] = [(1, 2)]",
+    ])
+    func `an inline array needs macOS 26`(source: String) {
+        let counts = ["[.macOS(.v15)]", "[]", #"[.macOS("15.4")]"#, "[.macOS(.v26)]", #"[.macOS("26.0")]"#].map {
+            PlatformRules.inlineArrays([file(source)], manifest: "platforms: \($0)").count
+        }
+        #expect(counts == [1, 1, 1, 0, 0])
+    }
+
+    @Test(arguments: ["list[index(of: 1)]", "// [16 of Int]", #"let text = "InlineArray""#, "table[row, of: 2]"])
+    func `other code is not taken for an inline array`(source: String) {
+        #expect(PlatformRules.inlineArrays([file(source)], manifest: "platforms: [.macOS(.v15)]") == [])
+    }
+
     @Test
     func `a package's modules are read in order with what they use`() {
         let modules = Self.package.modules

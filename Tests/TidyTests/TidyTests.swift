@@ -92,6 +92,21 @@ struct `The repository` {
     }
 
     @Test
+    func `the declared macOS version supports inline arrays`() throws {
+        let manifest = try String(contentsOf: Self.root.appending(path: "Package.swift"), encoding: .utf8)
+        let files = try Self.files(in: "Sources") + Self.files(in: "Tests")
+        expectNone(PlatformRules.inlineArrays(files, manifest: manifest))
+    }
+
+    @Test
+    func `the scripts require the declared macOS version`() throws {
+        let manifest = try String(contentsOf: Self.root.appending(path: "Package.swift"), encoding: .utf8)
+        let script = try String(contentsOf: Self.root.appending(path: "scripts/lib.sh"), encoding: .utf8)
+        let declared = try #require(PlatformRules.macOSVersion(in: manifest))
+        #expect(script.split(separator: "\n").contains("macos_minimum=\(declared)"))
+    }
+
+    @Test
     func `modules use only modules above them`() throws {
         expectNone(try Self.package().violations)
     }
