@@ -26,25 +26,25 @@ import Testing
     /// Nil where nothing can be proven.
     private static func words(for fault: Injection.Fault, _ level: Injection.Level) -> String? {
         switch fault {
-        case .wrongStateRoot, .hiddenMint: "but its balances do not follow from its transactions"
-        case .wrongTransactionsRoot: "but its header belongs to other transactions"
-        case .badTransactionSignature: "but one of its transactions is not signed properly"
-        case .nonceReplay: "but one of its transactions has run before or comes too early"
+        case .wrongStateRoot, .hiddenMint: "but its state root does not match its transactions"
+        case .wrongTransactionsRoot: "but its transactions root does not match its transactions"
+        case .badTransactionSignature: "but one of its transactions has an invalid signature"
+        case .nonceReplay: "but one of its transactions has a wrong nonce"
         case .overspend: "but the sender of one of its transactions cannot pay for it"
         // A refused proposal comes without the list that says whom it pays.
-        case .wrongReward where level == .proposal: "do not follow from its transactions and the reward"
-        case .wrongReward: "but it pays the proposer's reward to somebody else"
+        case .wrongReward where level == .proposal: "does not match its transactions and the block reward"
+        case .wrongReward: "but it pays the proposer's reward to another account"
         case .wrongStorageWrite where level == .proposal, .wrongFeePayer where level == .proposal:
-            "do not follow from its transactions and the reward"
+            "does not match its transactions and the block reward"
         case .forgedFeePayer: "but one of its transactions charges a fee payer that has not signed it"
-        case .replacedKey: "but one of its transactions is signed by a key that its sender does not have"
+        case .replacedKey: "but one of its transactions is not signed by its sender's current key"
         case .wrongStorageWrite, .wrongFeePayer: "but it lists a change that its transactions did not make"
         case .wrongProposer: "but it was another validator's turn"
         case .fork, .crossRoundFork: "Two blocks were sealed at height"
         case .equivocatingProposer: "made two proposals"
         case .doubleCommit: "committed to two blocks"
-        case .amnesia: "committed to a block and later denied it"
-        case .unjustifiedProposal: "without showing that it may"
+        case .amnesia: "committed to a block and omitted it from a later round change"
+        case .unjustifiedProposal: "without a valid justification"
         case .tooFewSeals, .silentValidator, .silentProposer, .lyingRanger: nil
         }
     }

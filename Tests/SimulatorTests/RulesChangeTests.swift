@@ -35,6 +35,6 @@ import Testing
         let reasons = report.world.notes.compactMap {
             if case .proposalRefused(_, _, _, let why) = $0.note { why } else { nil }
         }
-        #expect(reasons.contains { $0.contains("names version 3 of the rules") })
+        #expect(reasons.contains { $0.contains("names version 3 of the chain rules") })
     }
 }

@@ -41,7 +41,7 @@ import Validation
     private func expectStop(_ node: Loner) {
         #expect(node.node.standstill?.lastGood == 0 && node.node.standstill?.1.height == 1)
         #expect(
-            node.node.standstill?.1.reason == "block 1 was sealed, but its balances do not follow from its transactions"
+            node.node.standstill?.1.reason == "block 1 was sealed, but its state root does not match its transactions"
         )
         #expect(node.chain.isEmpty && node.node.halted == nil)
         #expect(node.notes.count { if case .stopped(0, _) = $0 { true } else { false } } == 1)
@@ -177,7 +177,7 @@ import Validation
             node.replies == [
                 .failure(
                     .stopped(
-                        "block 1 was sealed, but its balances do not follow from its transactions; "
+                        "block 1 was sealed, but its state root does not match its transactions; "
                             + "block 0 is the last good one"
                     ))
             ])
