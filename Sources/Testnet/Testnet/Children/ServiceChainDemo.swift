@@ -9,10 +9,10 @@ internal import SystemContracts
 public struct ServiceChainDemo: Sendable {
     let folder: NetworkFolder
     let executable: String
-    private let tell: @Sendable (String) -> Void
+    private let narrator: DemoNarrator
 
-    public init(_ folder: NetworkFolder, executable: String, tell: @escaping @Sendable (String) -> Void) {
-        (self.folder, self.executable, self.tell) = (folder, executable, tell)
+    public init(_ folder: NetworkFolder, executable: String, narrator: DemoNarrator) {
+        (self.folder, self.executable, self.narrator) = (folder, executable, narrator)
     }
 
     private static let blockTime = Duration.milliseconds(250)
@@ -30,27 +30,32 @@ public struct ServiceChainDemo: Sendable {
     /// - Parameter basePort: Of the chain at the top; 0 finds free ports, as the others do.
     public func run(basePort: Int) async throws(TestnetError) {
         let main = try await up("main", folder, below: nil, basePort: basePort)
-        if let first = main.network.record.nodes.first { tell("Watch it in a browser: \(first.url)") }
+        try await narrator.step("Start three child chains and deposit KLAY on them")
         let shop = try await up("shop", folder.child("shop"), below: main)
         let game = try await up("game", folder.child("game"), below: main)
         let arena = try await up("arena", folder.child("game/arena"), below: game)
         let people = main.network.record.accounts.map(\.address)
         guard let last = people.last else {
-            throw .operation("there is nobody to play with", reason: "it takes funded accounts")
+            throw .operation("cannot run the demo", reason: "the network has no funded accounts")
         }
-        try await until("the money arrives") { () throws(TestnetError) in
+        try await until("the deposits to arrive") { () throws(TestnetError) in
             for chain in [shop, game, arena] where try await chain.end.balance(of: last).isZero { return false }
             return true
         }
         let before = try await wealth(of: people, on: [shop, game, arena])
-        tell(
-            "Four chains, each with a council of its own: shop and game stand below main, and arena below game. "
-                + "\(people.count) people have taken a tenth of their money along each time: \(before.sum.inShort) are below "
-                + "main now.")
+        narrator.say(
+            "There are four chains, each with its own council: shop and game are child chains of main, and arena is a "
+                + "child chain of game. \(people.count.counted("user")) deposited a tenth of their parent chain "
+                + "balance on each child chain, which now hold \(before.sum.formattedKLAY) together.")
+        try await narrator.step("A quorum of game's validators forges KLAY")
         try await offence(of: game, below: main)
         let after = try await wealth(of: people, on: [shop, game, arena])
-        try check(after == before, "everybody below main has what they had")
-        tell("All of them have what they had: on shop, on game, and on arena, whose parent has gone back under it.")
+        try check(after == before, "all balances on the child chains are unchanged")
+        narrator.say(
+            "All user balances are unchanged: on shop, on game, and on arena, although its parent chain was rolled "
+                + "back."
+        )
+        try await narrator.step("A user withdraws from arena to main")
         try await home(last, main, game, arena)
     }
 
@@ -66,6 +71,7 @@ public struct ServiceChainDemo: Sendable {
         }
         let (network, _) = try await Up(folder, executable: executable).run(wishes) { _ in }
         _ = try await network.settle()
+        narrator.showDashboard(of: network, named: name)
         return Stage(name: name, network: network, end: try await ChainEnd(RPCAddress(network.record.nodes[0].rpc)))
     }
 
@@ -89,13 +95,13 @@ public struct ServiceChainDemo: Sendable {
             fault: "hidden-mint", level: "S", node: nil, height: .ahead(4), round: nil, seed: 1)
         let height = try await FaultLab(game.network).inject(order).height
         var found: RegistryCall.Verdict?
-        try await until("main judges game") { () throws(TestnetError) in
+        try await until("main to accept the fault proof") { () throws(TestnetError) in
             found = try await main.end.verdict(
                 on: game.end.id, ending: game.end.genesis().hash, through: main.end.head())
             return found != nil
         }
         guard let verdict = found else { return }
-        try await until("game goes on") { () throws(TestnetError) in
+        try await until("game to resume") { () throws(TestnetError) in
             for node in game.network.record.nodes
             where try await ChainEnd(RPCAddress(node.rpc)).head() <= height { return false }
             return true
@@ -103,11 +109,12 @@ public struct ServiceChainDemo: Sendable {
         let names = verdict.guilty.map { address in
             game.network.record.nodes.first { $0.address == address }?.name ?? address.hex
         }
-        tell(
-            "\(names.joined(separator: ", ")) of game have sealed a block \(height) with money that nobody had sent. A ranger "
-                + "has shown main the proof, and main has sent game back to block \(verdict.continuation.height). The liars "
-                + "have lost their seats and \((verdict.toFinder &+ verdict.toFinder).inShort): half is the finder's, half is "
-                + "burnt. Game goes on without them.")
+        narrator.say(
+            "On game, \(names.joined(separator: ", ")) sealed block \(height), which creates KLAY out of nothing. A "
+                + "ranger submitted the fault proof to main, and main rolled game back to block "
+                + "\(verdict.continuation.height). The guilty validators were removed from the council and slashed by "
+                + "\((verdict.toFinder &+ verdict.toFinder).formattedKLAY): half went to the reporter and half was "
+                + "burned. The game chain is live again without them.")
     }
 
     /// Somebody takes all money from the lowest chain to the highest.
@@ -121,20 +128,23 @@ public struct ServiceChainDemo: Sendable {
             let own = try await ChainEnd(RPCAddress(chain.network.record.nodes[0].rpc), key: key)
             let (amount, there) = (try await own.balance(of: person), try await next.end.balance(of: person))
             try await own.sendMoney(amount, to: next.end.id)
-            try await until("\(amount.inShort) come to \(next.name)") { () throws(TestnetError) in
+            try await until("\(amount.formattedKLAY) to arrive on \(next.name)") { () throws(TestnetError) in
                 try await next.end.balance(of: person) == there &+ amount
             }
             carried = amount
         }
-        try check(try await main.end.balance(of: person) == begin &+ carried, "all money has come home")
-        tell("One of them goes home with all money: \(carried.inShort), from arena over game to main.")
+        try check(try await main.end.balance(of: person) == begin &+ carried, "the whole withdrawal arrives on main")
+        narrator.say(
+            "The user withdrew everything from arena to game, and then from game to main: \(carried.formattedKLAY) "
+                + "arrived."
+        )
     }
 
     private func until(
         _ what: String, _ condition: () async throws(TestnetError) -> Bool
     ) async throws(TestnetError) {
         try await LocalNetwork(folder).wait(
-            within: Self.patience, every: Self.interval, orSay: "the story does not go on",
-            "not within \(Self.patience.text): \(what)", until: condition)
+            within: Self.patience, every: Self.interval, orSay: "the demo failed",
+            "timed out after \(Self.patience.text) waiting for \(what)", until: condition)
     }
 }

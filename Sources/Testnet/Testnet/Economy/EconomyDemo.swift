@@ -10,7 +10,7 @@ internal import SystemContracts
 public struct EconomyDemo: Sendable {
     let network: LocalNetwork
     let economy: EconomyRules
-    private let tell: @Sendable (String) -> Void
+    private let narrator: DemoNarrator
     private let client: RPCClient
 
     /// Blocks come fast, and epochs are short: the whole takes less than two minutes.
@@ -23,24 +23,31 @@ public struct EconomyDemo: Sendable {
         return manifest
     }
 
-    public init(_ network: LocalNetwork, tell: @escaping @Sendable (String) -> Void) throws(TestnetError) {
+    public init(_ network: LocalNetwork, narrator: DemoNarrator) throws(TestnetError) {
         guard let economy = try network.genesis().rules.economy else {
-            throw .operation("there is nothing to show", reason: "this chain was made without an economy")
+            throw .operation("cannot run the demo", reason: "this chain was created without an economy")
         }
-        (self.network, self.economy, self.tell) = (network, economy, tell)
+        (self.network, self.economy, self.narrator) = (network, economy, narrator)
         client = network.client(network.record.nodes[0], timeout: .seconds(30))
     }
 
     public func run() async throws(TestnetError) {
         defer { client.close() }
         let cast = try cast()
-        tell(
-            "Four members of the council have \(economy.minimumStake.klay.inShort) at stake each. "
-                + "Two rangers left \(economy.rangerBond.klay.inShort) as a bond, to be paid for watching.")
+        narrator.showDashboard(of: network)
+        narrator.say(
+            "Four validators have staked \(economy.minimumStake.klay.formattedKLAY) each. Two rangers post a bond of "
+                + "\(economy.rangerBond.klay.formattedKLAY) each, which qualifies them for rewards for checking blocks."
+        )
+        try await narrator.step("A staker, a service and a third ranger join")
         let service = try await settle(cast)
+        try await narrator.step("The chain pays contribution rewards for an epoch")
         try await payday(cast, service)
+        try await narrator.step("A validator double-signs and is slashed")
         try await offence(cast)
+        try await narrator.step("A drill tests which rangers really check blocks")
         try await drill()
+        try await narrator.step("Recompute all balances from the blocks")
         try await reckon(cast, service)
     }
 
@@ -53,7 +60,8 @@ public struct EconomyDemo: Sendable {
     private func cast() throws(TestnetError) -> Cast {
         let keys = try LoadAccounts(network: network, client: client).payerKeys()
         guard keys.count >= 4 else {
-            throw .operation("there is nobody to play with", reason: "it takes four development accounts")
+            throw .operation(
+                "cannot run the demo", reason: "expected at least 4 development accounts, found \(keys.count)")
         }
         let sessions = keys.prefix(4).map { AccountSession(network: network, client: client, key: $0) }
         return Cast(investor: sessions[0], author: sessions[1], user: sessions[2], copier: sessions[3])
@@ -74,7 +82,7 @@ public struct EconomyDemo: Sendable {
             StakingCall.delegate(for: .zero), to: SystemAddress.staking, value: amount)
         let receipt = try await cast.author.succeed(Self.counter, to: nil)
         guard let service = receipt["contractAddress"]?.address else {
-            throw .operation("the service was not deployed", reason: "its receipt names no contract")
+            throw .operation("the service was not deployed", reason: "its receipt has no contract address")
         }
         let nonce =
             try await cast.author.results([
@@ -84,9 +92,9 @@ public struct EconomyDemo: Sendable {
             ServiceCall.register(service, deployedBy: nonce - 1), to: SystemAddress.contributions)
         _ = try await cast.copier.succeed(
             RangerCall.register, to: SystemAddress.rangers, value: economy.rangerBond.klay)
-        tell(
-            "Somebody deposits \(amount.inShort) as an investor, somebody registers a small service, and a third ranger "
-                + "comes along that only copies what others find.")
+        narrator.say(
+            "A staker deposited \(amount.formattedKLAY), and a developer deployed and registered a small service. A "
+                + "third ranger registered too, but it only copies the fault reports of others.")
         return service
     }
 
@@ -94,25 +102,28 @@ public struct EconomyDemo: Sendable {
 
     private func payday(_ cast: Cast, _ service: Address) async throws(TestnetError) {
         // Rangers are asked about whole epochs only: the first answers come in the third.
-        try await reach(2 * economy.epochLength + 1)
+        // The calls must fall into one epoch, so wait for the start of the next one however late this step runs.
+        let epoch = max(2, economy.epoch(of: try await head()) + 1)
+        try await reach(epoch * economy.epochLength + 1)
         for user in [cast.user, cast.investor, cast.author] { _ = try await user.succeed([], to: service) }
-        try await reach(3 * economy.epochLength)
-        let paid = try await contributions(of: 2)
+        try await reach(economy.lastHeight(of: epoch))
+        let paid = try await contributions(of: epoch)
         for group in [EpochPayments.Group.operators, .services, .rangers] {
             let payments = paid["\(group)"]?["payments"]?.items ?? []
-            try check(payments.contains { !($0["amount"]?.number ?? 0).isZero }, "epoch 2 has paid \(group)")
+            try check(payments.contains { !($0["amount"]?.number ?? 0).isZero }, "epoch \(epoch) pays the \(group)")
         }
         let earned = try await cast.investor.word(
             StakingCall.question(.earned, of: .zero, cast.investor.address), of: SystemAddress.staking)
-        try check(!earned.isZero, "the investor has earned something")
+        try check(!earned.isZero, "the staker earns a reward")
         func sum(_ group: EpochPayments.Group) -> String {
             (paid["\(group)"]?["payments"]?.items ?? []).reduce(UInt256.zero) { $0 &+ ($1["amount"]?.number ?? 0) }
-                .inKLAY
+                .formattedKLAY
         }
-        tell(
-            "Epoch 2 is over, and the chain pays four kinds of contributor: who runs the members \(sum(.operators)), who "
-                + "built the service \(sum(.services)) (never more than its users have burnt in fees), the investor "
-                + "\(earned.inShort), and the rangers who could show that they had executed its blocks \(sum(.rangers))."
+        narrator.say(
+            "Epoch \(epoch) has ended. The validators' operators received \(sum(.operators)), and the service's "
+                + "developer \(sum(.services)) (never more than the fees that its users burned). The rangers that "
+                + "proved that they had executed the blocks received \(sum(.rangers)). The staker has earned "
+                + "\(earned.formattedKLAY) so far."
         )
     }
 
@@ -122,22 +133,24 @@ public struct EconomyDemo: Sendable {
         let liar = try node("cn3")
         let order = try await FaultLab(network).inject(
             FaultOrder(fault: "double-commit", level: nil, node: liar.name, height: .ahead(3), seed: 0))
-        tell("\(liar.name) signs two different blocks at height \(order.height).")
+        narrator.say("\(liar.name) signs two different blocks at height \(order.height).")
         guard
             case .convicted(let finder, _, _, let guilty, let lost, let toFinder)? = try await event(
                 { if case .convicted = $0 { true } else { false } }, from: order.height)?.event,
             let entry = try await event({ if case .convicted = $0 { true } else { false } }, from: order.height)
         else { return }
-        try check(guilty == [liar.address], "\(liar.name) alone is convicted")
+        try check(guilty == [liar.address], "only \(liar.name) is convicted")
         let next = JSONTree.string(UInt256(entry.height + 1).quantity)
         try await reach(entry.height + 1)
         let members = try await cast.copier.results([RPCRequest("council_members", next)])[0]["members"]?.items ?? []
-        try check(!members.contains { $0["address"]?.address == liar.address }, "\(liar.name) has no seat any more")
+        try check(
+            !members.contains { $0["address"]?.address == liar.address }, "\(liar.name) is removed from the council")
         let name = network.record.nodes.first { $0.rewardAddress == finder }?.name ?? finder.short
-        tell(
-            "\(name) had told the chain the hash of its proof first, and shows the proof in block \(entry.height). "
-                + "\(liar.name) loses all \(lost.inShort) and, from block \(entry.height + 1) on, its seat. \(name) has "
-                + "\(toFinder.inShort) of it, as much goes to all rangers and into the fire.")
+        narrator.say(
+            "\(name) first committed the hash of its fault proof, then revealed the proof in block \(entry.height). "
+                + "\(liar.name) lost its whole stake of \(lost.formattedKLAY) and left the council at block "
+                + "\(entry.height + 1). \(name) received \(toFinder.formattedKLAY); half of the rest goes to all "
+                + "rangers, and half is burned.")
         try await copy(cast.copier, finder: finder, in: entry.height)
     }
 
@@ -150,13 +163,15 @@ public struct EconomyDemo: Sendable {
             $0["from"]?.address == finder && $0["to"]?.address == SystemAddress.rangers
         }
         guard let data = claim?["input"]?.text.flatMap({ try? Bytes(hex: $0) }) else {
-            throw .operation("there is no claim to copy", reason: "block \(height) has none by \(finder)")
+            throw .operation("cannot copy the fault report", reason: "block \(height) contains none from \(finder)")
         }
         let before = try await copier.balance()
         let receipt = try await copier.send(data, to: SystemAddress.rangers, gas: 1_000_000)
-        try check(receipt["status"]?.text == "0x0", "the copied claim is refused")
+        try check(receipt["status"]?.text == "0x0", "the copied fault report is rejected")
         let cost = before &- (try await copier.balance())
-        tell("The copying ranger sends the same proof and earns nothing: it has paid \(cost.inKLAY) for gas.")
+        narrator.say(
+            "The third ranger submitted a copy of the proof. It earned nothing, and paid \(cost.formattedKLAY) for gas."
+        )
     }
 
     // MARK: A drill
@@ -174,10 +189,10 @@ public struct EconomyDemo: Sendable {
             case .drillFlagged(let ranger, _) = flagged.event
         else { return }
         let name = network.record.nodes.first { $0.rewardAddress == ranger }?.name ?? ranger.short
-        tell(
-            "A fire drill: \(author.name) has circulated a wrong block \(height) among the rangers, and opens in block "
-                + "\(opened.height) what it had announced. \(name) had flagged it by then; \(sleeper.name) does not look "
-                + "at what \(author.name) circulates.")
+        narrator.say(
+            "\(author.name) sent an invalid block \(height) to the rangers, and revealed in block \(opened.height) "
+                + "that it was an announced drill. \(name) had already flagged the block. \(sleeper.name) had not, "
+                + "because the demo disconnected it from \(author.name).")
         // A drill counts once nobody can claim it any more.
         let epoch = economy.epoch(of: opened.height + 3 * economy.claimDelay + 1)
         try await reach(economy.lastHeight(of: epoch))
@@ -185,14 +200,17 @@ public struct EconomyDemo: Sendable {
         func pay(_ account: Address?) -> UInt256 {
             payments.first { $0["account"]?.address == account }?["amount"]?.number ?? 0
         }
-        try check(!pay(ranger).isZero && pay(sleeper.rewardAddress).isZero, "the sleeper loses its share")
-        tell("Epoch \(epoch) pays \(name) \(pay(ranger).inShort), and \(sleeper.name) nothing.")
+        try check(
+            !pay(ranger).isZero && pay(sleeper.rewardAddress).isZero, "the ranger that missed the drill loses its share"
+        )
+        narrator.say(
+            "For epoch \(epoch), \(name) received \(pay(ranger).formattedKLAY) and \(sleeper.name) received nothing.")
         try await Links(network).heal()
     }
 
     private func anyKey() throws(TestnetError) -> AccountKey {
         guard let key = try LoadAccounts(network: network, client: client).payerKeys().first else {
-            throw .operation("there is nobody to play with", reason: "the network has no development accounts")
+            throw .operation("cannot run the demo", reason: "the network has no development accounts")
         }
         return key
     }
@@ -212,11 +230,13 @@ public struct EconomyDemo: Sendable {
             accounts.map { RPCRequest("eth_getBalance", .string($0.hex), .string(UInt256(head).quantity)) })
         for (account, balance) in zip(accounts, found) {
             let expected = statement.balances[account] ?? 0
-            try check(
-                balance.number == expected,
-                "\(account) has \(balance.number.inKLAY), and its blocks make \(expected.inKLAY)")
+            let (computed, actual) = expected.formattedKLAY(versus: balance.number)
+            try check(balance.number == expected, "\(account) has \(computed) (found \(actual))")
         }
-        tell("All \(accounts.count) balances after block \(head) equal what follows from its blocks, to the last peb.")
+        narrator.say(
+            "All \(accounts.count.counted("balance")) at block \(head) match the values recomputed from the blocks, "
+                + "to the last peb."
+        )
     }
 
     // MARK: What happens
@@ -237,8 +257,8 @@ public struct EconomyDemo: Sendable {
         for what: String, until isThere: () async throws(TestnetError) -> Bool
     ) async throws(TestnetError) {
         try await network.wait(
-            within: Self.patience, every: Self.interval, orSay: "\(what) did not come",
-            "nothing within \(Self.patience.text)", until: isThere)
+            within: Self.patience, every: Self.interval, orSay: "the demo failed",
+            "timed out after \(Self.patience.text) waiting for \(what)", until: isThere)
     }
 
     /// The first such event from a block on.
@@ -247,7 +267,7 @@ public struct EconomyDemo: Sendable {
     ) async throws(TestnetError) -> (height: Height, event: EconomyEvent)? {
         var found: (height: Height, event: EconomyEvent)?
         let logs = ChainLogs(LoadAccounts(network: network, client: client))
-        try await wait(for: "what the contracts tell of it") { () async throws(TestnetError) in
+        try await wait(for: "an event of the economy contracts") { () async throws(TestnetError) in
             found = try await logs.events(from: first).first { isIt($0.event) }
             return found != nil
         }
@@ -264,7 +284,7 @@ public struct EconomyDemo: Sendable {
 
 /// What a story has told must be so.
 func check(_ holds: Bool, _ claim: @autoclosure () -> String) throws(TestnetError) {
-    guard holds else { throw .operation("the story ends here", reason: "it does not hold that \(claim())") }
+    guard holds else { throw .operation("the demo failed", reason: "expected that \(claim())") }
 }
 
 extension AccountSession {
@@ -275,7 +295,7 @@ extension AccountSession {
         let receipt = try await send(data, to: contract, value: value)
         guard receipt["status"]?.text == "0x1" else {
             throw .operation(
-                "a transaction of \(address) has failed", reason: "see \(receipt["transactionHash"]?.text ?? "")")
+                "a transaction from \(address) failed", reason: "see \(receipt["transactionHash"]?.text ?? "")")
         }
         return receipt
     }

@@ -13,10 +13,12 @@ public struct TruebitDemo: Sendable {
     private let executable: String
     private let market: TaskMarket
     private let question: TaskQuestion
-    private let tell: @Sendable (String) -> Void
+    private let narrator: DemoNarrator
 
     private static let blockTime = Duration.milliseconds(250)
     private static let window: UInt64 = 8
+    /// Refuted tasks stay open between steps, so their deadline is weeks away. The market allows 10,000,000 blocks.
+    private static let deadline: UInt64 = 9_000_000
     /// For the whole game, on a machine that has much to do.
     private static let patience = Duration.seconds(180)
 
@@ -33,62 +35,68 @@ public struct TruebitDemo: Sendable {
 
     /// Starts the network.
     public init(
-        _ folder: NetworkFolder, executable: String, basePort: Int, tell: @escaping @Sendable (String) -> Void
+        _ folder: NetworkFolder, executable: String, basePort: Int, narrator: DemoNarrator
     ) async throws(TestnetError) {
         let (module, header) = try configured { () throws(ConfigurationError) in
             (try ShippedFile.compiled("dogecoin", "module"), try ShippedFile.compiled("dogecoin", "header"))
         }
-        question = try TaskQuestion(module: module, named: "Dogecoin's check", input: header)
+        question = try TaskQuestion(module: module, named: "the Dogecoin header check", input: header)
         var wishes = Up.Wishes()
         (wishes.rangers, wishes.blockTime, wishes.basePort) = (1, Self.blockTime, basePort)
         let (network, _) = try await Up(folder, executable: executable).run(wishes) { _ in }
         let giver = try Provision.account(0, of: HDWallet(mnemonic: network.record.mnemonic))
         market = try await TaskMarket(network.record.nodes.map { RPCAddress($0.rpc) }, key: giver)
-        (self.network, self.executable, self.tell) = (network, executable, tell)
+        (self.network, self.executable, self.narrator) = (network, executable, narrator)
     }
 
     public func run() async throws(TestnetError) {
-        tell("Watch it in a browser: \(network.record.nodes[0].url)")
+        narrator.showDashboard(of: network)
         var terms = TaskTerms()
-        terms.window = Self.window
+        (terms.window, terms.deadline) = (Self.window, Self.deadline)
+        try await narrator.step("An honest solver checks the proof of work of a Dogecoin header")
         let honest = try await trial(terms, [["solver"], ["challenger"]], endsAs: .finished)
         let truth = try await market.task(honest.task).result
-        try check(truth?.output.starts(with: Bytes(repeating: 0, count: 32)) == true, "the header is found good")
-        tell(
-            "Does a Dogecoin header have its proof of work? A solver runs scrypt for \(honest.steps.withCommas) steps and says "
-                + "yes, a challenger finds nothing wrong, and the solver gets \(terms.reward.inKLAY).")
+        try check(truth?.output.starts(with: Bytes(repeating: 0, count: 32)) == true, "the header is valid")
+        narrator.say(
+            "The solver ran scrypt for \(honest.steps.counted("step")) and claimed that the header is valid. A "
+                + "challenger repeated the computation and agreed, so the solver received "
+                + "\(terms.reward.formattedKLAY) after the challenge period.")
+        try await narrator.step("A cheating solver submits a false result for the same header")
         let quick = try await trial(terms, [["solver", "--lie"], ["challenger"]], endsAs: .waiting)
-        try check(quick.gases.count == 1, "one transaction catches the liar")
-        tell(
-            "Asked the same, a liar says no. The challenger has the court replay the \(quick.replayed.withCommas) steps before "
-                + "the first false checkpoint: one transaction, and the liar's deposit is gone.")
+        try check(quick.gases.count == 1, "one transaction refutes the false claim")
+        narrator.say(
+            "The solver claimed that the header is invalid. The challenger had the court replay the "
+                + "\(quick.replayed.counted("step")) before the first false checkpoint. That took one transaction, "
+                + "and the solver lost its deposit.")
+        try await narrator.step("The same false result, without checkpoints: a bisection game")
         terms.stride = terms.stepsMax
         let game = try await trial(terms, [["solver", "--lie"], ["challenger", "--game", "2"]], endsAs: .waiting)
         try check(game.replayed == 1, "the game ends with one step")
-        tell(
-            "The same lie without checkpoints, as in Truebit's game: the two halve the run until the court executes a single "
-                + "step. The verdict is the same, after \(game.gases.count) transactions.")
+        narrator.say(
+            "As in Truebit, solver and challenger halved the disputed range until the court had to execute only one "
+                + "step. The verdict was the same, but it took \(game.gases.count.counted("transaction")).")
+        try await narrator.step("An honest solver takes over the two refuted tasks")
         try await with([["solver"]]) { () async throws(TestnetError) in
             for id in [quick.task, game.task] {
-                try check(try await wait(for: id, toBe: .finished).result == truth, "task \(id) gets the true result")
+                try check(try await wait(for: id, toBe: .finished).result == truth, "task \(id) has the correct result")
             }
         }
-        tell("The honest solver comes back, and both tasks get the true answer.")
-        tell(Self.table([honest, quick, game]).lines.joined(separator: "\n"))
-        tell(
-            "A block takes \(Self.blockTime.text). The first and the last column include a window of about \(Self.window) seconds."
-        )
+        narrator.say("Both tasks now have the correct result. This is what each of the first three claims cost:")
+        narrator.say(Self.table([honest, quick, game]).lines.joined(separator: "\n"))
+        narrator.say(
+            "The block time is \(Self.blockTime.text). The first and last columns include a challenge period of about "
+                + "\(Self.window.counted("second")).")
     }
 
     private static func table(_ bills: [Bill]) -> Table {
-        var table = Table("from claim to verdict", "honest", "lie, refuted", "lie, halved")
+        var table = Table("from claim to verdict", "honest", "false, replayed", "false, bisected")
         func row(_ title: String, _ cell: (Bill) -> String) { table.add(cells: [title] + bills.map(cell)) }
-        row("transactions") { "\($0.gases.count)" }
-        row("gas") { $0.gases.reduce(Gas(0), +).withCommas }
-        row("blocks") { "\($0.blocks)" }
+        row("transactions") { $0.gases.count.grouped }
+        row("gas") { $0.gases.reduce(Gas(0), +).grouped }
+        row("blocks") { $0.blocks.grouped }
         row("seconds") { Duration.decimal(Double($0.milliseconds) / 1000, digits: 2) }
-        row("steps run on chain") { $0.replayed.withCommas }
-        row("gas of the claim itself") { $0.claimGas.withCommas }
+        row("steps run on chain") { $0.replayed.grouped }
+        row("gas of the claim itself") { $0.claimGas.grouped }
         return table
     }
 
@@ -111,7 +119,7 @@ public struct TruebitDemo: Sendable {
                 let id = try Spawn.detached(
                     executable: executable, arguments: words + ["--dir", network.folder.path], log: logPath)
                 guard let identity = ProcessIdentity(running: id) else {
-                    throw .operation("the \(words[0]) has ended at once", reason: advice)
+                    throw .operation("the \(words[0]) exited immediately", reason: advice)
                 }
                 started.append((words[0], identity))
             }
@@ -124,13 +132,14 @@ public struct TruebitDemo: Sendable {
     }
 
     private var logPath: String { "\(network.folder.path)/court.log" }
-    private var advice: String { "with --keep, \(logPath) has what solvers and challengers said" }
+    private var advice: String { "run the demo with --keep and read the solver and challenger log, \(logPath)" }
 
     /// Until the task has had a claim, and is in that state.
     private func wait(for id: UInt64, toBe state: MarketTask.Progress) async throws(TestnetError) -> MarketTask {
         var task = try await market.task(id)
-        try await network.wait(within: Self.patience, every: Self.blockTime, orSay: "task \(id) does not go on", advice)
-        {
+        try await network.wait(
+            within: Self.patience, every: Self.blockTime, orSay: "timed out waiting for task \(id)", advice
+        ) {
             () async throws(TestnetError) in
             task = try await market.task(id)
             return task.isClosed || (task.claim != 0 && task.state == state)
@@ -156,7 +165,8 @@ public struct TruebitDemo: Sendable {
         let gases = receipts.compactMap { $0["gasUsed"]?.unsigned }
         let blocks = receipts.compactMap { $0["blockNumber"]?.unsigned }
         try check(
-            hashes.count > 1 && gases.count == hashes.count && blocks.count == hashes.count, "all receipts are there")
+            hashes.count > 1 && gases.count == hashes.count && blocks.count == hashes.count,
+            "every transaction of the dispute has a receipt")
         let first = try await end.block(at: blocks[0]).block
         let last = try await end.block(at: blocks[blocks.count - 1]).block
         return Bill(
