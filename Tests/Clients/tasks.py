@@ -4,12 +4,13 @@
     tasks.py --network .testnet/network.json --program firetower
 
 The network needs four validators, short blocks, no tasks yet, and no ranger that challenges. It is taken back once, and its first
-node is killed and started again. Beside it run `demo truebit` and some small networks. A picture goes to .build/page.
+node is killed and started again. Beside it run the demos and some small networks. A picture goes to .build/page.
 """
 
 import contextlib
 import json
 import re
+import signal
 import subprocess
 import sys
 import tempfile
@@ -21,6 +22,7 @@ from eth_account import Account
 from eth_utils import keccak
 
 from browser import Browser
+from demos import interrupt_demos, step_through_truebit
 from market import command_line, compiled
 from nodes import Difference, Node, expect
 from page import PICTURES, send
@@ -31,6 +33,12 @@ DOGECOIN = compiled("dogecoin.json")
 TRAP = bytes.fromhex("0061736d01000000 010401600000 03020100 0707010372756e0000 0a05010300000b")
 # (module (func (export "run") (loop (br 0))))
 ENDLESS = bytes.fromhex("0061736d01000000 010401600000 03020100 0707010372756e0000 0a0901070003400c000b0b")
+# Returns its input: (import "court" "input_size") (import "court" "input_read") (import "court" "finish") (memory 1)
+# (func (export "run") (call $input_read (i32.const 0) (i32.const 0) (call $input_size)) (call $finish (i32.const 0) (call $input_size)))
+ECHO = bytes.fromhex(
+    "0061736d01000000 0113046000017f60037f7f7f0060027f7f00600000"
+    "02360305636f7572740a696e7075745f73697a650000 05636f7572740a696e7075745f726561640001 05636f7572740666696e6973680002"
+    "03020103 0503010001 0707010372756e0003 0a12011000410041001000100141001000 10020b")
 WINDOW = 8
 WITHOUT_CHECKPOINTS = ("--stride", 10**9)
 
@@ -100,7 +108,7 @@ def refuse_clearly(place):
     module, trap = place.header[0], place.scratch / "trap.wasm"
     place.alone("task", "run", trap, code=1, says="unreachable")
     place.alone("task", "run", *place.header, "--steps-max", 1000, code=1, says="after 1,000 steps")
-    place.alone("task", "run", __file__, code=2, says="is no program")
+    place.alone("task", "run", __file__, code=2, says="is not a valid program")
     place.alone("task", "run", module, "--input", "0xz", code=64, says="--input")
     place.run("challenger", "--game", 1, code=64, says="expected 2 to 64")
     with place.beside("lawless", court=False, rangers=0) as lawless:
@@ -116,16 +124,16 @@ def rangers_challenge(place):
     with place.beside("watched", rangers=1, rangersChallenge=True, blockTime="0s", idlePeriod="250ms") as watched:
         with watched.party("solver", "--lie", 1) as liar:
             watched.post()
-            watched.hear(watched.folder / "rn1/log", "refutes claim 1 by a replay of steps 1 to ")
-            liar("leaves task 1: one lie")
+            watched.hear(watched.folder / "rn1/log", "refuted claim 1 by replaying steps 1 to ")
+            liar("skipped task 1: this account has already submitted a false result")
         with watched.party("solver") as solver:
             second = watched.post("--wait", "60s")
-            solver("finishes task 1 and gets 1 KLAY")
+            solver("collected the reward of 1 KLAY for task 1")
             expect(watched.task(1)["output"] == second["output"] == truth, f"expected {truth}, found {second}")
-            watched.run("task", "post", *place.header, "--window", 2, "--deadline", 12, "--wait", "60s", code=1, says="1 KLAY back")
-            solver("leaves task 3: a defence needs a window of")
-        watched.run("task", "post", *place.header, "--deposit", "0.5", code=2, says="expected 1 KLAY at least")
-        watched.run("task", "post", *place.header, "--account", 50, code=2, says="cannot offer 1 KLAY")
+            watched.run("task", "post", *place.header, "--window", 2, "--deadline", 12, "--wait", "60s", code=1, says="1 KLAY was refunded")
+            solver("skipped task 3: defending a claim needs a challenge period of")
+        watched.run("task", "post", *place.header, "--deposit", "0.5", code=2, says="expected at least 1 KLAY")
+        watched.run("task", "post", *place.header, "--account", 50, code=2, says="cannot offer a reward of 1 KLAY")
         watched.run("task", "close", 9, code=1, says="there is no task 9")
 
 
@@ -135,11 +143,11 @@ def move_once(place):
         node, account = halted.node, halted.accounts[2].address
         with halted.party("solver", "--lie") as liar:
             halted.post(*WITHOUT_CHECKPOINTS, window=100)
-            liar("lies about task 1")
+            liar("submitted a false result for task 1")
         node.ask("evm_setAutomine", False)
         for _ in range(2):
             with halted.party("challenger") as challenger:
-                challenger("finds claim 1 wrong")
+                challenger("checked claim 1: the result is wrong")
                 node.wait("a challenge", lambda: node.eth.get_transaction_count(account, "pending"))
                 time.sleep(0.5)  # A second one would follow the finding at once.
         counts = [node.eth.get_transaction_count(account, block) for block in ("latest", "pending")]
@@ -156,18 +164,48 @@ def see_through_decoys(place):
             calls.claim(program, b"", 2**40, 0, b"", [], 100, owner).transact({"from": owner, "value": 10**18})
         with decoyed.party("solver", "--lie") as liar:
             decoyed.post(window=200)
-            liar("lies about task 1")
+            liar("submitted a false result for task 1")
         with decoyed.party("challenger", "--steps-max", 2**39) as challenger:
-            challenger("refutes claim 13 ")
+            challenger("refuted claim 13 ")
         decoyed.run("inject", "wrong-state-root", "--wait", "30s")
-        decoyed.run("task", "post", *place.header, code=2, says="has sealed something wrong")
+        decoyed.run("task", "post", *place.header, code=2, says="has sealed an invalid block")
 
 
-def tell_the_story(place):
-    """The demo catches one lie in a transaction, and the same in a game of over 20 halvings."""
-    story = place.alone("testnet", "demo", "truebit")
-    counts = re.search(r"^transactions +1 +1 +(\d+)$", story, re.MULTILINE)
-    expect(counts and 40 <= int(counts[1]) <= 50, story)
+def show_text(place):
+    """Input and results can be text, hex stays the default, and no control character reaches the terminal."""
+    echo = place.scratch / "echo.wasm"
+    for options, line in ((["--text"], '"héllo\\u{1b}[2J\\n"'), ([], "0x" + "héllo\x1b[2J\n".encode().hex())):
+        printed = place.alone("task", "run", echo, "--input-text", "héllo\x1b[2J\n", *options)
+        expect(printed.splitlines()[0] == line, f"expected {line}, found {printed!r}")
+    place.alone("task", "run", echo, "--input-text", "a", "--input", "0x61", code=64, says="--input and --input-text")
+
+
+def solve_with_one_command(place):
+    """`task post --solve` gets a result on its own, leaves other tasks alone, and leaves no deposit in the court."""
+    with place.beside("alone", rangers=0, blockTime="250ms", idlePeriod="250ms") as alone:
+        post = ("task", "post", place.scratch / "echo.wasm", "--input-text", "hi\a", "--challenge-period", 4)
+        court = alone.court()
+        alone.run(*post)
+        printed = alone.run(*post, "--solve", "--text", "--account", 6, says="challenger: checked claim 1: the result is correct")
+        expect(printed.splitlines()[-1] == 'task 2 is finished: "hi\\u{7}"', printed)
+        expect(alone.task(2)["solver"] != alone.task(2)["giver"], "the task owner's account solved the task")
+        expect(alone.task(1)["state"] == "waiting", "the solver took another task")
+        alone.run("task", "list", "--text", says='"hi\\u{7}"')
+        task = json.loads(alone.run(*post, "--solve", "--json", says="solver: collected the reward of 1 KLAY for task 3"))
+        expect(task["output"] == "0x686907" and alone.node.eth.get_balance(court.address) == 0, f"a deposit remains: {task}")
+        alone.run(*post, "--solve", "--deposit", "9,000", code=2, says="cannot start a solver and a challenger")
+        alone.run(*post, "--solve", "--max-steps", 1, code=1, says="the solver skipped the task")
+        command = [str(word) for word in (place.program, *post, "--solve", "--dir", alone.folder)]
+        with tempfile.NamedTemporaryFile() as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
+            try:
+                alone.hear(Path(log.name), "submitted a result for task 5")
+            finally:
+                process.send_signal(signal.SIGINT)
+            alone.hear(Path(log.name), "task close 5")
+        expect(process.returncode == 130, f"Ctrl-C: expected exit code 130, found {process.returncode}")
+        alone.node.wait("the end of the challenge period", lambda: alone.task(5)["state"] == "upheld")
+        alone.run("task", "close", 5, says="is finished: 0x686907")
+        expect(alone.node.eth.get_balance(court.address) == 0, "a deposit remains after `task close`")
 
 
 def watch_a_game(place):
@@ -179,11 +217,11 @@ def watch_a_game(place):
         address = place.run("task", "market").strip().lower()
         expect(address in PAGE.read_text(encoding="utf-8"), f"{PAGE} must name the market, which is at {address} now")
         place.post(*WITHOUT_CHECKPOINTS)
-        for last in ("challenges report", "has challenge .* upheld"):
+        for last in ("challenged report", "finalized challenge "):
             with place.party("solver", "--lie", 777), place.party("challenger", "--game", 16) as challenger:
                 challenger(last)
-        page.wait("the verdict", lambda: "The claim has fallen" in page.text(".dispute"))
-        expect(page.text(".replayed") == "The court runs step 777", page.text(".dispute"))
+        page.wait("the verdict", lambda: "Claim refuted" in page.text(".dispute"))
+        expect(page.text(".replayed") == "The court executes step 777", page.text(".dispute"))
         widths = page.run("[...document.querySelectorAll('.dispute rect')].map((bar) => bar.width.baseVal.value)")
         expect(len(widths) > 5 and widths == sorted(set(widths), reverse=True), f"the bars do not narrow: {widths}")
         for account in place.accounts[2:4]:
@@ -205,16 +243,16 @@ def defend_the_truth(place):
         expect(send(place.node, place.accounts[5], call)["status"] == 1, f"move {move} cannot be challenged")
 
     with place.party("solver") as solver:
-        solver("solves task 1")
+        solver("submitted a result for task 1")
         claim = court.functions.count().call()
         slander(claim)
-        solver(f"answers challenge {claim + 1} ")
+        solver(f"answered challenge {claim + 1} ")
     for number, role in enumerate(("solver", "challenger"), claim + 3):
         slander(claim + 2)
         with place.party(role) as defender:
-            defender(f"defeats challenge {number} ")
+            defender(f"defeated challenge {number} ")
     with place.party("solver") as solver:
-        solver("finishes task 1")
+        solver("collected the reward of 1 KLAY for task 1")
     won = place.node.eth.get_balance(place.accounts[1].address) - before
     expect(deposit < won < deposit + 10**18, f"expected the reward and two half deposits less gas, found {won}")
 
@@ -228,18 +266,18 @@ def outlast_accidents(place):
     with place.party("challenger") as challenger:
         with place.party("solver", "--key", key) as solver:
             place.post(window=100)
-            solver("puts off task 2")
+            solver("postponed task 2")
             place.run("fund", poor.address, 100)
-            solver("solves task 2")
+            solver("submitted a result for task 2")
         claim = place.task(2)["claim"]
-        challenger(f"finds claim {claim} right")
+        challenger(f"checked claim {claim}: the result is correct")
         place.node.ask("evm_revert", snapshot)
-        challenger("has gone back")
+        challenger("was rolled back")
         with place.party("solver", "--lie") as liar:
-            liar("looks for tasks")
+            liar("watching tasks")
             place.run("kill", "cn1")
             place.post(window=100)
-            challenger(f"refutes claim {claim} ")
+            challenger(f"refuted claim {claim} ")
         place.run("start", "cn1")
 
 
@@ -255,8 +293,12 @@ def main():
         place = Place(options.program, Path(options.network).parent, Path(scratch)).connect()
         place.header[0].write_bytes(bytes.fromhex(DOGECOIN["module"][2:]))
         (place.scratch / "trap.wasm").write_bytes(TRAP)
+        (place.scratch / "echo.wasm").write_bytes(ECHO)
         # Side by side, since most of the time goes into waiting for windows.
-        lanes = ([watch_a_game, defend_the_truth, outlast_accidents], [refuse_clearly, rangers_challenge, see_through_decoys], [tell_the_story, move_once])
+        lanes = (
+            [watch_a_game, defend_the_truth, outlast_accidents],
+            [refuse_clearly, show_text, rangers_challenge, see_through_decoys, solve_with_one_command],
+            [step_through_truebit, move_once, interrupt_demos])
         differences = []
         for lane in [pool.submit(in_turn, place, *laws) for laws in lanes]:
             try:

@@ -5,10 +5,11 @@ import Testnet
 
 struct SolverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "solver", abstract: "Solves tasks of the market, defends its claims, and collects the rewards.",
+        commandName: "solver",
+        abstract: "Solves tasks from the task market, defends its claims and collects the rewards.",
         discussion: """
-            It may be killed at any time, and goes on from what the chain says. A challenge that nobody answers within the \
-            task's window costs it the deposit.
+            It can be killed at any time, and resumes from the state of the chain when restarted. It loses its deposit \
+            if a challenge is not answered within the task's challenge period.
             """)
 
     /// A step's number, or "middle".
@@ -27,11 +28,14 @@ struct SolverCommand: AsyncParsableCommand {
     }
 
     @Option(
-        defaultAsFlag: LieArgument(),
+        name: [.long, .customLong("cheat")], defaultAsFlag: LieArgument(),
         help: ArgumentHelp(
-            "Claim a false result, once for each task, with false states from this step on.", valueName: "step"))
+            "Submit one false result for each task, with wrong machine states starting at this step.", valueName: "step"
+        ))
     var lie: LieArgument?
-    @Option(help: ArgumentHelp("Leave tasks that pay less.", valueName: "KLAY"))
+    @Option(
+        name: [.long, .customLong("min-reward")],
+        help: ArgumentHelp("Skip tasks with a lower reward.", valueName: "KLAY"))
     var rewardMin = KLAYArgument(0)
     @OptionGroup var options: PartyOptions
 
@@ -43,15 +47,17 @@ struct SolverCommand: AsyncParsableCommand {
 
 struct ChallengerCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "challenger", abstract: "Checks every claim before the court, and brings down the false ones.",
+        commandName: "challenger", abstract: "Checks every claim submitted to the court, and refutes the false ones.",
         discussion: """
-            It also defends true claims whose solvers are away. It gets half of each deposit that it wins. It may be killed \
-            at any time, and goes on from what the chain says.
+            It receives half of the deposit of each move that it defeats. It also defends correct claims whose solvers \
+            are offline. It can be killed at any time, and resumes from the state of the chain when restarted.
             """)
 
     @Option(
+        name: [.long, .customLong("bisect")],
         help: ArgumentHelp(
-            "Play the textbook game down to one step, with so many parts a round: 2 halves.", valueName: "parts"))
+            "Play the full bisection game down to one step, splitting into this many parts per round (2 to 64).",
+            valueName: "parts"))
     var game: UInt64?
     @OptionGroup var options: PartyOptions
 

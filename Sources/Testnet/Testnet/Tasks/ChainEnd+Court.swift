@@ -21,14 +21,17 @@ extension ChainEnd {
     ///
     /// - Throws: Also where its chain has no court.
     static func atCourt(_ nodes: [RPCAddress], key: AccountKey?) async throws(TestnetError) -> ChainEnd {
-        var failure = TestnetError.operation(silence, reason: "none is named")
+        var failure = TestnetError.operation(silence, reason: "no node URL was given")
         for node in nodes {
             do throws(TestnetError) {
                 let end = try await ChainEnd(node, key: key)
                 guard try await end.ask(SystemAddress.court, CourtCall.count).isEmpty else { return end }
                 throw .operation(
                     "chain \(end.id) has no court",
-                    reason: "it was made with \"court\": false, or by an earlier version. A new network has one")
+                    reason:
+                        "it was created with \"court\": false, or by an earlier version. New networks have one by "
+                        + "default"
+                )
             } catch {
                 guard error.isSilence else { throw error }
                 failure = error
@@ -46,8 +49,8 @@ extension ChainEnd {
         }
         guard stops.contains(where: { $0?.isNull == false }) else { return }
         throw .operation(
-            "the council has sealed something wrong, so no result on this chain counts",
-            reason: "`firetower status` says what, and `firetower recover` goes on from the last good block")
+            "the council has sealed an invalid block, so results on this chain cannot be trusted",
+            reason: "`firetower status` shows the fault, and `firetower recover` resumes from the last valid block")
     }
 
     /// The latest block where `height` is nil; nil where there is no such block.
@@ -103,7 +106,7 @@ extension ChainEnd {
 
     func understood<Value>(_ reading: () throws -> Value) throws(TestnetError) -> Value {
         do { return try reading() } catch {
-            throw .operation("cannot read an answer of \(client.endpoint)", reason: "\(error)")
+            throw .operation("cannot decode a response from \(client.endpoint)", reason: error.readableDescription)
         }
     }
 }
@@ -112,12 +115,5 @@ extension TestnetError {
     /// Whether the node is at fault, and not what it was asked.
     package var isSilence: Bool {
         if case .operation(ChainEnd.silence, _) = self { true } else { false }
-    }
-}
-
-extension UInt64 {
-    /// "16,384"
-    public var withCommas: String {
-        self < 1000 ? "\(self)" : "\((self / 1000).withCommas),\(String(1000 + self % 1000).dropFirst())"
     }
 }

@@ -2,6 +2,7 @@ internal import Chain
 public import Client
 public import Crypto
 public import Primitives
+internal import SystemContracts
 
 /// A solver or a challenger (tasks.md).
 ///
@@ -18,12 +19,24 @@ public struct CourtParty: Sendable {
         }
     }
 
+    /// Why `work` returned.
+    enum Ending: Sendable {
+        /// The only task is closed, and none of this party's deposits remains in its disputes.
+        case settled
+        /// The solver will not solve the only task, and no other solver has submitted a claim.
+        case skipped(reason: String)
+        case cancelled
+    }
+
     /// Nil for a challenger.
     public var solving: Solving?
     /// Plays the textbook game with so many parts a round; nil: has the court replay as soon as that fits a transaction.
     public var parts: UInt64?
     /// Longer runs are left to others.
     public var stepsMax: UInt64 = stepsMaxUsual
+    /// If set, it ignores all other tasks and their claims.
+    var onlyTask: UInt64?
+    var format = ResultFormat.hex
     let account: Address
     let tell, complain: @Sendable (String) -> Void
     private let nodes: [RPCAddress]
@@ -50,12 +63,14 @@ public struct CourtParty: Sendable {
     /// Works until it is cancelled.
     ///
     /// - Throws: Only at the start: where no node answers, or the chain has no court.
-    public func run() async throws(TestnetError) {
+    public func run() async throws(TestnetError) { _ = try await work() }
+
+    /// The same as `run`, which with `onlyTask` also returns when there is nothing left to do.
+    func work() async throws(TestnetError) -> Ending {
         let first = try await ChainEnd.atCourt(nodes, key: key)
         let balance = try await first.balance(of: account)
-        tell(
-            "\(solving == nil ? "checks claims" : "looks for tasks") on chain \(first.id) as \(account), with \(balance.inShort)"
-        )
+        let subject = onlyTask.map { "task \($0)" } ?? (solving == nil ? "claims" : "tasks")
+        tell("watching \(subject) on chain \(first.id) as \(account) (balance \(balance.formattedKLAY))")
         var (sitting, turn) = (CourtSitting(self), nodes.firstIndex(of: first.client.address) ?? 0)
         var told = [String?](repeating: nil, count: nodes.count)
         while !Task.isCancelled {
@@ -65,6 +80,7 @@ public struct CourtParty: Sendable {
                 while !Task.isCancelled, ContinuousClock.now < lastNews + Self.patience {
                     if try await catchUp(&sitting, market) { lastNews = .now }
                     try await sitting.act(on: market)
+                    if let ending = sitting.ending { return ending }
                     told[turn] = nil
                     await pause(sitting.isThinking ? Self.intervalInDispute : Self.interval)
                 }
@@ -75,6 +91,7 @@ public struct CourtParty: Sendable {
             }
             turn = (turn + 1) % nodes.count
         }
+        return .cancelled
     }
 
     /// - Returns: Whether there is a new block.
@@ -83,7 +100,7 @@ public struct CourtParty: Sendable {
         if let known = sitting.tip, try await market.end.tip(at: known.height) != known {
             // The numbers of moves and tasks are given anew then.
             tell(
-                "reads everything again: the chain at \(market.end.client.endpoint) has gone back before block \(known.height)"
+                "reloading all state: block \(known.height) at \(market.end.client.endpoint) was rolled back"
             )
             sitting = CourtSitting(self)
         }
@@ -101,8 +118,13 @@ private final class CourtSitting {
     private let tray: DeedTray
     private let disputes: DisputeDesk
     private let solver: SolverDesk?
+    private let party: CourtParty
+    /// The party's only task as of the block that was read last, and every claim that was seen for it.
+    private var task: MarketTask?
+    private var claims: Set<UInt64> = []
 
     init(_ party: CourtParty) {
+        self.party = party
         let shelf = ProgramShelf()
         (tray, disputes) = (DeedTray(for: party), DisputeDesk(for: party, shelf))
         solver = party.solving.map { SolverDesk(for: party, $0, shelf) }
@@ -110,12 +132,29 @@ private final class CourtSitting {
 
     var isThinking: Bool { disputes.choreCount > 0 }
 
+    /// The undecided moves that concern this party.
+    private var moves: [DocketEntry] {
+        party.onlyTask == nil ? docket.entries : docket.entries.filter { claims.contains($0.move.root) }
+    }
+
+    /// Nil while there is work left, and always for a party that works on all tasks.
+    var ending: CourtParty.Ending? {
+        guard let task, tray.isEmpty, !moves.contains(where: { $0.move.owner == party.account }) else { return nil }
+        if task.isClosed { return .settled }
+        guard task.claim == 0, let reason = solver?.reason(forSkipping: task.id) else { return nil }
+        return .skipped(reason: reason)
+    }
+
     func act(on market: TaskMarket) async throws(TestnetError) {
         guard let tip else { return }
         if read != tip {
             try await docket.read(from: market.end, at: tip.height)
+            if let id = party.onlyTask, try await market.count(at: tip.height) >= id {
+                task = try await market.tasks([id], at: tip.height).first
+                if let task { claims.insert(task.claim) }
+            }
             let done = try await tray.collect(from: market.end, at: tip)
-            disputes.take(docket, after: done)
+            disputes.take(moves, after: done)
             solver?.forget(done)
             try await solver?.read(market, docket, at: tip.height)
             read = tip

@@ -11,12 +11,23 @@ struct CourtDeed {
         case task(UInt64)
     }
 
+    /// The wording of log lines, before and after the transaction has succeeded.
+    struct Action {
+        /// "refute claim 7"
+        let goal: String
+        /// "refuted claim 7"
+        let report: String
+
+        init(_ verb: String, _ pastTense: String, _ object: String) {
+            (goal, report) = ("\(verb) \(object)", "\(pastTense) \(object)")
+        }
+    }
+
     let matter: Matter
     let contract: Address
     let data: Bytes
     var value: UInt256 = 0
-    /// "refutes claim 7"
-    let words: String
+    let action: Action
 }
 
 /// Sends deeds without waiting for their blocks, and tells what has come of each.
@@ -35,6 +46,8 @@ final class DeedTray {
     private static let leftoverBlocksMax: Height = 2
 
     init(for party: CourtParty) { self.party = party }
+
+    var isEmpty: Bool { underWay.isEmpty }
 
     func isUnderWay(_ matter: CourtDeed.Matter) -> Bool { underWay.contains { $0.deed.matter == matter } }
     func failures(of matter: CourtDeed.Matter) -> Int { setbacks[matter]?.count ?? 0 }
@@ -111,7 +124,7 @@ final class DeedTray {
                     }
                 }
             } else {
-                note(deed, "the node no longer has the transaction", at: tip)
+                note(deed, "the node dropped the transaction from its pool", at: tip)
             }
             underWay.removeAll { $0.deed.matter == deed.matter }
             if let waiting { underWay.append((deed, waiting)) }
@@ -126,12 +139,11 @@ final class DeedTray {
         guard receipt["status"]?.unsigned == 1, let block = receipt["blockNumber"]?.unsigned,
             let gas = receipt["gasUsed"]?.unsigned
         else {
-            note(
-                deed, receipt.isNull ? ChainEnd.replaced : "transaction \(sent.hash) has failed; was somebody quicker?",
-                at: tip)
+            let failure = "transaction \(sent.hash) reverted, possibly because another account acted first"
+            note(deed, receipt.isNull ? ChainEnd.replaced : failure, at: tip)
             return false
         }
-        party.tell("\(deed.words) (block \(block), \(gas.withCommas) gas)")
+        party.tell("\(deed.action.report) (block \(block), \(gas.grouped) gas)")
         return true
     }
 
@@ -149,6 +161,6 @@ final class DeedTray {
     private func note(_ deed: CourtDeed, _ reason: String, at tip: ChainTip) {
         let count = failures(of: deed.matter) + 1
         setbacks[deed.matter] = (tip.height, count)
-        if count.nonzeroBitCount == 1 { party.complain("not done (\(deed.words)): \(reason)") }
+        if count.nonzeroBitCount == 1 { party.complain("could not \(deed.action.goal): \(reason)") }
     }
 }

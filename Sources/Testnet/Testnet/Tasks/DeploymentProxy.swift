@@ -24,7 +24,8 @@ package struct DeploymentProxy {
             creation = try Transaction(envelope: Bytes(hex: Self.envelope))
             creator = try creation.recoverSender()
         } catch {
-            throw .operation("cannot read the transaction of the CREATE2 proxy", reason: "\(error)")
+            throw .operation(
+                "cannot decode the deployment transaction of the CREATE2 proxy", reason: error.readableDescription)
         }
     }
 
@@ -51,7 +52,8 @@ package struct DeploymentProxy {
             try await end.settle(creation, of: creator)
         } catch {
             throw .operation(
-                "cannot deploy the CREATE2 proxy, which takes \"allowUnprotected\": true and a base fee below 100 gwei",
+                "cannot deploy the CREATE2 proxy, which requires \"allowUnprotected\": true and a base fee below 100 "
+                    + "gwei",
                 reason: "\(error)")
         }
     }

@@ -39,8 +39,8 @@ final class DisputeDesk {
 
     var choreCount: Int { dossiers.values.count { $0.chore != nil } }
 
-    func take(_ docket: OpenDocket, after done: [CourtDeed]) {
-        var byRoot = [UInt64: [DocketEntry]](grouping: docket.entries, by: \.move.root)
+    func take(_ entries: [DocketEntry], after done: [CourtDeed]) {
+        var byRoot = [UInt64: [DocketEntry]](grouping: entries, by: \.move.root)
         if party.solving != nil {
             // A solver need not look at its claim before somebody replies.
             byRoot = byRoot.filter { _, moves in
@@ -54,8 +54,8 @@ final class DisputeDesk {
             if case .move(let id) = deed.matter { answered.insert(id) }
         }
         // What it had sent before it was started again may arrive while advice is worked out.
-        answered.formUnion(docket.entries.filter { $0.move.owner == party.account }.map(\.move.parent))
-        answered.formIntersection(docket.entries.map(\.id))
+        answered.formUnion(entries.filter { $0.move.owner == party.account }.map(\.move.parent))
+        answered.formIntersection(entries.map(\.id))
     }
 
     func deeds(by end: ChainEnd, at height: Height) async throws(TestnetError) -> [CourtDeed] {
@@ -89,10 +89,11 @@ final class DisputeDesk {
                 return (dossier.steps, dossier.studied) = (4 * dossier.steps, [])
             }
             dossier.study = nil
-            return party.complain("cannot check claim \(root): it takes over \(party.stepsMax.withCommas) steps")
+            return party.complain(
+                "cannot check claim \(root): it exceeds the limit of \(party.stepsMax.counted("step"))")
         }
         if dossier.advice == nil, party.solving == nil {
-            party.tell("finds claim \(root) \(holds ? "right" : "wrong")")
+            party.tell("checked claim \(root): the result is \(holds ? "correct" : "wrong")")
         }
         dossier.advice = advice
     }
@@ -182,18 +183,21 @@ extension CourtDeed {
             ? "claim \(entry.id)" : "\(move.isClaim ? "report" : "challenge") \(entry.id) of claim \(move.root)"
         func steps(_ segment: Int) -> String {
             let (first, last) = (move.boundaries[segment] + 1, move.boundaries[segment + 1])
-            return first == last ? "step \(last.withCommas)" : "steps \(first.withCommas) to \(last.withCommas)"
+            return first == last ? "step \(last.grouped)" : "steps \(first.grouped) to \(last.grouped)"
         }
-        let words =
+        let action =
             switch reply {
-            case .refute(let segment, _): "refutes \(name) by a replay of \(steps(segment))"
-            case .challenge(let segment, _): "challenges \(name) on \(steps(segment))"
-            case .report(let checkpoints): "answers \(name) with \(steps(0)) in \(checkpoints.count + 1) parts"
-            case .settle: "defeats \(name) by a replay of \(steps(0))"
-            case .finalize: "has \(name) upheld"
+            case .refute(let segment, _): Action("refute", "refuted", "\(name) by replaying \(steps(segment))")
+            case .challenge(let segment, _): Action("challenge", "challenged", "\(name) on \(steps(segment))")
+            case .report(let checkpoints):
+                Action(
+                    "answer", "answered",
+                    "\(name) by splitting \(steps(0)) into \((checkpoints.count + 1).counted("part"))")
+            case .settle: Action("defeat", "defeated", "\(name) by replaying \(steps(0))")
+            case .finalize: Action("finalize", "finalized", name)
             }
         self.init(
             matter: .move(entry.id), contract: SystemAddress.court, data: reply.data(to: entry),
-            value: reply.takesDeposit ? move.deposit : 0, words: words)
+            value: reply.takesDeposit ? move.deposit : 0, action: action)
     }
 }

@@ -35,7 +35,8 @@ public struct MarketTask: Sendable {
         (stepsMax, stride, window) = try (values.next(), values.next(), values.next())
         (deadline, postedAt, solver, claim) = try (values.next(), values.next(), values.next(), values.next())
         guard let state = Progress(rawValue: number), stride > 0 else {
-            throw TestnetError.operation("task \(id) is none", reason: "it has state \(number) and stride \(stride)")
+            throw TestnetError.operation(
+                "the market returned an invalid task \(id)", reason: "it has state \(number) and stride \(stride)")
         }
         (self.id, self.state) = (id, state)
     }
@@ -54,16 +55,20 @@ public struct MarketTask: Sendable {
             "solve(uint64,bytes,uint64,uint8,bytes,bytes32[])", [id.abiValue, .bytes(input)] + solution.arguments)
     }
 
-    public var sentence: String {
+    /// The task's state in one line.
+    public func summary(format: ResultFormat = .hex) -> String {
         switch state {
         case .waiting:
-            "task \(id) waits for a solver until block \(deadline)" + (claim == 0 ? "" : "; claim \(claim) has fallen")
+            "task \(id) is waiting for a solver until block \(deadline)"
+                + (claim == 0 ? "" : "; claim \(claim) was refuted")
         case .claimed:
-            "task \(id) has claim \(claim) by \(solver), open to challenges for \(window) blocks and \(window) seconds"
-        case .upheld: "task \(id) is solved: claim \(claim) has stood its time"
-        case .finished: "task \(id) is finished" + (result.map { ": \($0)" } ?? "")
-        case .expired: "task \(id) was not solved by block \(deadline)"
-        case .cancelled: "task \(id) is cancelled: its giver has \(reward.inKLAY) back"
+            "task \(id) has claim \(claim) by \(solver); its challenge period is \(window.counted("block")) and at "
+                + "least "
+                + window.counted("second")
+        case .upheld: "task \(id) is solved: claim \(claim) survived the challenge period"
+        case .finished: "task \(id) is finished" + (result.map { ": \(format.string(for: $0))" } ?? "")
+        case .expired: "task \(id) has expired: it was not solved by block \(deadline)"
+        case .cancelled: "task \(id) is cancelled: \(reward.formattedKLAY) was refunded to the task owner"
         }
     }
 
@@ -83,12 +88,12 @@ public struct MarketTask: Sendable {
         return .object(members)
     }
 
-    public static func table(of tasks: [MarketTask]) -> Table {
+    public static func table(of tasks: [MarketTask], format: ResultFormat) -> Table {
         var table = Table("task", "state", "reward", "program", "solver", "result")
         for task in tasks {
             table.add(
-                "\(task.id)", "\(task.state)", task.reward.inKLAY, String(task.program.hex.prefix(10)),
-                task.hasSolver ? task.solver.hex : "-", task.result?.brief ?? "-")
+                "\(task.id)", "\(task.state)", task.reward.formattedKLAY, String(task.program.hex.prefix(10)),
+                task.hasSolver ? task.solver.hex : "-", task.result.map(format.abbreviatedString) ?? "-")
         }
         return table
     }
@@ -97,7 +102,4 @@ public struct MarketTask: Sendable {
 extension RunEnding {
     /// Of an object in JSON.
     public var members: [String: JSONTree] { ["status": .integer(Int64(status)), "output": .string(output.hex)] }
-
-    /// With one word of the output at most.
-    var brief: String { output.count > 32 ? "\(Bytes(output.prefix(32)).hex)…" : description }
 }

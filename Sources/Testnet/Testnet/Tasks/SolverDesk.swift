@@ -26,7 +26,7 @@ final class SolverDesk {
     private var reserve: UInt256 = 0
     // The next three are by task, and know only tasks that wait.
     private var attempts: [UInt64: Chore<Attempt>] = [:]
-    private var declined: Set<UInt64> = []
+    private var declined: [UInt64: String] = [:]
     private var balancesNeeded: [UInt64: UInt256] = [:]
 
     /// Tasks in work, and solutions that are not in the chain yet.
@@ -41,19 +41,21 @@ final class SolverDesk {
 
     func read(_ market: TaskMarket, _ docket: OpenDocket, at height: Height) async throws(TestnetError) {
         let last = max(count, try await market.count(at: height))
-        let ids: [UInt64] = tasks.map(\.id) + (count..<last).map { $0 + 1 }
+        let ids: [UInt64] = tasks.map(\.id) + (count..<last).map { $0 + 1 }.filter { party.onlyTask ?? $0 == $0 }
         tasks = try await market.tasks(ids, at: height).filter { !$0.isClosed && $0.state != .expired }
         count = last
         let waiting = Set(tasks.filter { $0.state == .waiting }.map(\.id))
         attempts = attempts.filter { waiting.contains($0.key) }
         balancesNeeded = balancesNeeded.filter { waiting.contains($0.key) }
-        declined.formIntersection(waiting)
+        declined = declined.filter { waiting.contains($0.key) }
         guard !waiting.isEmpty else { return }
         balance = try await market.end.balance(of: party.account, at: height)
         depositMin = try await market.end.askCourt(CourtCall.depositMin, at: height)
         let own = docket.entries.map(\.move).filter { $0.owner == party.account }
         reserve = own.map { Self.reserve($0.deposit, steps: $0.steps, segments: $0.segmentCount) }.max() ?? 0
     }
+
+    func reason(forSkipping task: UInt64) -> String? { declined[task] }
 
     /// A claim can be made and fall between two looks: its solution must not be sent again.
     func forget(_ done: [CourtDeed]) {
@@ -64,10 +66,11 @@ final class SolverDesk {
         var deeds: [CourtDeed] = []
         for task in tasks {
             if task.solver == party.account, let call = task.closing {
-                let words = "finishes task \(task.id) and gets \(task.reward.inKLAY)"
-                deeds.append(CourtDeed(matter: .task(task.id), contract: market.address, data: call, words: words))
+                let action = CourtDeed.Action(
+                    "collect", "collected", "the reward of \(task.reward.formattedKLAY) for task \(task.id)")
+                deeds.append(CourtDeed(matter: .task(task.id), contract: market.address, data: call, action: action))
             } else if task.state == .waiting, attempts[task.id] == nil, attempts.count < Self.attemptsMax,
-                !declined.contains(task.id), balance >= balancesNeeded[task.id] ?? 0, task.deposit >= depositMin
+                declined[task.id] == nil, balance >= balancesNeeded[task.id] ?? 0, task.deposit >= depositMin
             {
                 try await begin(task, market, height)
             }
@@ -76,9 +79,12 @@ final class SolverDesk {
     }
 
     private func begin(_ task: MarketTask, _ market: TaskMarket, _ height: Height) async throws(TestnetError) {
-        guard task.reward >= wishes.rewardMin else { return decline(task.id, "it pays only \(task.reward.inKLAY)") }
+        guard task.reward >= wishes.rewardMin else {
+            let (reward, minimum) = task.reward.formattedKLAY(versus: wishes.rewardMin)
+            return decline(task.id, "its reward of \(reward) is below the minimum of \(minimum)")
+        }
         if wishes.lieAt != nil, try await market.hasClaimed(party.account, task, through: height) {
-            return decline(task.id, "one lie about it is enough")
+            return decline(task.id, "this account has already submitted a false result for it")
         }
         guard let program = try await shelf.program(task.program, from: market.end) else {
             return decline(task.id, "its program is not WebAssembly")
@@ -94,18 +100,21 @@ final class SolverDesk {
         let (start, stepsMax, lie) = (ContinuousClock.now, min(task.stepsMax, party.stepsMax), party.solving?.lieAt)
         guard
             let solution = Computation(program, input: input).solve(stepsMax: stepsMax, stride: task.stride, lieAt: lie)
-        else { return .unfit("it has not ended after \(stepsMax.withCommas) steps") }
+        else { return .unfit("the program did not finish within \(stepsMax.counted("step"))") }
         // A defence runs the program up to twice as often as this did. Blocks may take no time, so only seconds count.
         let window = windowMin + UInt64(2 * (ContinuousClock.now - start).inSeconds)
         guard task.window >= window else {
-            return .unfit("a defence needs a window of \(window), and it has \(task.window)")
+            return .unfit(
+                "defending a claim needs a challenge period of at least \(window.grouped), but the task's is "
+                    + "\(task.window.grouped)"
+            )
         }
+        let result = "\(party.format.abbreviatedString(for: solution.ending)) after \(solution.steps.counted("step"))"
         let deed = CourtDeed(
             matter: .task(task.id), contract: market, data: task.solving(with: solution, on: input),
             value: task.deposit,
-            words:
-                "\(lie == nil ? "solves" : "lies about") task \(task.id): \(solution.ending.brief) after \(solution.steps.withCommas) steps"
-        )
+            action: CourtDeed.Action(
+                "submit", "submitted", "\(lie == nil ? "a" : "a false") result for task \(task.id): \(result)"))
         return .solved(
             deed, reserve: reserve(task.deposit, steps: solution.steps, segments: solution.checkpoints.count + 1))
     }
@@ -120,7 +129,7 @@ final class SolverDesk {
             case nil: continue
             case .unfit(let reason)?: decline(id, reason)
             case .solved? where tray.failures(of: .task(id)) >= Self.failuresMax:
-                decline(id, "its solution was refused \(Self.failuresMax) times")
+                decline(id, "the solution was rejected \(Self.failuresMax.counted("time"))")
             case .solved(let deed, let reserve)?:
                 let (sum, isBeyond) = deed.value.addingReportingOverflow(max(kept, reserve))
                 let needed = isBeyond ? UInt256.max : sum
@@ -129,13 +138,23 @@ final class SolverDesk {
                     deeds.append(deed)
                 } else if balance < needed {
                     (attempts[id], balancesNeeded[id]) = (nil, needed)
+                    let (required, found) = needed.formattedKLAY(versus: balance)
                     party.complain(
-                        "puts off task \(id): deposit and defence take \(needed.inKLAY), and \(party.account) has \(balance.inShort)"
-                    )
+                        "postponed task \(id): the deposit and a possible dispute need \(required), "
+                            + "but \(party.account) has \(found)")
                 }
             }
         }
         return deeds
+    }
+
+    /// The balance with which a solver takes a task on these terms, however many steps the program runs.
+    static func balanceNeeded(for terms: TaskTerms, deposit: UInt256) -> UInt256 {
+        // Up to the maximum number of segments, none is longer than the stride.
+        let segmentSteps = max(terms.stride, (terms.stepsMax - 1) / UInt64(CourtMove.segmentsMax) + 1)
+        let reserve = reserve(deposit, steps: min(segmentSteps, terms.stepsMax), segments: 1)
+        let (sum, overflows) = deposit.addingReportingOverflow(reserve)
+        return overflows ? .max : sum
     }
 
     /// A deposit for each halving of a segment, and one for gas.
@@ -147,7 +166,7 @@ final class SolverDesk {
 
     private func decline(_ id: UInt64, _ reason: String) {
         attempts[id] = nil
-        declined.insert(id)
-        party.tell("leaves task \(id): \(reason)")
+        declined[id] = reason
+        party.tell("skipped task \(id): \(reason)")
     }
 }

@@ -16,7 +16,7 @@ public struct TaskQuestion: Sendable {
     public init(module: Bytes, named name: String, input: Bytes) throws(TestnetError) {
         try Self.check(input)
         do throws(WasmError) { program = try WasmProgram(module: module) } catch {
-            throw .operation("\(name) is no program for the court", reason: "\(error)")
+            throw .operation("\(name) is not a valid program for the court", reason: "\(error)")
         }
         (self.module, self.input) = (module, input)
     }
@@ -24,7 +24,8 @@ public struct TaskQuestion: Sendable {
     static func check(_ input: Bytes) throws(TestnetError) {
         guard input.count > WasmLimits.inputBytes else { return }
         throw .operation(
-            "the input is too long", reason: "expected \(WasmLimits.inputBytes) bytes at most, found \(input.count)")
+            "the input is too long",
+            reason: "expected at most \(WasmLimits.inputBytes.counted("byte")), found \(input.count.grouped)")
     }
 
     /// Runs it here; nil where it has not ended after `stepsMax` steps.
@@ -57,18 +58,14 @@ extension TaskMarket {
     /// Deploys market and program first where they are missing.
     public func post(_ question: TaskQuestion, _ terms: TaskTerms) async throws(TestnetError) -> MarketTask {
         if let giver = end.key?.address, case let balance = try await end.balance(of: giver), balance < terms.reward {
-            throw .operation("\(giver) cannot offer \(terms.reward.inKLAY)", reason: "it has \(balance.inShort)")
+            let (reward, found) = terms.reward.formattedKLAY(versus: balance)
+            throw .operation("\(giver) cannot offer a reward of \(reward)", reason: "its balance is \(found)")
         }
         try await open()
         let name = CourtCall.name(of: question.program.lowered)
         let isDeployed: Bool = try await end.askCourt(CourtCall.isProgram(name))
         if !isDeployed { try await end.send(CourtCall.deploy(question.module), to: SystemAddress.court) }
-        let least: UInt256 = try await end.askCourt(CourtCall.depositMin)
-        let deposit = terms.deposit ?? least &+ least
-        guard deposit >= least else {
-            throw .operation(
-                "the deposit is too small", reason: "expected \(least.inKLAY) at least, found \(deposit.inKLAY)")
-        }
+        let deposit = try await deposit(for: terms)
         let deadline = UInt256(try await end.head()) + UInt256(terms.deadline)
         let call = encodedCall(
             "post(bytes32,bytes,uint64,uint64,uint256,uint64,uint64,uint64)",
@@ -78,16 +75,29 @@ extension TaskMarket {
             ])
         let receipt = try await end.send(call, to: address, value: terms.reward)
         let topics: [JSONTree] = receipt["logs"]?.items?.first?["topics"]?.items ?? []
-        guard topics.count > 1 else { throw .operation("the receipt tells of no task", reason: receipt.summary) }
+        guard topics.count > 1 else { throw .operation("the receipt has no Posted event", reason: receipt.summary) }
         let id = try end.understood { try UInt64(answer: ChainEnd.bytes(topics[1])) }
         return try await task(id)
+    }
+
+    /// The deposit of a task with these terms, at the current fees.
+    func deposit(for terms: TaskTerms) async throws(TestnetError) -> UInt256 {
+        let minimum: UInt256 = try await end.askCourt(CourtCall.depositMin)
+        let deposit = terms.deposit ?? minimum &+ minimum
+        guard deposit >= minimum else {
+            let (expected, found) = minimum.formattedKLAY(versus: deposit)
+            throw .operation("the deposit is too small", reason: "expected at least \(expected), found \(found)")
+        }
+        return deposit
     }
 
     /// Pays the solver of a task that is upheld, or gives back the reward of one that has expired.
     public func close(_ id: UInt64) async throws(TestnetError) -> MarketTask {
         let found = try await task(id)
         guard !found.isClosed else { return found }
-        guard let call = found.closing else { throw .operation("it is too early", reason: found.sentence) }
+        guard let call = found.closing else {
+            throw .operation("task \(id) cannot be closed yet", reason: found.summary())
+        }
         try await end.send(call, to: address)
         return try await task(id)
     }
@@ -97,7 +107,7 @@ extension TaskMarket {
     /// - Parameter nodes: Asked where this market's own fails.
     /// - Returns: The task once it is closed, or as it is when patience ends or the wait is cancelled.
     public func follow(
-        _ posted: MarketTask, within patience: Duration, orAt nodes: [RPCAddress], tell: (String) -> Void
+        _ posted: MarketTask, within patience: Duration, orAt nodes: [RPCAddress], tell: (MarketTask) -> Void
     ) async throws(TestnetError) -> MarketTask {
         var (market, last, since) = (self, posted, ContinuousClock.now)
         let limit = since + patience
@@ -117,11 +127,12 @@ extension TaskMarket {
                 failure = error
             }
             guard (found.postedAt, found.giver, found.program) == (posted.postedAt, posted.giver, posted.program) else {
-                throw .operation("task \(posted.id) is another one now", reason: "the chain has gone back")
+                throw .operation(
+                    "task \(posted.id) was replaced by a different task", reason: "the chain was rolled back")
             }
-            guard found.sentence != last.sentence else { continue }
+            guard found.summary() != last.summary() else { continue }
             (last, since) = (found, .now)
-            tell(found.sentence)
+            tell(found)
         }
         if let failure, !Task.isCancelled { throw failure }
         return last

@@ -48,7 +48,9 @@ public struct TaskMarket: Sendable {
     func task(_ id: UInt64) async throws(TestnetError) -> MarketTask {
         let height = try await end.head()
         let count = try await count(at: height)
-        guard id > 0, id <= count else { throw .operation("there is no task \(id)", reason: "the market has \(count)") }
+        guard id > 0, id <= count else {
+            throw .operation("there is no task \(id)", reason: "the market has \(count.counted("task"))")
+        }
         return try await withResult(tasks([id], at: height)[0])
     }
 
