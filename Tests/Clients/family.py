@@ -26,13 +26,13 @@ def watch_letters(family):
     above, below = family.above, family.below
     with Browser() as browser:
         browser.open(above.node.url)
-        browser.wait("all letters have come", lambda: "none on its way" in browser.text("#family"))
+        browser.wait("all letters have come", lambda: "none in transit" in browser.text("#family"))
         below.nodes[0].ask("testnet_command", ["stop", "rn1"])
         for source, target in ((above, below), (above, below), (below, above)):
             source.send(source.owner, source.mailbox.functions.send(target.id, source.friend.address, 0, b""), value=KLAY)
-        browser.wait("letters wait", lambda: "on their way: 2 down, 1 up" in browser.text("#family"))
+        browser.wait("letters wait", lambda: "in transit: 2 to the child, 1 to the parent" in browser.text("#family"))
         below.nodes[0].ask("testnet_command", ["start", "rn1"])
-        browser.wait("they have come", lambda: "none on its way" in browser.text("#family"))
+        browser.wait("they have come", lambda: "none in transit" in browser.text("#family"))
 
 
 if __name__ == "__main__":

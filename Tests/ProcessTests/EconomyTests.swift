@@ -19,7 +19,11 @@ extension Processes {
         func `tells its whole story, to the last peb`() async throws {
             let story = try await run(["demo", "economy"])
             #expect(story.succeeded, "\(story.testDescription)")
-            for part in ["pays four kinds of contributor", "its seat", "earns nothing", "nothing.", "to the last peb"] {
+            let parts = [
+                "Dashboard: http://", "The staker has earned", "left the council", "earned nothing",
+                "received nothing.", "to the last peb",
+            ]
+            for part in parts {
                 #expect(story.output.contains(part), "\(part): \(story.output)")
             }
         }
@@ -30,22 +34,22 @@ extension Processes {
             try await TestNetwork.run(manifest) { network in
                 let place = ["--dir", network.folder.path]
                 let grown = try await run(["add", "council"] + place)
-                #expect(grown.succeeded && grown.output.contains("1000 KLAY at stake"), "\(grown.testDescription)")
+                #expect(grown.succeeded && grown.output.contains("has staked 1,000 KLAY"), "\(grown.testDescription)")
                 let drill = try await run(["drill", "cn2"] + place)
                 #expect(drill.succeeded && drill.output.contains("Flagged by"), "\(drill.testDescription)")
                 let flagged = try await FaultLab(network.network).flags()
                 let told = try await run(["faults", "show", try #require(flagged.first).id] + place)
                 #expect(told.output.contains("to do     Nothing: this was a drill"), "\(told.testDescription)")
                 let status = try await run(["status"] + place)
-                #expect(status.output.contains("AT STAKE") && status.output.contains("cn5"), "\(status.output)")
+                #expect(status.output.contains("STAKED") && status.output.contains("cn5"), "\(status.output)")
                 // Two whole epochs after the rangers have registered.
                 try await network.advance(60)
                 _ = try await network.network.down()
                 let paid = try await run(["contributions", "--epoch", "2"] + place)
-                #expect(paid.succeeded && paid.output.contains("give the same figures"), "\(paid.testDescription)")
+                #expect(paid.succeeded && paid.output.contains("matches the contract"), "\(paid.testDescription)")
                 let early = try await run(["contributions", "--epoch", "999999"] + place)
                 #expect(
-                    !early.succeeded && early.testDescription.contains("has the chain up to block"),
+                    !early.succeeded && early.testDescription.contains("it ends at block"),
                     "\(early.testDescription)")
             }
         }

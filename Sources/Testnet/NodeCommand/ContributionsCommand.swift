@@ -11,16 +11,16 @@ import Validation
 
 struct ContributionsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "contributions", abstract: "Shows whom an epoch has paid, by the database of a node.",
+        commandName: "contributions", abstract: "Shows the contribution rewards of an epoch, from a node's database.",
         discussion: """
-            For networks with an economy (`up --economy`). It reads the node's file, which also works while the node is \
-            stopped, and counts seals, users, fees, answers and finds again from the blocks themselves. Exits with 1 \
-            where that gives other figures than the chain has paid by.
+            Requires a network with an economy (`up --economy`). It reads the database file, so it also works while \
+            the node is stopped. It recounts seals, users, fees, ranger answers and fault reports from the blocks, and \
+            exits with 1 if they differ from the counts that the rewards were based on.
             """)
 
-    @Option(help: "The number of the epoch; the first is 0 (default: the last one that is over).")
+    @Option(help: "The epoch number, starting at 0 (default: the last completed epoch).")
     var epoch: UInt64?
-    @Option(help: ArgumentHelp("Whose database (default: the first node's).", valueName: "name"))
+    @Option(help: ArgumentHelp("The node whose database is read (default: the first node).", valueName: "name"))
     var node: String?
     @OptionGroup var options: FolderOptions
 
@@ -31,7 +31,7 @@ struct ContributionsCommand: ParsableCommand {
         let chain = try GenesisFile(file: settings.genesisPath).genesis.spec
         guard let economy = chain.rules.economy else {
             throw TestnetError.operation(
-                "this chain pays no contributions", reason: "it was made without an economy (`up --economy`)")
+                "this chain pays no contribution rewards", reason: "it was created without an economy (`up --economy`)")
         }
         let reader = try StoreReader(path: settings.dataDirectory + "/chain.sqlite")
         let wanted = epoch
@@ -42,7 +42,8 @@ struct ContributionsCommand: ParsableCommand {
         }
         switch account {
         case .failure(let gap):
-            throw TestnetError.operation("\(record.name) cannot tell whom the epoch has paid", reason: gap.text)
+            throw TestnetError.operation(
+                "the database of \(record.name) does not contain the end of that epoch", reason: gap.text)
         case .success(let account):
             for line in account.lines(naming: network.record) { say(line) }
             guard account.isConfirmed else { throw ExitCode.failure }

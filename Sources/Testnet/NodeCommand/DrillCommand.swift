@@ -3,13 +3,15 @@ import Testnet
 
 struct DrillCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "drill", abstract: "Has a member circulate a wrong block among rangers, and says who flags it.",
+        commandName: "drill",
+        abstract: "Makes a validator send an invalid block to the rangers, and reports which of them flag it.",
         discussion: """
-            For networks with an economy (`up --economy`). Nobody follows the block, and its author loses nothing: it has \
-            told the chain before. Exits with 0 if somebody flagged it, and with 1 if nobody did.
+            Requires a network with an economy (`up --economy`). No node adopts the block, and the validator is not \
+            slashed, because it announces the drill on chain beforehand. Exits with 0 if a ranger flagged the block, \
+            and with 1 if none did.
             """)
 
-    @Argument(help: "The member's name (default: the first that runs).")
+    @Argument(help: "The name of the validator (default: the first running validator).")
     var node: String?
     @OptionGroup var options: FolderOptions
 

@@ -27,8 +27,10 @@ struct EpochAccount: Sendable {
         guard epoch < .max, !overflow, last <= view.headHeight else {
             return .failure(
                 Gap(
-                    text: "its file has the chain up to block \(view.headHeight), and an epoch has "
-                        + "\(economy.epochLength) blocks; a running node writes up to 64 blocks late, a stopped one has all"
+                    text:
+                        "it ends at block \(view.headHeight), and an epoch has "
+                        + "\(economy.epochLength.counted("block")). The database of a running node can be up to "
+                        + "64 blocks behind; that of a stopped node is complete"
                 ))
         }
         guard let head = try view.head(at: last) else {
@@ -75,19 +77,22 @@ struct EpochAccount: Sendable {
             let found = payments[group] ?? []
             let paid = found.reduce(UInt256.zero) { $0 &+ $1.amount }
             // Each has his share in the staking contract, until he wants it.
-            let words = group == .investors ? "\(pot.inKLAY), for them to collect" : "\(paid.inKLAY) of \(pot.inKLAY)"
+            let words =
+                group == .investors
+                ? "\(pot.formattedKLAY), available to collect" : "\(paid.formattedKLAY) of \(pot.formattedKLAY)"
             lines += ["", "\(titles.name): \(words)"]
             guard !found.isEmpty else { continue }
             var table = Table("ACCOUNT", titles.main, titles.other, "PAID")
             for payment in found {
                 let name = record.nodes.first { $0.rewardAddress == payment.account }?.name
-                let other = group == .services ? payment.other.inKLAY : payment.other.description
-                table.add(name ?? payment.account.hex, payment.main.description, other, payment.amount.inKLAY)
+                let other = group == .services ? payment.other.formattedKLAY : payment.other.grouped
+                table.add(name ?? payment.account.hex, payment.main.grouped, other, payment.amount.formattedKLAY)
             }
             lines += table.lines
         }
-        let words = isConfirmed ? "give the same figures" : "give other figures: this is a defect, please report it"
-        return lines + ["", "Counted again, its \(heights.count) blocks \(words)."]
+        let words =
+            isConfirmed ? "matches the contract" : "does not match the contract. This is a bug; please report it"
+        return lines + ["", "A recount from the epoch's \(heights.count.counted("block")) \(words)."]
     }
 }
 
@@ -96,8 +101,8 @@ extension EpochPayments.Group {
         switch self {
         case .operators: ("Node operators", "SEALED", "PROPOSED")
         case .services: ("Services", "USERS", "FEES")
-        case .investors: ("Investors, by stake and time", "", "")
-        case .rangers: ("Rangers", "ANSWERS", "FINDS AND DRILLS")
+        case .investors: ("Stakers, by stake and time", "", "")
+        case .rangers: ("Rangers", "ANSWERS", "REPORTS AND DRILLS")
         }
     }
 }

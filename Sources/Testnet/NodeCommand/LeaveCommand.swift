@@ -7,27 +7,28 @@ import Testnet
 
 struct LeaveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "leave", abstract: "Takes home what people had on a chain that its parent has frozen.",
+        commandName: "leave", abstract: "Withdraws KLAY from a frozen child chain (forced exit).",
         discussion: """
-            A chain is frozen where its whole council has sealed something wrong, or shown nobody its blocks. Its parent \
-            pays everybody what they had by its last good commitment. \
-            Anybody can ask for that, for any account; letters that were under way come back too.
-            """)
+            A child chain is frozen if its whole council has signed an invalid block or withheld blocks. The parent \
+            chain then pays out each account's balance as of the last valid checkpoint. Anyone can request this for \
+            any account. Undelivered cross-chain messages are returned to their senders.
+            """, aliases: ["exit"])
 
-    @Option(help: ArgumentHelp("JSON-RPC of a node of the parent.", valueName: "url"))
+    @Option(help: ArgumentHelp("The JSON-RPC URL of a parent chain node.", valueName: "url"))
     var parent: String
-    @Option(help: ArgumentHelp("JSON-RPC of a node of the frozen chain, best a ranger.", valueName: "url"))
+    @Option(
+        help: ArgumentHelp("The JSON-RPC URL of a node of the frozen chain, preferably a ranger.", valueName: "url"))
     var child: String
-    @Option(help: ArgumentHelp("The file that holds the secret of the account that pays for gas.", valueName: "file"))
+    @Option(help: ArgumentHelp("A file with the private key of the account that pays for gas.", valueName: "file"))
     var key: String
-    @Argument(help: ArgumentHelp("Who is to be paid (default: the account that pays).", valueName: "address"))
+    @Argument(help: ArgumentHelp("The accounts to withdraw for (default: the account of --key).", valueName: "address"))
     var accounts: [String] = []
 
     func run() async throws {
         let payer = try NodeKeyFile.readAccount(key)
         let owners = try accounts.map { text in
             guard let address = try? Address(hex: text) else {
-                throw ValidationError("expected an address, 0x and 40 hex digits, found \(text)")
+                throw ValidationError("expected an address (0x and 40 hex digits), found \(text)")
             }
             return address
         }
@@ -36,6 +37,6 @@ struct LeaveCommand: AsyncParsableCommand {
             child: try await ChainEnd(try RPCAddress(option: "child", child)), period: 1)
         let lines = try await relay.leave(owners.isEmpty ? [payer.address] : owners)
         for line in lines { say(line) }
-        if lines.isEmpty { say("nobody of them has anything left there") }
+        if lines.isEmpty { say("nothing to withdraw: no KLAY is left on the frozen chain for the given accounts") }
     }
 }

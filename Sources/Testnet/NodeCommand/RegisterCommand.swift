@@ -7,33 +7,39 @@ import Testnet
 
 struct RegisterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "register", abstract: "Makes a chain the child of another one, which then judges it.",
+        commandName: "register", abstract: "Registers a chain as a child chain of another chain.",
         discussion: """
-            The child's genesis names the parent in its rules. `relay` carries its commitments and letters from then on.
+            The child chain's genesis must name the parent chain in its rules. After registration, `relay` submits its \
+            checkpoints and delivers cross-chain messages, and the parent chain accepts fault proofs against it.
             """)
 
-    @Option(help: ArgumentHelp("JSON-RPC of a node of the parent.", valueName: "url"))
+    @Option(help: ArgumentHelp("The JSON-RPC URL of a parent chain node.", valueName: "url"))
     var parent: String
-    @Option(help: ArgumentHelp("The genesis of the child.", valueName: "file"))
+    @Option(help: ArgumentHelp("The genesis file of the child chain.", valueName: "file"))
     var genesis: String
-    @Option(help: ArgumentHelp("The file that holds the secret of the account that pays.", valueName: "file"))
+    @Option(help: ArgumentHelp("A file with the private key of the paying account.", valueName: "file"))
     var key: String
-    @Option(help: ArgumentHelp("KLAY that the child's council has at stake.", valueName: "amount"))
+    @Option(
+        name: [.long, .customLong("stake")],
+        help: ArgumentHelp("The stake of the child chain's council, in KLAY.", valueName: "amount"))
     var bond = "400"
-    @Option(help: ArgumentHelp("Blocks of the parent after which a commitment is final.", valueName: "blocks"))
+    @Option(
+        name: [.long, .customLong("challenge-period")],
+        help: ArgumentHelp(
+            "The number of parent chain blocks after which a checkpoint is finalized.", valueName: "blocks"))
     var window: UInt64 = 2
 
     func validate() throws {
         guard peb != nil else { throw ValidationError("--bond: expected an amount in KLAY, found \(bond)") }
     }
 
-    private var peb: UInt256? { UInt256(inKLAY: "\(bond) KLAY") ?? UInt256(inKLAY: bond) }
+    private var peb: UInt256? { UInt256(typedKLAY: bond) }
 
     func run() async throws {
         let (chain, account) = (try GenesisFile(file: genesis).genesis, try NodeKeyFile.readAccount(key))
         let end = try await ChainEnd(try RPCAddress(option: "parent", parent), key: account)
         try await end.register(chain, window: window, bond: peb ?? 0)
-        say("chain \(chain.rules.chainID) stands below that of \(parent)")
+        say("registered chain \(chain.rules.chainID) as a child chain of the chain at \(parent)")
     }
 }
 

@@ -7,23 +7,26 @@ import Testnet
 
 struct RelayCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "relay", abstract: "Carries letters and commitments between a chain and the one below it.",
+        commandName: "relay",
+        abstract: "Relays cross-chain messages and checkpoints between a parent and a child chain.",
         discussion: """
-            Anybody can run one, and several may run at once: nobody has to trust it. It may be killed at any time, for all \
-            that it knows stands on the two chains. Its account pays for transactions on both.
+            A relayer does not have to be trusted: anyone can run one, and several can run at once. It keeps no state \
+            outside the two chains, so it can be killed at any time. Its account pays for transactions on both chains.
             """)
 
-    @Option(help: ArgumentHelp("JSON-RPC of a node of the parent.", valueName: "url"))
+    @Option(help: ArgumentHelp("The JSON-RPC URL of a parent chain node.", valueName: "url"))
     var parent: String
-    @Option(help: ArgumentHelp("JSON-RPC of a node of the child.", valueName: "url"))
+    @Option(help: ArgumentHelp("The JSON-RPC URL of a child chain node.", valueName: "url"))
     var child: String
-    @Option(help: ArgumentHelp("The file that holds the account's secret: 0x and 64 hex digits.", valueName: "file"))
+    @Option(help: ArgumentHelp("A file with the relayer's private key: 0x and 64 hex digits.", valueName: "file"))
     var key: String
-    @Option(help: ArgumentHelp("Blocks of the child between commitments.", valueName: "blocks"))
+    @Option(
+        name: [.long, .customLong("checkpoint-interval")],
+        help: ArgumentHelp("The number of child chain blocks between checkpoints.", valueName: "blocks"))
     var period: UInt64 = 10
 
     func validate() throws {
-        guard period > 0 else { throw ValidationError("--period: expected 1 block or more, found 0") }
+        guard period > 0 else { throw ValidationError("--period: expected at least 1 block, found 0") }
     }
 
     /// After a step in which there was nothing to do.

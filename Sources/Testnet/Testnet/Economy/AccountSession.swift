@@ -49,8 +49,8 @@ struct AccountSession: Sendable {
     private func receipt(of hash: JSONTree) async throws(TestnetError) -> JSONTree {
         var receipt = JSONTree.null
         try await network.wait(
-            within: Self.deadline, orSay: "\(hash.text ?? "a transaction") waits for a block",
-            "none came within \(Self.deadline.text): see \(network.command("status"))"
+            within: Self.deadline, orSay: "\(hash.text ?? "a transaction") is still pending",
+            "no block included it within \(Self.deadline.text). Check the network: \(network.command("status"))"
         ) { () async throws(TestnetError) in
             receipt = try await results([RPCRequest("eth_getTransactionReceipt", hash)])[0]
             return !receipt.isNull

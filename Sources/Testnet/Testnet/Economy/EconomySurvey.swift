@@ -37,7 +37,7 @@ public struct EconomySurvey: Sendable {
         guard (try? network.genesis().rules.economy) != nil else { return [] }
         let running = network.record.nodes.filter { network.isRunning($0) }
         for node in running { if let survey = await EconomySurvey(network, asking: node) { return survey.lines } }
-        return running.isEmpty ? [] : ["What members have at stake is not known: no node has told it in time."]
+        return running.isEmpty ? [] : ["Validator stakes are unknown: no node responded in time."]
     }
 
     private init?(_ network: LocalNetwork, asking node: NodeRecord) async {
@@ -61,18 +61,19 @@ public struct EconomySurvey: Sendable {
 
     /// A table for people, and below it who was punished.
     private var lines: [String] {
-        var table = Table("MEMBER", "AT STAKE", "ON ITS WAY OUT", "IN ITS ACCOUNT")
+        var table = Table("VALIDATOR", "STAKED", "UNBONDING", "BALANCE")
         for member in members {
-            table.add(member.name, member.staking.inShort, member.unstaking.inShort, member.balance.inShort)
+            table.add(
+                member.name, member.staking.formattedKLAY, member.unstaking.formattedKLAY, member.balance.formattedKLAY)
         }
         let told = penalties.suffix(Self.penaltiesShown).map { penalty in
             let names = penalty.guilty.map { network.record.name(of: $0.hex) }.joined(separator: ", ")
             let finder = network.record.nodes.first { $0.rewardAddress == penalty.finder }?.name ?? penalty.finder.short
             return
-                "\(names): convicted for block \(penalty.height) (\(penalty.rule)), which cost \(penalty.lost.inShort); "
-                + "\(finder) found out and has \(penalty.toFinder.inShort) of it."
+                "\(names): slashed by \(penalty.lost.formattedKLAY) for block \(penalty.height) (\(penalty.rule)); "
+                + "the reporter \(finder) received \(penalty.toFinder.formattedKLAY)."
         }
-        return table.lines + told + ["Epoch \(epoch) ends with block \(lastBlock): then contributions are paid."]
+        return table.lines + told + ["Epoch \(epoch) ends at block \(lastBlock), when contribution rewards are paid."]
     }
 
     private static let penaltiesShown = 5
@@ -112,12 +113,4 @@ struct ChainLogs {
 
 extension Height {
     fileprivate func subtracting(_ other: Height) -> Height { self > other ? self - other : 0 }
-}
-
-extension UInt256 {
-    /// An amount of peb in KLAY with two decimals at most, rounded down.
-    var inShort: String {
-        let hundredth: UInt256 = 10_000_000_000_000_000
-        return (self / hundredth * hundredth).inKLAY
-    }
 }

@@ -25,8 +25,9 @@ public struct FireDrill: Sendable {
     public func run(by name: String?, report: @Sendable (String) -> Void) async throws(TestnetError) -> Result {
         guard let economy = try network.genesis().rules.economy else {
             throw .operation(
-                "there are no drills on this chain",
-                reason: "it was made without an economy; a new one: \(Invocation.testnet("up --economy --dir other"))")
+                "drills require a chain with an economy",
+                reason:
+                    "this chain has none. To create one that does: \(Invocation.testnet("up --economy --dir other"))")
         }
         let member = try name.map { (name) throws(TestnetError) in try network.record.node(name) }
         guard let author = member ?? network.record.council.first(where: { network.isRunning($0) }) else {
@@ -39,7 +40,7 @@ public struct FireDrill: Sendable {
         let start =
             try await ask.results([RPCRequest("eth_blockNumber"), RPCRequest("testnet_drill")])[0].number
             .asUInt64 ?? 0
-        report("\(author.name) will circulate a wrong block among the rangers")
+        report("\(author.name) will send an invalid block to the rangers")
         var (patience, opened) = (
             Patience(Self.patience, from: ContinuousClock.now), (at: Height(0), block: Hash32.zero)
         )
@@ -48,7 +49,7 @@ public struct FireDrill: Sendable {
             let events = try await ChainLogs(ask).events(from: start + 1)
             for case (let height, .drillOpened(_, let number, let block)) in events where opened.at == 0 {
                 opened = (height, block)
-                report("it was block \(number), and \(author.name) has said so in block \(height)")
+                report("\(author.name) revealed in block \(height) that its block \(number) was a drill")
             }
             let rangers = events.compactMap { entry -> Address? in
                 guard case .drillFlagged(let ranger, opened.block) = entry.event else { return nil }
@@ -61,11 +62,13 @@ public struct FireDrill: Sendable {
                 + 8 * economy.claimDelay
             guard opened.at > 0 || head <= last else {
                 return Result(
-                    isFlagged: false, text: "\(author.name) did not get to it: no block was circulated, or none opened")
+                    isFlagged: false,
+                    text: "\(author.name) did not complete the drill: it sent no block, or did not reveal it")
             }
             guard !Task.isCancelled else { throw .waitGivenUp }
             guard !patience.isOver("\(head)", at: ContinuousClock.now) else {
-                throw .operation("the drill is not over", reason: "no block came for \(Self.patience.text)")
+                throw .operation(
+                    "the drill did not finish", reason: "the chain produced no block for \(Self.patience.text)")
             }
             await pause(Self.interval)
         }
@@ -77,6 +80,7 @@ public struct FireDrill: Sendable {
         }
         return Result(
             isFlagged: !rangers.isEmpty,
-            text: rangers.isEmpty ? "Nobody flagged it." : "Flagged by \(names.sorted().joined(separator: " and ")).")
+            text: rangers.isEmpty
+                ? "No ranger flagged the block." : "Flagged by \(names.sorted().joined(separator: " and ")).")
     }
 }

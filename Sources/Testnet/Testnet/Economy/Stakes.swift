@@ -14,7 +14,8 @@ extension LocalNetwork {
     ) async throws(TestnetError) -> UInt256? {
         guard try genesis().rules.economy != nil else { return nil }
         guard let key = try rewardKey(of: owner) else {
-            throw .operation("cannot put anything at stake for \(node.name)", reason: "the key of \(owner) is not here")
+            throw .operation(
+                "cannot stake for \(node.name)", reason: "this network does not have the private key of \(owner)")
         }
         let session = AccountSession(network: self, client: client, key: key)
         func read(_ data: Bytes) async throws(TestnetError) -> UInt256 {
@@ -28,7 +29,7 @@ extension LocalNetwork {
         let receipt = try await session.send(
             StakingCall.delegate(for: node.address), to: SystemAddress.staking, value: minimum - staked)
         guard receipt["status"]?.text == "0x1" else {
-            throw .operation("cannot put anything at stake for \(node.name)", reason: "the transaction has failed")
+            throw .operation("cannot stake for \(node.name)", reason: "the staking transaction failed")
         }
         return minimum
     }
