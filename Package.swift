@@ -96,6 +96,13 @@ let testnet: [Target] = [
             "Consensus", "Ranger", "Node", "Stewardship", "Lab", "Misconduct",
         ]),
     shell("Configuration", uses: ["Primitives", "Crypto", "Chain", "FaultProofs", "Lab"], plugins: ["EmbedFiles"]),
+    // What Besu, GoQuorum and geth each mean by a genesis file, and the state dumps that they write.
+    shell(
+        "ClientProfiles",
+        uses: [
+            "Primitives", "Compression", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Follower",
+            "Configuration",
+        ]),
     // Asks nodes by JSON-RPC: one call, or thousands a second.
     shell(
         "Client", uses: ["Primitives", "Compression", "Network", "RPC", "Configuration", .nio, .nioPosix, .nioHTTP1]),
@@ -114,11 +121,12 @@ let testnet: [Target] = [
     program(
         "NodeCommand",
         uses: [
-            "CMachine", "Primitives", "Journals", "Compression", "Crypto", "Trie", "EVM", "Chain", "Validation",
+            "CMachine", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation",
             "EthereumChain", "Seals", "Calls", "FaultProofs", "Wasm", "SystemContracts", "Consensus", "Ranger", "Node",
             "Stewardship",
             "Network", "Storage", "RPC", "Follower", "Lab", "Misconduct",
-            "Simulator", "Configuration", "Client", "Testnet", "Bridge", "Examples", .nio, .nioPosix, .logging,
+            "Simulator", "Configuration", "ClientProfiles", "Client", "Testnet", "Bridge", "Examples", .nio, .nioPosix,
+            .logging,
             .arguments,
         ]),
 ]
@@ -236,8 +244,9 @@ let tests: [Target] = [
     tests(
         "FollowerTests",
         uses: [
-            "Primitives", "Crypto", "Chain", "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs",
-            "SystemContracts", "Storage", "RPC", "Follower", "Misconduct", "NodeCommand", "SampleChain", "SealMaker",
+            "Primitives", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs",
+            "SystemContracts", "Storage", "RPC", "Follower", "Misconduct", "ClientProfiles", "NodeCommand",
+            "SampleChain", "SealMaker",
             .nio, .nioPosix,
         ]),
     tests("LabTests", uses: ["Primitives", "Lab", "Configuration"]),
@@ -266,7 +275,8 @@ let tests: [Target] = [
         uses: [
             "Primitives", "Compression", "Crypto", "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs",
             "SystemContracts",
-            "Node", "Storage", "RPC", "Misconduct", "Configuration", "Client", "Testnet", "NodeCommand", "SampleChain",
+            "Node", "Storage", "RPC", "Misconduct", "Configuration", "ClientProfiles", "Client", "Testnet",
+            "NodeCommand", "SampleChain",
             "RPCCases", .nio, .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
         ]),
     tests("TidyTests", uses: []),
@@ -357,7 +367,9 @@ extension [SwiftSetting] {
         // These wait for others, and optimizing would make their build four times as long.
         if ["Lab", "Testnet"].contains(module) { release += ["-Onone"] }
         // Little time is spent in these, and less code is compiled sooner.
-        if ["Configuration", "Follower", "Misconduct", "NodeCommand"].contains(module) { release += ["-Osize"] }
+        if ["ClientProfiles", "Configuration", "Follower", "Misconduct", "NodeCommand"].contains(module) {
+            release += ["-Osize"]
+        }
         #if arch(x86_64)
             if module == "Accelerated" { always += ["-Xcc", "-mbmi", "-Xcc", "-mbmi2", "-Xcc", "-mavx2"] }
         #endif

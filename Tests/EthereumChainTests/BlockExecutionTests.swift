@@ -155,7 +155,12 @@ struct BlockExecutionTests {
     }
 
     @Test(arguments: [1 << 63, .max] as [Gas])
-    func `development chains set gas limits that need all 64 bits`(gasLimit: Gas) throws {
+    func `a gas limit above 2^63 - 1 is refused`(gasLimit: Gas) throws {
+        #expect(try SampleBlocks(.prague, gasLimit: gasLimit).fault()?.rule == .gasLimit)
+    }
+
+    @Test func `development chains set the greatest gas limit that there is`() throws {
+        let gasLimit = EthereumRules.gasLimitMax
         let sample = try SampleBlocks(
             .prague, code: [BlockExecutionTests.nobody: BlockExecutionTests.failing], gasLimit: gasLimit)
         let modest = sample.transaction(to: sample.key.address, gasLimit: 21_000)

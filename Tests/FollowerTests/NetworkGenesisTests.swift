@@ -1,12 +1,9 @@
-import Chain
+import ClientProfiles
 import EthereumChain
 import Fixtures
-import Follower
 import Primitives
 import Seals
 import Testing
-
-@testable import NodeCommand
 
 /// The genesis files of permissioned networks, as the clients' manuals write them.
 struct NetworkGenesisTests {
@@ -34,36 +31,13 @@ struct NetworkGenesisTests {
     ])
     func `each client's way to say how blocks are sealed is understood`(config: String, format: SealFormat) throws {
         let seals = try #require(try genesis(config).seals)
-        #expect(seals.format[1] == format && seals.epochLength == 30_000)
+        #expect(seals.format[1] == format && seals.epochLength[1] == 30_000)
         #expect(seals.blockPeriod[1] == (format == .istanbul && !config.contains("ibft") ? 0 : 5))
-    }
-
-    @Test func `a state may be one that geth has dumped, but not a part of it`() throws {
-        let folder = try TemporaryFolder()
-        defer { withExtendedLifetime(folder) {} }
-        func accounts(_ rest: String) throws -> [GenesisAccount] {
-            let zeros = String(repeating: "0", count: 63)
-            let file = try folder.write(
-                """
-                {"root": "5da4", "accounts": {"\(Self.one)": {
-                    "balance": "1000000000000000000", "nonce": 7, "root": "0x56", "codeHash": "0xc5", "code": "0x6001",
-                    "storage": {"0x\(zeros)1": "01f4"}, "key": "0x99"}}\(rest)}
-                """, to: "state.json")
-            return try DocumentFields(file: file).accounts()
-        }
-        let slot = GenesisAccount.StorageSlot(slot: 1, value: 500)
-        let expected = GenesisAccount(
-            address: try Address(hex: Self.one), nonce: 7, balance: 1_000_000_000_000_000_000, code: [0x60, 1],
-            storage: [slot])
-        #expect(try accounts("") == [expected])
-        let problem = try #require(throws: ImportProblem.self) { try accounts(", \"next\": \"AAE=\"") }
-        #expect("\(problem)".contains("more accounts"))
     }
 
     @Test func `a genesis without validators has nobody's seals`() throws {
         let genesis = try genesis("\"londonBlock\": 0")
         #expect(genesis.seals == nil && genesis.rules.permissioned == nil)
-        #expect(FollowedNetwork.ethereum(EthereumNetwork(genesis)).trusted.count == 1)
     }
 
     @Test func `where one proposes as long as it works, nobody misses a turn`() throws {
@@ -74,7 +48,9 @@ struct NetworkGenesisTests {
     @Test func `a network moves from one format to another`() throws {
         let seals = try #require(
             try genesis("\"ibft2\": {\"blockperiodseconds\": 2}, \"qbft\": {\"startblock\": 100}").seals)
-        #expect(seals.format[99] == .ibft2 && seals.format[100] == .qbft && seals.blockPeriod[200] == 2)
+        #expect(seals.format[99] == .ibft2 && seals.format[100] == .qbft && seals.blockPeriod[99] == 2)
+        // A section does not inherit from the one before it.
+        #expect(seals.blockPeriod[100] == 1)
     }
 
     @Test func `what operators agree on later holds from its block on`() throws {
@@ -99,11 +75,18 @@ struct NetworkGenesisTests {
     @Test(arguments: [
         ("\"transitions\": [{\"block\": 0, \"algorithm\": \"raft\"}]", "algorithm"),
         ("\"transitions\": [{\"algorithm\": \"qbft\"}]", "block"),
-        ("\"qbft\": {\"validatorcontractaddress\": \"0x12\"}", "validatorContractAddress"),
-        ("\"qbft\": {\"validatorselectionmode\": \"dice\"}", "validatorSelectionMode"),
+        ("\"qbft\": {\"validatorcontractaddress\": \"0x12\"}", "qbft.validatorcontractaddress"),
+        ("\"isQuorum\": true, \"qbft\": {\"validatorselectionmode\": \"dice\"}", "qbft.validatorselectionmode"),
     ])
     func `what cannot be is refused by its name`(config: String, name: String) throws {
         let problem = try #require(throws: ImportProblem.self) { try genesis(config) }
-        #expect("\(problem)".contains(name), "\(problem)")
+        #expect("\(problem)".contains(name) && "\(problem)".contains("line 1, column "), "\(problem)")
+    }
+
+    @Test func `a genesis may have comments, and a syntax error is located`() throws {
+        let commented = try genesis("// the validators\n\"qbft\": {} /* defaults */,")
+        #expect(commented.seals?.format[1] == .qbft)
+        let problem = try #require(throws: ImportProblem.self) { try genesis("\n\n  \"qbft\" {}") }
+        #expect("\(problem)".contains("line 3, column 10"), "\(problem)")
     }
 }

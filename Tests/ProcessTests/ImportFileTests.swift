@@ -1,4 +1,5 @@
 import Chain
+import ClientProfiles
 import EthereumChain
 import Fixtures
 import Foundation

@@ -1,4 +1,5 @@
 import Calls
+import ClientProfiles
 import Fixtures
 import Foundation
 import Primitives
@@ -16,7 +17,7 @@ struct ImportedHistoryTests {
             let folder = try #require(Fixtures.folder)
             return folder.appending(path: "rpc/all-forks-2026-07/\(name)").path(percentEncoded: false)
         }
-        let accounts = try state.map { try DocumentFields(file: path($0)).accounts() }
+        let accounts = try state.map { try StateDump.accounts(in: path($0)) }
         let chain = try ImportedChain(
             EthereumGenesis(file: path("genesis.json")), [ChainFile(path("chain.rlp"))], state: accounts)
         return Explorer(chain, node: ImportedNode(chain), profile: ChainProfile(chain.rules))

@@ -24,7 +24,7 @@ struct SealWatchTests {
                 format, validators: keys[..<validators].map(\.address), vote: nil, round: 0, seals: [])
             parent = try ForeignHeader(header, in: format)
             var settings = SealSettings(format)
-            settings.epochLength = epoch
+            settings.epochLength = Schedule(epoch)
             watch = SealWatch(settings, genesis: parent)
         }
 
@@ -37,10 +37,11 @@ struct SealWatchTests {
         /// Seals the next block by the key at `proposer` and those at `sealers`.
         mutating func seal(
             by proposer: Int, _ sealers: [Int], round: UInt64 = 0, vote: ValidatorVote? = nil,
-            validators: [Address]? = nil
+            validators: [Address]? = nil, altering alter: (inout EthereumHeader) -> Void = { _ in }
         ) throws -> SealReport {
             var header = Self.header(number: parent.header.number + 1, parent: parent.hash)
-            header.difficulty = 1
+            (header.difficulty, header.prevRandao) = (1, format.digest)
+            alter(&header)
             header = try SealMaker.sealed(
                 header, format, validators: validators ?? watch.validators, vote: vote, round: round,
                 proposer: keys[proposer], sealers: sealers.map { keys[$0] })
@@ -63,6 +64,22 @@ struct SealWatchTests {
         #expect(late.missed == [2, 3].map { chain.keys[$0].address })
         #expect(throws: SealFault.self) { try chain.seal(by: 2, [0, 1, 2]) }
         #expect(try chain.seal(by: 1, [0, 1, 2]).round == 0)
+    }
+
+    @Test(arguments: rounds) func `a block keeps the proposer of the round in which it was prepared`(
+        format: SealFormat
+    ) throws {
+        var chain = try Chain(format, validators: 4)
+        #expect(#expect(throws: SealFault.self) { try chain.seal(by: 3, [0, 1, 2], round: 2) }?.rule == .turn)
+        let report = try chain.seal(by: 1, [0, 1, 2], round: 2)
+        #expect(report.round == 2 && report.missed == [chain.keys[0].address])
+    }
+
+    @Test func `mix hash and nonce have the values that the format allows`() throws {
+        var chain = try Chain(.istanbul, validators: 4)
+        let digest = #expect(throws: SealFault.self) { try chain.seal(by: 0, [0, 1, 2]) { $0.prevRandao = .zero } }
+        let vote = #expect(throws: SealFault.self) { try chain.seal(by: 0, [0, 1, 2]) { $0.nonce = 7 } }
+        #expect(digest?.rule == .digest && vote?.rule == .vote)
     }
 
     @Test(arguments: [SealFormat.qbft, .ibft2, .istanbul]) func `a block needs two thirds, each once, and nobody else`(

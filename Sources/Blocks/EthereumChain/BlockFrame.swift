@@ -42,23 +42,22 @@ extension Journal {
     /// - Parameters:
     ///   - block: Its header, ommers and withdrawals count here.
     ///   - receipts: One for each transaction of the block.
-    ///   - depositContract: Where deposits are made (EIP-6110).
+    ///   - rules: They name the deposit contract (EIP-6110) and the contracts that are called.
     ///   - rewards: What the block makes; by default what miners got.
     /// - Returns: The hash of the requests; nil before Prague.
     /// - Throws: `.invalid` where a deposit is none (EIP-6110), or a call fails that must not (EIP-7002, EIP-7251).
     public mutating func close(
         _ block: EthereumBlock, in environment: BlockEnvironment, after receipts: [Receipt],
-        depositsTo depositContract: Address, rewards: [BlockReward]? = nil, on machine: Machine
+        under rules: EthereumRules, rewards: [BlockReward]? = nil, on machine: Machine
     ) throws(EthereumFailure<State.Failure>) -> Hash32? {
-        let requests = try finish(
-            block, in: environment, after: receipts, depositsTo: depositContract, rewards: rewards, on: machine)
+        let requests = try finish(block, in: environment, after: receipts, under: rules, rewards: rewards, on: machine)
         return environment.fork >= .prague ? executionRequestsHash(of: requests) : nil
     }
 
     /// The same, which tells the requests themselves: of each kind that has any its number and its data.
     public mutating func finish(
         _ block: EthereumBlock, in environment: BlockEnvironment, after receipts: [Receipt],
-        depositsTo depositContract: Address, rewards: [BlockReward]? = nil, on machine: Machine
+        under rules: EthereumRules, rewards: [BlockReward]? = nil, on machine: Machine
     ) throws(EthereumFailure<State.Failure>) -> [Bytes] {
         do throws(State.Failure) {
             for reward in rewards ?? BlockReward.mined(by: block, environment.fork) {
@@ -69,19 +68,21 @@ extension Journal {
             throw .unreadable(error)
         }
         _ = closeTransaction()
-        guard environment.fork >= .prague else { return [] }
+        let calls = rules.systemCalls
+        guard environment.fork >= .prague, calls.collectsRequests else { return [] }
         var requests: [Bytes] = []
         func collect(_ type: UInt8, _ data: Bytes) {
             if !data.isEmpty { requests.append([type] + data) }
         }
         do throws(EthereumFault) {
-            collect(ExecutionRequests.depositType, try ExecutionRequests.deposits(in: receipts, to: depositContract))
+            collect(
+                ExecutionRequests.depositType, try ExecutionRequests.deposits(in: receipts, to: rules.depositContract))
         } catch {
             throw .invalid(error)
         }
-        collect(ExecutionRequests.withdrawalType, try callForRequests(SystemCalls.withdrawals, environment, machine))
+        collect(ExecutionRequests.withdrawalType, try callForRequests(calls.withdrawals, environment, machine))
         collect(
-            ExecutionRequests.consolidationType, try callForRequests(SystemCalls.consolidations, environment, machine))
+            ExecutionRequests.consolidationType, try callForRequests(calls.consolidations, environment, machine))
         return requests
     }
 
@@ -99,8 +100,9 @@ extension Journal {
         case .returned(let data): return data
         case .absent:
             throw .invalid(EthereumFault(.systemCall, expected: "a contract at \(target)", found: "none"))
-        case .failed(let status):
-            throw .invalid(EthereumFault(.systemCall, expected: "that \(target) succeeds", found: "\(status)"))
+        case .failed:
+            throw .invalid(
+                EthereumFault(.systemCall, expected: "a successful call of \(target)", found: "a failed call"))
         }
     }
 }

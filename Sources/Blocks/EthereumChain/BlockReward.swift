@@ -25,8 +25,11 @@ public struct BlockReward: Sendable {
     }
 
     /// What the operators of a permissioned network agreed on. A reward of nothing would make an account of its own.
-    static func agreed(_ rules: PermissionedRules, to beneficiary: Address) -> [BlockReward] {
-        rules.blockReward.isZero ? [] : [BlockReward(to: beneficiary, amount: rules.blockReward)]
+    ///
+    /// - Returns: Nil if the network pays mining rewards.
+    static func agreed(_ rules: PermissionedRules, to beneficiary: Address) -> [BlockReward]? {
+        guard !rules.paysMiningRewards else { return nil }
+        return rules.blockReward.isZero ? [] : [BlockReward(to: beneficiary, amount: rules.blockReward)]
     }
 
     /// Ether by the fork: EIP-649, EIP-1234.
@@ -41,7 +44,7 @@ extension EthereumRules {
     /// What a block made, in wei: for its miner or proposer, and for the miners of its ommers together.
     public func rewards(of block: EthereumBlock) -> (miner: UInt256, ommers: UInt256) {
         guard block.header.number > 0 else { return (0, 0) }
-        if let permissioned { return (permissioned[block.header.number].blockReward, 0) }
+        if let rules = permissioned?[block.header], !rules.paysMiningRewards { return (rules.blockReward, 0) }
         let mined = BlockReward.mined(by: block, phase(of: block.header).fork)
         return (mined.last?.amount ?? 0, mined.dropLast().reduce(0) { $0 + $1.amount })
     }

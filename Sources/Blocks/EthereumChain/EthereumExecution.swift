@@ -150,7 +150,14 @@ extension BlockEnvironment {
             beneficiary: header.beneficiary, gasLimit: header.gasLimit, baseFeePerGas: header.baseFee,
             prevRandao: phase.fork < .paris ? header.difficulty.hash : header.prevRandao,
             blobBaseFee: EthereumChain.blobBaseFee(excessBlobGas: header.excessBlobGas ?? 0, under: phase.blobs))
-        if let longest = rules.permissioned?[header.number].codeBytesMax { codeBytesMax = longest }
+        guard let permissioned = rules.permissioned?[header] else { return }
+        // Besu's larger contracts leave the initcode limit as it is; GoQuorum has none.
+        if let longest = permissioned.codeBytesMax {
+            (fixedInitCodeBytesMax, codeBytesMax) = (initCodeBytesMax, longest)
+        }
+        if permissioned.baseFee != .market { blobBaseFee = 0 }
+        (feeRecipient, skippedTransfers) = (permissioned.beneficiary, permissioned.skippedTransfers)
+        if permissioned.isBeneficiaryCoinbase, let paid = permissioned.beneficiary { beneficiary = paid }
     }
 }
 
@@ -158,7 +165,9 @@ extension BlockEnvironment {
 private struct EthereumExecution<Ledger: LedgerReader>: ~Copyable {
     private let header: EthereumHeader
     private let phase: EthereumRules.Phase
-    private let depositContract: Address
+    private let rules: EthereumRules
+    private let policy: TransactionPolicy
+    private let exemptions: Set<BlockRule>
     private let permissioned: PermissionedRules?
     private let environment: BlockEnvironment
     private let machine: Machine
@@ -175,15 +184,20 @@ private struct EthereumExecution<Ledger: LedgerReader>: ~Copyable {
         self.header = header
         self.machine = machine
         phase = rules.phase(of: header)
-        depositContract = rules.depositContract
-        permissioned = rules.permissioned?[header.number]
-        var environment = BlockEnvironment(header, under: rules)
-        environment.beneficiary = permissioned?.beneficiary ?? proposer ?? header.beneficiary
-        self.environment = environment
+        self.rules = rules
+        permissioned = rules.permissioned?[header]
+        var policy = TransactionPolicy.ethereum(phase.fork)
+        if let gasMax = permissioned?.transactionGasMax { policy.gasMax = gasMax }
+        self.policy = policy
+        exemptions = permissioned?.allowsSendersWithCode == true ? [.senderNotEOA] : []
+        var proposed = header
+        if let proposer { proposed.beneficiary = proposer }
+        environment = BlockEnvironment(proposed, under: rules)
         journal = Journal(ledger, fork: phase.fork)
     }
 
     mutating func begin() throws(EthereumFailure<Ledger.Failure>) {
+        guard rules.systemCalls.recordsHistory else { return }
         do throws(Ledger.Failure) {
             try journal.open(
                 environment, parentHash: header.parentHash, beaconRoot: header.parentBeaconBlockRoot ?? .zero,
@@ -200,8 +214,8 @@ private struct EthereumExecution<Ledger: LedgerReader>: ~Copyable {
             return try runPrivately(transaction, from: known, under: permissioned, at: index)
         }
         let context = TransactionContext(
-            in: environment, policy: .ethereum(phase.fork), gasLeft: header.gasLimit - gasUsed,
-            blobGasLeft: phase.blobs.max * GasSchedule.blob - blobGasUsed, index: index)
+            in: environment, policy: policy, gasLeft: header.gasLimit - gasUsed,
+            blobGasLeft: phase.blobs.max * GasSchedule.blob - blobGasUsed, index: index, exemptions: exemptions)
         let sender: Address
         let outcome: TransactionOutcome
         do throws(ValidationFailure<Ledger.Failure>) {
@@ -215,7 +229,7 @@ private struct EthereumExecution<Ledger: LedgerReader>: ~Copyable {
         try keep(transaction, from: sender, succeeded: outcome.succeeded, logs)
     }
 
-    /// What everybody sees of a private transaction: its sender's nonce rises.
+    /// What everybody sees of a private transaction: its sender's nonce rises, and it may pay for its intrinsic gas.
     private mutating func runPrivately(
         _ transaction: Transaction, from known: Address?, under rules: PermissionedRules, at index: Int
     ) throws(EthereumFailure<Ledger.Failure>) {
@@ -238,9 +252,19 @@ private struct EthereumExecution<Ledger: LedgerReader>: ~Copyable {
                     .transaction, expected: "nonce: \(account.nonce)", found: "\(transaction.nonce)",
                     transactionIndex: index))
         }
+        let price = rules.chargesPrivateTransactions ? transaction.maxFeePerGas : 0
+        let fee = price.saturatingTimes(transaction.intrinsicGas(at: phase.fork))
+        guard fee <= account.balance else {
+            throw .invalid(
+                EthereumFault(
+                    .transaction, expected: "balance: at least \(fee) wei", found: "\(account.balance) wei",
+                    transactionIndex: index))
+        }
         account.nonce += 1
+        account.balance = account.balance - fee
         do throws(Ledger.Failure) {
             try journal.setAccount(sender, to: account)
+            if !fee.isZero { try journal.credit(payee, fee) }
         } catch {
             throw .unreadable(error)
         }
@@ -274,13 +298,18 @@ private struct EthereumExecution<Ledger: LedgerReader>: ~Copyable {
 
     mutating func finish(_ block: EthereumBlock) throws(EthereumFailure<Ledger.Failure>) -> EthereumBlockResult {
         let requestsHash = try journal.close(
-            block, in: environment, after: receipts, depositsTo: depositContract,
-            rewards: permissioned.map { BlockReward.agreed($0, to: environment.beneficiary) }, on: machine)
+            block, in: environment, after: receipts, under: rules,
+            rewards: permissioned.flatMap { BlockReward.agreed($0, to: payee) }, on: machine)
+        // A client that collects no requests may leave their hash out of the header.
+        let hasRequests = rules.systemCalls.collectsRequests || header.requestsHash != nil
         let changes = journal.changes()
         return EthereumBlockResult(
             changes: changes, settlement: try settled(changes), receipts: receipts, senders: senders, gasUsed: gasUsed,
-            blobGasUsed: blobGasUsed, requestsHash: requestsHash)
+            blobGasUsed: blobGasUsed, requestsHash: hasRequests ? requestsHash : nil)
     }
+
+    /// Who receives fees and reward.
+    private var payee: Address { environment.feeRecipient ?? environment.beneficiary }
 }
 
 extension EthereumFailure {

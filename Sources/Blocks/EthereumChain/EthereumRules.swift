@@ -28,13 +28,16 @@ public struct EthereumRules: Hashable, Sendable {
         }
     }
 
-    public let chainID: UInt64
+    public var chainID: UInt64
     /// Forks that begin at a height, in ascending order: all before the first phase.
-    public let earlyForks: [EarlyFork]
+    public private(set) var earlyForks: [EarlyFork]
     /// Forks that begin at a time, in ascending order of activation.
-    public let phases: [Phase]
+    public private(set) var phases: [Phase]
     /// Where deposits to the beacon chain are made (EIP-6110).
     public var depositContract = ExecutionRequests.depositContract
+    public var systemCalls = SystemCallRules()
+    /// The base fee of the first London block, in wei per gas.
+    public var londonBaseFee = EthereumRules.initialBaseFee
     /// What EIP-2124 sums up of all forks: the heights and times at which they begin, those of the genesis left out.
     public var forkHeights: [Height] = []
     public var forkTimes: [UInt64] = []
@@ -64,7 +67,7 @@ public struct EthereumRules: Hashable, Sendable {
     /// A block from before the first phase is of the merge where it has no difficulty: that is taken on trust.
     public func phase(of header: EthereumHeader) -> Phase {
         if let phase = phases.last(where: { $0.activation <= header.timestamp }) { return phase }
-        let early = earlyForks.last { $0.activation <= header.number }?.fork ?? phases[0].fork
+        let early = earlyFork(at: header.number)
         let isMerged = header.difficulty.isZero && header.number > 0
         return Phase(activation: 0, fork: isMerged ? .paris : early, blobs: .none)
     }
@@ -72,9 +75,26 @@ public struct EthereumRules: Hashable, Sendable {
     /// The base fee of the child of `parent`, in wei per gas: none before London, and a fixed one in its first block
     /// (EIP-1559).
     public func baseFee(after parent: EthereumHeader) -> UInt256 {
-        if parent.baseFeePerGas != nil { return EthereumChain.baseFee(after: parent) }
-        let next = earlyForks.last { $0.activation <= parent.number + 1 }?.fork ?? phases[0].fork
-        return next >= .london ? Self.initialBaseFee : 0
+        if parent.baseFeePerGas != nil, !beginsLondon(after: parent) { return EthereumChain.baseFee(after: parent) }
+        return earlyFork(at: parent.number + 1) >= .london ? londonBaseFee : 0
+    }
+
+    /// Whether London activates in the child of `parent`. Besu's genesis block may have a base fee before that.
+    func beginsLondon(after parent: EthereumHeader) -> Bool {
+        earlyFork(at: parent.number) < .london && earlyFork(at: parent.number + 1) >= .london
+    }
+
+    private func earlyFork(at height: Height) -> Fork {
+        earlyForks.last { $0.activation <= height }?.fork ?? phases[0].fork
+    }
+
+    /// The same rules with `fork` active in every block.
+    public func running(_ fork: Fork) -> EthereumRules {
+        var rules = self
+        let blobs: BlobSchedule = fork < .cancun ? .none : fork == .cancun ? .cancun : .prague
+        rules.earlyForks = [EarlyFork(activation: 0, fork: min(fork, .paris))]
+        rules.phases = [Phase(activation: fork < .shanghai ? .max : 0, fork: max(fork, .shanghai), blobs: blobs)]
+        return rules
     }
 
     /// INITIAL_BASE_FEE (EIP-1559)
@@ -85,6 +105,8 @@ public struct EthereumRules: Hashable, Sendable {
     public static let extraDataBytesMax = 32
     /// The least gas limit of a block (Yellow Paper, equation 47).
     public static let gasLimitMin: Gas = 5_000
+    /// The greatest gas limit of a block: clients keep gas in signed 64-bit integers (EIP-1985).
+    public static let gasLimitMax = Gas(Int64.max)
     /// The gas limit moves by less than one part in so many (Yellow Paper, equation 47).
     public static let gasLimitBoundDivisor: Gas = 1_024
     /// The gas limit is so many times the target (EIP-1559).

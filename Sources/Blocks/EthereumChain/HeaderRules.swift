@@ -37,14 +37,17 @@ func checkEarlyHeader(
     try require(.parentHash, header.parentHash, is: parentHash)
     try require(
         .number, header.number == parent.number + 1, expected: "\(parent.number + 1)", found: "\(header.number)")
-    let permissioned = rules.permissioned?[header.number]
+    let permissioned = rules.permissioned?[header]
     // Where known validators seal, several blocks may come in one second.
     let earliest = permissioned == nil ? parent.timestamp &+ 1 : parent.timestamp
     try require(
         .timestamp, header.timestamp >= earliest, expected: "at least \(earliest)", found: "\(header.timestamp)")
-    let isFirstOfLondon = header.baseFeePerGas != nil && parent.baseFeePerGas == nil && parent.number > 0
-    try checkGasLimit(header, near: isFirstOfLondon ? parent.gasLimit * EthereumRules.elasticity : parent.gasLimit)
-    if permissioned != nil { try require(.ommersHash, header.ommersHash, is: Header.emptyOmmersHash) }
+    try checkGasUsed(header)
+    if permissioned?.paysMiningRewards == false {
+        try require(.ommersHash, header.ommersHash, is: Header.emptyOmmersHash)
+    }
+    // The rules that some clients do not enforce come last, so that breaking one hides no other fault.
+    try checkEarlyGasLimit(header, after: parent, under: rules)
     guard rules.phase(of: header).fork >= .london else { return }
     switch permissioned?.baseFee ?? .market {
     case .market: try require(.baseFee, header.baseFee, is: rules.baseFee(after: parent))
@@ -55,17 +58,49 @@ func checkEarlyHeader(
 
 private func checkGas(_ header: EthereumHeader, after parent: EthereumHeader) throws(EthereumFault) {
     try checkGasLimit(header, near: parent.gasLimit)
+    try checkGasUsed(header)
     try require(.baseFee, header.baseFee, is: baseFee(after: parent))
 }
 
+private func checkEarlyGasLimit(
+    _ header: EthereumHeader, after parent: EthereumHeader, under rules: EthereumRules
+) throws(EthereumFault) {
+    let permissioned = rules.permissioned?[header]
+    if let floor = permissioned?.gasLimitFloor, parent.gasLimit < header.gasLimit, header.gasLimit <= floor { return }
+    // A client that does not check the limit also runs a genesis that starts above the maximum.
+    if permissioned?.unenforced.contains(.gasLimit) == true, parent.gasLimit > EthereumRules.gasLimitMax,
+        isNear(header.gasLimit, parent.gasLimit)
+    {
+        return
+    }
+    let isFirstOfLondon =
+        header.baseFeePerGas != nil && (parent.baseFeePerGas == nil || rules.beginsLondon(after: parent))
+    guard isFirstOfLondon else { return try checkGasLimit(header, near: parent.gasLimit) }
+    // EIP-1559 doubles the limit once. Permissioned networks do not always, nor does a chain whose block 1 is the first
+    // with a base fee.
+    if permissioned != nil || parent.number == 0, isNear(header.gasLimit, parent.gasLimit) {
+        return try checkGasLimit(header, near: parent.gasLimit)
+    }
+    try checkGasLimit(header, near: min(parent.gasLimit, EthereumRules.gasLimitMax) * EthereumRules.elasticity)
+}
+
+private func isNear(_ limit: Gas, _ parentLimit: Gas) -> Bool {
+    max(limit, parentLimit) - min(limit, parentLimit) < parentLimit / EthereumRules.gasLimitBoundDivisor
+}
+
 private func checkGasLimit(_ header: EthereumHeader, near limit: Gas) throws(EthereumFault) {
-    let bound = limit / EthereumRules.gasLimitBoundDivisor
-    let change = header.gasLimit > limit ? header.gasLimit - limit : limit - header.gasLimit
     try require(
-        .gasLimit, change < bound, expected: "less than \(bound) from \(limit)", found: "\(header.gasLimit)")
+        .gasLimit, isNear(header.gasLimit, limit),
+        expected: "less than \(limit / EthereumRules.gasLimitBoundDivisor) from \(limit)", found: "\(header.gasLimit)")
     try require(
         .gasLimit, header.gasLimit >= EthereumRules.gasLimitMin, expected: "at least \(EthereumRules.gasLimitMin)",
         found: "\(header.gasLimit)")
+    try require(
+        .gasLimit, header.gasLimit <= EthereumRules.gasLimitMax, expected: "at most \(EthereumRules.gasLimitMax)",
+        found: "\(header.gasLimit)")
+}
+
+private func checkGasUsed(_ header: EthereumHeader) throws(EthereumFault) {
     try require(
         .gasUsed, header.gasUsed <= header.gasLimit, expected: "at most \(header.gasLimit)", found: "\(header.gasUsed)")
 }

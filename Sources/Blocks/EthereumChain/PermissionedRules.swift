@@ -1,4 +1,5 @@
 public import Chain
+public import EVM
 public import Primitives
 
 /// How blocks of a permissioned network differ from Ethereum's, beside their seals.
@@ -13,15 +14,32 @@ public struct PermissionedRules: Hashable, Sendable {
         case chosen
     }
 
+    /// Blob gas is free unless this is `.market`.
     public var baseFee = BaseFee.market
     /// What a block makes for its proposer, or `beneficiary`, in wei.
     public var blockReward: UInt256 = 0
+    /// Whether blocks earn Ethereum's mining rewards instead of `blockReward`, as under Raft and proof of work.
+    public var paysMiningRewards = false
     /// Who is paid fees and reward; nil for the proposer.
     public var beneficiary: Address?
+    /// Whether COINBASE returns `beneficiary` instead of the proposer.
+    public var isBeneficiaryCoinbase = true
     /// The longest code of a contract; nil where it is Ethereum's.
     public var codeBytesMax: Int?
+    /// The gas limit of one transaction; nil for the fork's own.
+    public var transactionGasMax: Gas?
+    /// While the block gas limit is below this value, it may jump up to it.
+    public var gasLimitFloor: Gas?
+    /// Nil if a transfer of zero touches its recipient, as on Ethereum.
+    public var skippedTransfers: SkippedTransfers?
+    /// Whether an account with code may send transactions, as it could before EIP-3607.
+    public var allowsSendersWithCode = false
     /// GoQuorum: transactions whose content only some nodes know, marked by their signatures.
     public var hasPrivateTransactions = false
+    /// Whether the sender of a private transaction pays for its intrinsic gas.
+    public var chargesPrivateTransactions = false
+    /// Header rules that proposers follow but validators do not check. Sealing a block that breaks one is no offence.
+    public var unenforced: Set<EthereumRule> = []
 
     public init() {}
 

@@ -22,12 +22,24 @@ public enum SystemCalls {
         word0: 0x0000_bbdd_c7ce_4886, word1: 0x42fb_579f_8b00_f3a5, word2: 0x9000_7251)
 }
 
+/// Which of those calls a chain makes, once its fork has them.
+public struct SystemCallRules: Hashable, Sendable {
+    /// The calls before the transactions (EIP-4788, EIP-2935).
+    public var recordsHistory = true
+    /// Deposits and the calls after the transactions (EIP-7685).
+    public var collectsRequests = true
+    public var withdrawals = SystemCalls.withdrawals
+    public var consolidations = SystemCalls.consolidations
+
+    public init() {}
+}
+
 /// How a system call ended.
 enum SystemCallOutcome {
     /// There is no contract, so nothing was called.
     case absent
     case returned(Bytes)
-    case failed(Outcome.Status)
+    case failed
 }
 
 extension Journal {
@@ -40,6 +52,6 @@ extension Journal {
         let environment = Environment(block: block, origin: SystemCalls.caller, gasPrice: block.baseFeePerGas)
         let outcome = try run(message, in: environment, on: machine)
         _ = closeTransaction()
-        return outcome.succeeded ? .returned(machine.output) : .failed(outcome.status)
+        return outcome.succeeded ? .returned(machine.output) : .failed
     }
 }

@@ -20,8 +20,13 @@ public func validators<Ledger: LedgerReader>(
         throw .unreadable(error)
     }
     guard case .returned(let data) = outcome, let validators = addresses(data), !validators.isEmpty else {
-        throw .invalid(
-            EthereumFault(.systemCall, expected: "a list of validators from \(contract)", found: "\(outcome)"))
+        let found =
+            switch outcome {
+            case .absent: "no contract"
+            case .failed: "a failed call"
+            case .returned(let data): "\(data.count.counted("byte")) that name no validator"
+            }
+        throw .invalid(EthereumFault(.systemCall, expected: "a list of validators from \(contract)", found: found))
     }
     return validators
 }

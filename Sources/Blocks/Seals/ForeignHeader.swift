@@ -11,8 +11,11 @@ public struct ForeignHeader: Sendable {
 
     /// - Throws: Where the extra data is not of `format`.
     public init(_ header: EthereumHeader, in format: SealFormat) throws(RLPError) {
-        (self.header, self.format) = (header, format)
-        extra = try SealedExtra(header.extraData, in: format)
+        self.init(header, in: format, try SealedExtra(header.extraData, in: format))
+    }
+
+    init(_ header: EthereumHeader, in format: SealFormat, _ extra: SealedExtra) {
+        (self.header, self.format, self.extra) = (header, format, extra)
         // Nobody sealed the genesis, so nothing is left out of its hash.
         hash = header.number == 0 ? header.hash : Self.hash(header, with: extra.hashed)
     }

@@ -14,6 +14,10 @@ public enum SealRule: String, CaseIterable, Hashable, Sendable {
     case difficulty
     /// The block comes too early.
     case period
+    /// The mix hash is not the constant of the format.
+    case digest
+    /// The nonce is no vote, or a Clique checkpoint carries a vote.
+    case vote
 }
 
 /// The rule that the seals of a block break.

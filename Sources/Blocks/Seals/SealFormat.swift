@@ -12,6 +12,16 @@ public enum SealFormat: String, CaseIterable, Hashable, Sendable {
     /// geth, Besu and GoQuorum: one signer a block.
     case clique
 
+    /// The name that the clients' manuals use.
+    public var name: String {
+        switch self {
+        case .qbft: "QBFT"
+        case .ibft2: "IBFT 2.0"
+        case .istanbul: "Istanbul"
+        case .clique: "Clique"
+        }
+    }
+
     /// What each header has in the place of a digest of work: "ctical byzantine fault tolerance". Zero in Clique.
     public var digest: Hash32 {
         self == .clique

@@ -5,13 +5,17 @@ public import Primitives
 public struct SealSettings: Hashable, Sendable {
     public var format: Schedule<SealFormat>
     /// Votes are forgotten after so many blocks.
-    public var epochLength: Height = 30_000
+    public var epochLength = Schedule<Height>(30_000)
     /// Seconds between two blocks at least.
     public var blockPeriod = Schedule<UInt64>(0)
     /// Whether the validators take turns. GoQuorum can let one propose as long as it works.
     public var takesTurns = true
-    /// GoQuorum: the first block that two thirds of the validators must have sealed, rounded up; 2f + 1 did before.
-    public var roundedQuorumFrom: Height = 0
+    /// Whether 2f + 1 seals are a quorum, instead of two thirds of the validators rounded up.
+    public var usesTwoFPlusOne = Schedule(false)
+    /// Whether validators check the list of validators in a header before they seal it.
+    public var enforcesValidatorList = true
+    /// Whether the network is to leave this format for proof of stake, whose blocks have no difficulty and no seals.
+    public var endsAtMerge = false
     /// Lists of validators that the operators agreed on outside the chain, by the first block that they seal.
     public var overrides: [Height: [Address]] = [:]
     /// The contract that names the validators; nil where votes do so.
@@ -23,7 +27,13 @@ public struct SealSettings: Hashable, Sendable {
 
     /// - Throws: Where the header's extra data is not of the format that holds for it.
     public func read(_ header: EthereumHeader) throws(RLPError) -> ForeignHeader {
-        try ForeignHeader(header, in: format[header.number])
+        let format = format[header.number]
+        do throws(RLPError) {
+            return try ForeignHeader(header, in: format)
+        } catch {
+            guard header.number == 0, overrides[1] != nil || contract[1] != nil else { throw error }
+            return ForeignHeader(header, in: format, .unread(header.extraData))
+        }
     }
 
     /// Who proposed the block; nil where nobody can be read from it.
@@ -31,12 +41,8 @@ public struct SealSettings: Hashable, Sendable {
 
     /// How many of `count` validators must have sealed the block at `height`.
     public func quorum(of count: Int, at height: Height) -> Int {
-        switch format[height] {
-        case .clique: return 1
-        case .qbft, .ibft2: return (2 * count + 2) / 3
-        case .istanbul:
-            let faulty = (count + 2) / 3 - 1
-            return height >= roundedQuorumFrom ? (2 * count + 2) / 3 : 2 * faulty + 1
-        }
+        guard format[height] != .clique, count > 0 else { return 1 }
+        let faulty = (count + 2) / 3 - 1
+        return usesTwoFPlusOne[height] ? 2 * faulty + 1 : (2 * count + 2) / 3
     }
 }

@@ -20,7 +20,7 @@ public struct SealReport: Hashable, Sendable {
 
 /// Follows the seals of a chain, and with them who may seal.
 public struct SealWatch: Sendable {
-    public let settings: SealSettings
+    public var settings: SealSettings
     /// One for each way in which clients count votes, as long as the headers agree with it.
     private var tallies: [ValidatorTally]
     private var lastProposer: Address
@@ -31,7 +31,7 @@ public struct SealWatch: Sendable {
     /// - Parameter genesis: Names the first validators.
     public init(_ settings: SealSettings, genesis: ForeignHeader) {
         self.settings = settings
-        tallies = [true, false].map { ValidatorTally(genesis.extra.validators, keepsVotesToLeave: $0) }
+        tallies = [true, false].map { ValidatorTally(genesis.extra.validators, countsLikeBesu: $0) }
         (lastProposer, lastTimestamp) = (genesis.header.beneficiary, genesis.header.timestamp)
     }
 
@@ -43,24 +43,18 @@ public struct SealWatch: Sendable {
     /// - Parameter named: The validators by the contract of `settings`, where there is one for this block.
     /// - Throws: The first rule that its seals break. Nothing has changed then.
     public mutating func follow(_ block: SignedHeader, named: [Address]? = nil) throws(SealFault) -> SealReport {
-        let height = block.header.number
-        var tallies = tallies
-        if let list = named ?? settings.overrides[height] {
-            for index in tallies.indices { tallies[index].replace(with: list) }
-        }
+        var tallies = tallies(for: block.foreign, named: named)
         try checkList(of: block.foreign, isNamed: named != nil, &tallies)
         let validators = tallies[0].validators
-        let (earliest, overflow) = lastTimestamp.addingReportingOverflow(settings.blockPeriod[height])
-        try require(
-            .period, !overflow && block.header.timestamp >= earliest,
-            expected: "\(settings.blockPeriod[height]) s after \(lastTimestamp)", found: "\(block.header.timestamp)")
+        try checkPeriod(of: block.header)
         let signers = try signers(of: block, among: validators)
         guard let proposer = block.proposer, validators.contains(proposer)
         else {
             throw SealFault(
-                .proposer, expected: "one of \(validators.count) validators",
-                found: block.proposer.map { "\($0)" } ?? "a signature of nobody")
+                .proposer, expected: "one of \(validators.count.counted("validator"))",
+                found: block.proposer.map { "\($0)" } ?? "an invalid signature")
         }
+        try checkConstants(of: block.foreign)
         let missed = try checkTurn(of: proposer, block.foreign, validators)
         count(block.foreign, by: proposer, &tallies)
         self.tallies = tallies
@@ -72,7 +66,10 @@ public struct SealWatch: Sendable {
     }
 
     /// Who sealed `block`, where they are enough of the present validators; nil where nobody can be held to it.
-    public func quorum(of block: SignedHeader) -> [Address]? {
+    ///
+    /// - Parameter named: As in `follow`.
+    public func quorum(of block: SignedHeader, named: [Address]? = nil) -> [Address]? {
+        let validators = tallies(for: block.foreign, named: named)[0].validators
         let signers = Set(block.signers.compactMap(\.self)).intersection(validators)
         let needed = settings.quorum(of: validators.count, at: block.header.number)
         return signers.count >= needed ? signers.sorted() : nil
@@ -95,17 +92,28 @@ public struct SealWatch: Sendable {
 
     // MARK: Who may
 
+    /// The tallies that apply to `block`, after a contract or a transition has had its say.
+    private func tallies(for block: ForeignHeader, named: [Address]?) -> [ValidatorTally] {
+        guard let list = named ?? settings.overrides[block.header.number] else { return tallies }
+        var tallies = tallies
+        for index in tallies.indices { tallies[index].replace(with: list) }
+        return tallies
+    }
+
+    private func isEpoch(_ block: ForeignHeader) -> Bool {
+        block.header.number.isMultiple(of: settings.epochLength[block.header.number])
+    }
+
     /// Of the ways to count votes, keeps those that the header agrees with.
     private func checkList(
         of block: ForeignHeader, isNamed: Bool, _ tallies: inout [ValidatorTally]
     ) throws(SealFault) {
-        let isEpoch = block.header.number.isMultiple(of: settings.epochLength)
-        let names = block.format == .clique ? isEpoch : !isNamed
+        let names = block.format == .clique ? isEpoch(block) : !isNamed
         let found = block.extra.validators.sorted()
         let agreeing = tallies.filter { names ? $0.validators == found : found.isEmpty }
         guard agreeing.isEmpty else { return tallies = agreeing }
         throw SealFault(
-            .validators, expected: names ? Self.text(tallies[0].validators) : "none in this header",
+            .validators, expected: names ? Self.text(tallies[0].validators) : "an empty list",
             found: Self.text(found))
     }
 
@@ -114,14 +122,33 @@ public struct SealWatch: Sendable {
     }
 
     private func count(_ block: ForeignHeader, by proposer: Address, _ tallies: inout [ValidatorTally]) {
-        let isEpoch = block.header.number.isMultiple(of: settings.epochLength)
-        for index in tallies.indices {
-            if isEpoch {
-                tallies[index].endEpoch()
-            } else if let vote = block.vote {
-                tallies[index].count(vote, by: proposer)
-            }
-        }
+        let (vote, isEpoch) = (block.vote, isEpoch(block))
+        for index in tallies.indices { tallies[index].take(vote, by: proposer, isEpoch: isEpoch) }
+    }
+
+    // MARK: The header's own fields
+
+    private func checkPeriod(of header: EthereumHeader) throws(SealFault) {
+        // In the block of a transition, some client versions apply the old period and some the new one.
+        let period = min(settings.blockPeriod[header], settings.blockPeriod[header.number - 1, at: lastTimestamp])
+        let (earliest, overflow) = lastTimestamp.addingReportingOverflow(period)
+        try require(
+            .period, !overflow && header.timestamp >= earliest, expected: "at least \(period) s after \(lastTimestamp)",
+            found: "\(header.timestamp)")
+    }
+
+    private func checkConstants(of block: ForeignHeader) throws(SealFault) {
+        let header = block.header
+        try require(
+            .digest, header.prevRandao == block.format.digest, expected: "\(block.format.digest)",
+            found: "\(header.prevRandao)")
+        guard block.format == .clique || block.format == .istanbul else { return }
+        try require(
+            .vote, header.nonce == 0 || header.nonce == .max, expected: "a nonce of all zeros or all ones",
+            found: "0x\(String(header.nonce, radix: 16))")
+        try require(
+            .vote, block.format != .clique || !isEpoch(block) || (header.beneficiary == .zero && header.nonce == 0),
+            expected: "no vote in a checkpoint block", found: "a vote on \(header.beneficiary)")
     }
 
     // MARK: Who did
@@ -130,15 +157,17 @@ public struct SealWatch: Sendable {
         var signers: [Address] = []
         for (index, signer) in block.signers.enumerated() {
             guard let signer, validators.contains(signer), !signers.contains(signer) else {
-                let found = signer.map { signers.contains($0) ? "the second of \($0)" : "one of \($0)" }
+                let found = signer.map { signers.contains($0) ? "a second seal by \($0)" : "a seal by \($0)" }
                 throw SealFault(
-                    .seal, expected: "seal \(index) of a validator, each once", found: found ?? "one of nobody")
+                    .seal, expected: "seal \(index) by a validator that has not sealed yet",
+                    found: found ?? "an invalid signature")
             }
             signers.append(signer)
         }
         let quorum = settings.quorum(of: validators.count, at: block.header.number)
         try require(
-            .quorum, signers.count >= quorum, expected: "seals of \(quorum) of \(validators.count) validators",
+            .quorum, signers.count >= quorum,
+            expected: "seals by \(quorum) of \(validators.count.counted("validator"))",
             found: "\(signers.count)")
         return signers
     }
@@ -150,11 +179,11 @@ public struct SealWatch: Sendable {
         let difficulty = block.header.difficulty
         guard block.format == .clique else {
             try require(.difficulty, difficulty == 1, expected: "1", found: "\(difficulty)")
-            return try missed(before: proposer, in: block.extra.round, validators)
+            return try missed(before: proposer, in: block, validators)
         }
         try require(
             .turn, !recent.suffix(validators.count / 2).contains(proposer),
-            expected: "one who signed none of the last \(validators.count / 2) blocks", found: "\(proposer)")
+            expected: "a signer of none of the last \((validators.count / 2).counted("block"))", found: "\(proposer)")
         let due = validators[Int(block.header.number % Height(validators.count))]
         let expected: UInt256 = proposer == due ? 2 : 1
         try require(
@@ -163,25 +192,32 @@ public struct SealWatch: Sendable {
         return proposer == due ? [] : [due]
     }
 
-    /// The proposers go round in ascending order, one further with each block and each round.
+    /// The proposers rotate in ascending order, one further with each block and each round. A block that was prepared in
+    /// one round and sealed in a later one keeps its first proposer, so the proposer of any round up to the sealed one is
+    /// accepted.
     ///
-    /// - Parameter round: Nil where the header does not tell: then nobody can say whose turn it was.
+    /// - Returns: The proposers of the rounds before the block's own; none if the header has no round.
     private func missed(
-        before proposer: Address, in round: UInt64?, _ validators: [Address]
+        before proposer: Address, in block: ForeignHeader, _ validators: [Address]
     ) throws(SealFault) -> [Address] {
-        guard let round, settings.takesTurns else { return [] }
+        guard let round = block.extra.round, settings.takesTurns, let position = validators.firstIndex(of: proposer)
+        else { return [] }
         let count = validators.count
-        func due(after first: Int, _ rounds: UInt64) -> Address {
-            validators[(first + Int(rounds % UInt64(count))) % count]
+        var starts = [validators.firstIndex { $0 > lastProposer } ?? 0]
+        // GoQuorum ignores the coinbase of the genesis, and counts from the first validator once the last proposer has left.
+        if block.header.number == 1 {
+            starts.append(0)
+        } else if !validators.contains(lastProposer) {
+            starts.append(1 % count)
         }
-        var first = validators.firstIndex { $0 > lastProposer } ?? 0
-        // Where the last proposer is no validator any more, Besu goes on from its place, GoQuorum from the first one.
-        let isGone = lastProposer != .zero && !validators.contains(lastProposer)
-        if isGone, due(after: 1, round) == proposer { first = 1 }
-        try require(
-            .turn, proposer == due(after: first, round), expected: "\(due(after: first, round)) in round \(round)",
-            found: "\(proposer)")
-        return (0..<min(round, UInt64(count))).map { due(after: first, $0) }
+        let turns = starts.map { (start: $0, waited: (position - $0 + count) % count) }.filter { $0.waited <= round }
+        guard let (start, waited) = turns.max(by: { $0.waited < $1.waited }) else {
+            let due = validators[(starts[0] + Int(round % UInt64(count))) % count]
+            throw SealFault(
+                .turn, expected: "\(due) in round \(round)\(round > 0 ? ", or the proposer of an earlier round" : "")",
+                found: "\(proposer)")
+        }
+        return (0..<waited).map { validators[(start + $0) % count] }
     }
 }
 

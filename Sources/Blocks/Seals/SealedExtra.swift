@@ -36,6 +36,11 @@ public struct SealedExtra: Sendable {
         }
     }
 
+    /// Of a genesis block whose validators are named elsewhere, and whose extra data is therefore free.
+    static func unread(_ data: Bytes) -> SealedExtra {
+        SealedExtra(validators: [], seals: [], hashed: data, signed: data)
+    }
+
     private init(
         validators: [Address], vote: ValidatorVote? = nil, round: UInt64? = nil, seals: [Bytes],
         proposerSeal: Bytes? = nil, hashed: Bytes, signed: Bytes
@@ -70,7 +75,7 @@ public struct SealedExtra: Sendable {
     /// Vanity, then [validators, the proposer's signature, seals]; hashed without seals, signed by the proposer without
     /// both.
     private static func istanbul(_ data: Bytes) throws(RLPError) -> SealedExtra {
-        guard data.count > vanityBytes else { throw .invalidValue(at: data.count, "no seals behind the vanity") }
+        guard data.count > vanityBytes else { throw .invalidValue(at: data.count, "no seals after the vanity") }
         let vanity = data[..<vanityBytes]
         let items = try items(of: Bytes(data[vanityBytes...]), count: 3)
         var proposer = RLPDecoder(items[1])
@@ -84,7 +89,7 @@ public struct SealedExtra: Sendable {
     private static func clique(_ data: Bytes) throws(RLPError) -> SealedExtra {
         let signerBytes = data.count - vanityBytes - signatureBytes
         guard signerBytes >= 0, signerBytes.isMultiple(of: addressBytes) else {
-            throw .invalidValue(at: data.count, "\(data.count) bytes are no vanity, signers and signature")
+            throw .invalidValue(at: data.count, "\(data.count) bytes do not divide into vanity, signers and signature")
         }
         let end = data.count - signatureBytes
         let signers = stride(from: vanityBytes, to: end, by: addressBytes).map {
@@ -140,7 +145,7 @@ public struct SealedExtra: Sendable {
         let subject = try list.address()
         let kind = try list.bytes(max: 1)
         try list.finish()
-        guard [[], [0], [0xff]].contains(kind) else { throw .invalidValue(at: 22, "the vote \(kind.hex)") }
+        guard [[], [0], [0xff]].contains(kind) else { throw .invalidValue(at: 22, "the invalid vote \(kind.hex)") }
         return ValidatorVote(on: subject, isForJoining: kind == [0xff])
     }
 }

@@ -9,16 +9,23 @@ struct ValidatorTally: Hashable, Sendable {
     private(set) var validators: [Address]
     /// By subject: who wants it in or out.
     private var votes: [Address: [Address: Bool]] = [:]
-    /// Besu forgets votes to join at an epoch, but none to leave; geth and GoQuorum forget all.
-    private let keepsVotesToLeave: Bool
+    /// In an epoch block Besu discards only the votes to join, and ignores the block's own vote. geth and GoQuorum
+    /// discard all votes and then count the block's own.
+    private let countsLikeBesu: Bool
 
-    init(_ validators: [Address], keepsVotesToLeave: Bool) {
+    init(_ validators: [Address], countsLikeBesu: Bool) {
         self.validators = validators.sorted()
-        self.keepsVotesToLeave = keepsVotesToLeave
+        self.countsLikeBesu = countsLikeBesu
+    }
+
+    /// Applies the next block.
+    mutating func take(_ vote: ValidatorVote?, by proposer: Address, isEpoch: Bool) {
+        if isEpoch { endEpoch() }
+        if let vote, !(isEpoch && countsLikeBesu) { count(vote, by: proposer) }
     }
 
     /// Counts a vote. More than half of the validators change the list at once.
-    mutating func count(_ vote: ValidatorVote, by proposer: Address) {
+    private mutating func count(_ vote: ValidatorVote, by proposer: Address) {
         votes[vote.subject, default: [:]][proposer] = vote.isForJoining
         let agreeing = votes[vote.subject]?.values.count { $0 == vote.isForJoining } ?? 0
         guard agreeing > validators.count / 2 else { return }
@@ -31,21 +38,22 @@ struct ValidatorTally: Hashable, Sendable {
         }
     }
 
-    mutating func endEpoch() {
-        guard keepsVotesToLeave else { return votes = [:] }
+    private mutating func endEpoch() {
+        guard countsLikeBesu else { return votes = [:] }
         for subject in votes.keys { votes[subject] = votes[subject]?.filter { !$0.value } }
     }
 
-    /// Begins anew with a list that votes did not make.
+    /// Continues with a list that votes did not make. GoQuorum keeps the pending votes.
     mutating func replace(with validators: [Address]) {
-        (self.validators, votes) = (validators.sorted(), [:])
+        self.validators = validators.sorted()
+        if countsLikeBesu { votes = [:] }
     }
 }
 
 extension ValidatorTally: RLPEncodable, RLPDecodable {
     func encode(into encoder: inout RLPEncoder) {
         encoder.list { list in
-            list.append(keepsVotesToLeave ? 1 : 0 as UInt64)
+            list.append(countsLikeBesu ? 1 : 0 as UInt64)
             list.append(list: validators)
             list.list { list in
                 for (subject, voters) in votes.sorted(by: { $0.key < $1.key }) {
@@ -61,7 +69,7 @@ extension ValidatorTally: RLPEncodable, RLPDecodable {
 
     init(from decoder: inout RLPDecoder) throws(RLPError) {
         var list = try decoder.list()
-        keepsVotesToLeave = try list.uint64() == 1
+        countsLikeBesu = try list.uint64() == 1
         validators = try list.array(of: Address.self, max: Self.validatorsMax)
         var votes = try list.list()
         while !votes.isAtEnd {

@@ -284,7 +284,7 @@ private struct TransactionRun {
             return try use.count(on: &journal)
         }
         let tipPerGas = price.lessened(by: context.block.baseFeePerGas)
-        try journal.credit(context.block.beneficiary, tipPerGas.timesSaturating(gasUsed))
+        try journal.credit(context.block.feeRecipient ?? context.block.beneficiary, tipPerGas.timesSaturating(gasUsed))
     }
 }
 

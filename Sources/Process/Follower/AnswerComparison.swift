@@ -62,7 +62,7 @@ struct AnswerComparison {
 
     private func receiptDifference() async throws(RemoteFailure) -> Difference? {
         guard !block.transactions.isEmpty else { return nil }
-        guard let answers = try await receipts() else { throw RemoteFailure(.absent, "it gives no receipts") }
+        guard let answers = try await receipts() else { throw RemoteFailure(.absent, "it returns no receipts") }
         var gasBefore: (ours: Gas, theirs: Gas) = (0, 0)
         for (index, (ours, theirs)) in zip(result.receipts, answers).enumerated() {
             let hash = block.transactions[index].hash
@@ -70,13 +70,14 @@ struct AnswerComparison {
                 Difference(subject: subject, expected: expected, found: found, transaction: hash)
             }
             let gas = (ours.cumulativeGasUsed - gasBefore.ours, theirs.cumulativeGasUsed &- gasBefore.theirs)
-            guard ours.succeeded == theirs.succeeded || ours.stateRoot != nil else {
-                return difference("the outcome", Self.text(ours.succeeded), Self.text(theirs.succeeded))
+            let isPrivate = result.privateReceipts.contains(index)
+            guard ours.succeeded == theirs.succeeded || ours.stateRoot != nil || isPrivate else {
+                return difference("the status", Self.text(ours.succeeded), Self.text(theirs.succeeded))
             }
             guard gas.0 == gas.1 else { return difference("the gas used", "\(gas.0)", "\(gas.1)") }
-            guard ours.logs == theirs.logs else {
+            guard ours.logs == theirs.logs || isPrivate else {
                 let (expected, found) = Self.firstDifference(ours.logs, theirs.logs)
-                return difference("the events", expected, found)
+                return difference("the logs", expected, found)
             }
             gasBefore = (ours.cumulativeGasUsed, theirs.cumulativeGasUsed)
         }
@@ -91,7 +92,7 @@ struct AnswerComparison {
 
     private static func firstDifference(_ ours: [Log], _ theirs: [Log]) -> (String, String) {
         guard ours.count == theirs.count, let (left, right) = zip(ours, theirs).first(where: { $0 != $1 }) else {
-            return ("\(ours.count) events", "\(theirs.count) events")
+            return (ours.count.counted("log"), theirs.count.counted("log"))
         }
         func text(_ log: Log) -> String {
             "\(log.address) with \(log.topics.map(\.hex).joined(separator: ", ")) and \(log.data.hex)"
@@ -147,7 +148,7 @@ struct AnswerComparison {
         if let found = try await accountDifference(noting: &gap) { return found }
         if let found = try await slotDifference(noting: &gap) { return found }
         if max(result.changes.accounts.count, result.changes.storage.count) > Self.changesMax {
-            gap = "only \(Self.changesMax) of the accounts and slots that it changed were asked for"
+            gap = "only \(Self.changesMax.grouped) of the changed accounts and slots were compared"
         }
         if let gap { throw RemoteFailure(.absent, gap) }
         return nil
@@ -162,12 +163,15 @@ struct AnswerComparison {
                 RemoteCall("eth_getTransactionCount", "\"\($0.address)\"", height),
             ]
         }
-        for (index, answer) in try await answers(to: calls).enumerated() {
+        let answers = try await answers(to: calls)
+        for (index, answer) in answers.enumerated() {
             let change = accounts[index / 2]
             let isBalance = index.isMultiple(of: 2)
             let expected = isBalance ? change.after?.balance ?? 0 : UInt256(change.after?.nonce ?? 0)
+            // For a state that it has pruned, Besu returns null as the balance but 0 as the nonce.
+            guard isBalance || answers[index - 1]?.isNull != true else { continue }
             guard let found = answer?.string.flatMap({ try? UInt256(hex: $0) }) else {
-                gap = "it does not tell the \(isBalance ? "balance" : "nonce") of \(change.address)"
+                gap = "it does not return the \(isBalance ? "balance" : "nonce") of \(change.address)"
                 continue
             }
             guard found != expected else { continue }
@@ -186,7 +190,7 @@ struct AnswerComparison {
         }
         for (change, answer) in zip(slots, try await answers(to: calls)) {
             guard let text = answer?.string, let found = try? UInt256(hex: text) else {
-                gap = "it does not tell slot \(change.slot) of \(change.address)"
+                gap = "it does not return slot \(change.slot) of \(change.address)"
                 continue
             }
             guard found != change.after else { continue }

@@ -28,7 +28,7 @@ public struct AuditTally: Hashable, Sendable {
         self.transactions += UInt64(transactions)
         privateTransactions += UInt64(hidden)
         guard let seals else { return }
-        lostRounds += UInt64(seals.missed.count)
+        lostRounds += max(min(seals.round, UInt64(UInt32.max)), UInt64(seals.missed.count))
         validators[seals.proposer, default: Work()].proposed += 1
         for validator in seals.validators { validators[validator, default: Work()].due += 1 }
         for signer in seals.signers { validators[signer, default: Work()].sealed += 1 }

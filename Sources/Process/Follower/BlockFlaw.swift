@@ -15,63 +15,71 @@ struct BlockFlaw: Error {
     let found: String
     /// Whether only the seals are wrong, not what was sealed.
     var isOfTheSeals = false
+    /// False if the network's client does not check the rule, so that honest validators seal such a block.
+    var isEnforced = true
     /// What the block leads to, where it could run at all.
     var consequences: BlockConsequences?
 
     /// It does not follow the block before it.
     static var detached: BlockFlaw {
         BlockFlaw(
-            kind: .history, rule: "parentHash", reason: "it does not follow the block before it",
-            expected: "its parent", found: "another one")
+            kind: .history, rule: "parentHash", reason: "its parent hash is not the hash of the previous block",
+            expected: "the previous block", found: "another block")
     }
 }
 
 // MARK: Ethereum's rules
 
 extension BlockFlaw {
-    init(_ fault: SealFault) {
+    init(_ fault: SealFault, under settings: SealSettings?) {
         self.init(
             kind: .seals, rule: fault.rule.rawValue, reason: fault.reason, expected: fault.expected, found: fault.found,
-            isOfTheSeals: [.format, .seal, .quorum].contains(fault.rule))
+            isOfTheSeals: [.format, .seal, .quorum].contains(fault.rule),
+            isEnforced: fault.rule != .validators || settings?.enforcesValidatorList != false)
     }
 
     /// - Parameter kind: `.rules` where no state is needed to see it, else `.result`.
-    init(_ kind: Discrepancy.Kind, _ fault: EthereumFault, _ result: EthereumBlockResult? = nil) {
+    init(_ kind: Discrepancy.Kind, _ fault: EthereumFault) {
         self.init(
-            kind: kind, rule: fault.rule.rawValue, reason: fault.reason, expected: fault.expected, found: fault.found,
-            consequences: result.map { BlockConsequences($0) })
+            kind: kind, rule: fault.rule.rawValue, reason: fault.reason, expected: fault.expected, found: fault.found)
     }
 }
 
 extension BlockConsequences {
-    init(_ result: EthereumBlockResult) { self.init(receipts: result.receipts, changes: result.changes) }
+    init(_ result: EthereumBlockResult, of block: EthereumBlock, under rules: PermissionedRules?) {
+        self.init(receipts: result.receipts, changes: result.changes)
+        guard let rules, rules.hasPrivateTransactions else { return }
+        privateReceipts = Set(block.transactions.indices.filter { rules.hides(block.transactions[$0]) })
+    }
 }
 
 extension SealFault {
     fileprivate var reason: String {
         switch rule {
-        case .format: "its header has no seals of this kind"
-        case .validators: "its header names other validators than the votes have made"
-        case .proposer: "who made it is no validator"
-        case .turn: "it was another validator's turn"
-        case .seal: "one of its seals is \(found), not that of a validator"
-        case .quorum: "it has \(found) seals, and needs \(expected)"
+        case .format: "its extra data is not in the network's seal format"
+        case .validators: "the validator list in its header is not the one that the votes produced"
+        case .proposer: "its proposer is not a validator"
+        case .turn: "it was another validator's turn to propose"
+        case .seal: "it has \(found), but each seal must come from a different validator"
+        case .quorum: "it needs \(expected), but has \(found)"
         case .difficulty: "its difficulty is \(found), not \(expected)"
-        case .period: "it came too early"
+        case .period: "its timestamp is earlier than the block period allows"
+        case .digest: "its mixHash is not the constant of the seal format"
+        case .vote: "it has \(found), but must have \(expected)"
         }
     }
 }
 
 extension EthereumFault {
-    fileprivate var reason: String {
+    var reason: String {
         switch rule {
-        case .transactionsRoot, .ommersHash, .withdrawalsRoot: "its content is not what its header commits to"
-        case .stateRoot: "it leads to other balances or contract data than its header says"
-        case .receiptsRoot, .logsBloom, .requestsHash: "its transactions leave other receipts than its header says"
-        case .gasUsed, .blobGasUsed: "its transactions use \(expected) gas, not \(found)"
+        case .transactionsRoot, .ommersHash, .withdrawalsRoot: "its body does not match its header"
+        case .stateRoot: "re-executing it gives a different state root than its header claims"
+        case .receiptsRoot, .logsBloom, .requestsHash: "re-executing it gives different receipts than its header claims"
+        case .gasUsed, .blobGasUsed: "its gas used should be \(expected), not \(found)"
         case .transaction:
-            "its transaction \((transactionIndex ?? 0) + 1) cannot run: expected \(expected), found \(found)"
-        case .systemCall, .depositLog: "a contract that every block needs fails: expected \(expected), found \(found)"
+            "its transaction \((transactionIndex ?? 0) + 1) is invalid: expected \(expected), found \(found)"
+        case .systemCall, .depositLog: "a required system call fails: expected \(expected), found \(found)"
         default: "its \(rule.rawValue) must be \(expected), not \(found)"
         }
     }
@@ -87,7 +95,7 @@ extension BlockFlaw {
             default: ("seals of the committee for this block", "\(error)")
             }
         self.init(
-            kind: .seals, rule: "certificate", reason: "its seals do not hold: \(error)", expected: expected,
+            kind: .seals, rule: "certificate", reason: "its seals are invalid: \(error)", expected: expected,
             found: found, isOfTheSeals: true)
     }
 

@@ -13,21 +13,30 @@ extension BlockSource {
         let answers = try await node.ask(heights.map { RemoteCall("eth_getBlockByNumber", $0.quoted, "true") })
         var blocks: [PreparedBlock] = []
         for (height, answer) in zip(heights, answers) {
-            let value = try answer.get()
-            guard !value.isNull else { throw Self.absent(height) }
-            let ommers = try await ommers(value["uncles"]?.array?.count ?? 0, at: height)
-            let block: EthereumBlock
-            do throws(AnswerFault) {
-                block = try EthereumBlock(json: value, ommers: ommers)
+            do throws(RemoteFailure) {
+                blocks.append(try await block(from: try answer.get(), at: height, of: network))
             } catch {
-                throw RemoteFailure(.malformed, "block \(height): \(error)")
+                return try Self.keeping(blocks, before: error)
             }
-            let whole = value["mixHash"] == nil ? network.seals.map { block.filled(in: $0.format[height]) } : nil
-            let prepared = try Self.prepared(whole ?? block, at: height, of: network, named: block.hash)
-            try prepared.check(transactions: value["transactions"]?.array ?? [])
-            blocks.append(prepared)
         }
         return blocks
+    }
+
+    private func block(
+        from value: JSONValue, at height: Height, of network: EthereumNetwork
+    ) async throws(RemoteFailure) -> PreparedBlock {
+        guard !value.isNull else { throw Self.absent(height) }
+        let ommers = try await ommers(value["uncles"]?.array?.count ?? 0, at: height)
+        let block: EthereumBlock
+        do throws(AnswerFault) {
+            block = try EthereumBlock(json: value, ommers: ommers)
+        } catch {
+            throw RemoteFailure(.malformed, "block \(height): \(error)")
+        }
+        let whole = value["mixHash"] == nil ? network.seals.map { block.filled(in: $0.format[height]) } : nil
+        let prepared = try Self.prepared(whole ?? block, at: height, of: network, named: block.hash)
+        try prepared.check(transactions: value["transactions"]?.array ?? [])
+        return prepared
     }
 
     private func ommers(_ count: Int, at height: Height) async throws(RemoteFailure) -> [EthereumHeader] {
@@ -69,7 +78,8 @@ extension PreparedBlock {
                     (try? UInt256(hex: found)) != (try? UInt256(hex: expected))
                 else { continue }
                 throw RemoteFailure(
-                    .malformed, "\(name) of transaction \(transaction.hash) is said to be \(found), but is \(expected)")
+                    .malformed, "\(name) of transaction \(transaction.hash) is reported as \(found), but is \(expected)"
+                )
             }
         }
     }

@@ -31,7 +31,7 @@ final class BlockSource: Sendable {
     func head() async throws(RemoteFailure) -> Height {
         let answer = try await node.ask(RemoteCall("eth_blockNumber"))
         guard let height = answer.string.flatMap({ try? UInt256(hex: $0) })?.asUInt64 else {
-            throw RemoteFailure(.malformed, "expected the number of a block, found \(answer.kind)")
+            throw RemoteFailure(.malformed, "expected a block number, found \(answer.kind)")
         }
         return height
     }
@@ -59,7 +59,8 @@ final class BlockSource: Sendable {
         return answer["parentHash"]?.string.flatMap { try? Hash32(hex: $0) }
     }
 
-    /// The blocks at `heights`, each checked against its own hash.
+    /// The blocks at `heights`, each checked against its own hash. If one cannot be decoded, those before it are
+    /// returned, so that the failure comes when it is the first of a batch and is reported at its own height.
     func blocks(_ heights: Range<Height>) async throws(RemoteFailure) -> [PreparedBlock] {
         let start = ContinuousClock.now
         do throws(RemoteFailure) {
@@ -76,11 +77,17 @@ final class BlockSource: Sendable {
         } catch {
             // A node that is asked for too much says so in many ways: what it seems to lack may come in a smaller batch,
             // and what its limit of calls a second forbids, in a smaller one later.
-            guard error.kind != .malformed, heights.count > 1 else { throw error }
+            guard !error.isUndecodable, heights.count > 1 else { throw error }
             manner.withLock { $0.batch = max(1, min($0.batch, heights.count / 2)) }
             guard error.kind == .tooMuch || error.kind == .absent else { throw error }
             let middle = heights.lowerBound + Height(heights.count / 2)
-            return try await blocks(heights.lowerBound..<middle) + blocks(middle..<heights.upperBound)
+            let first = try await blocks(heights.lowerBound..<middle)
+            guard first.count == heights.count / 2 else { return first }
+            do throws(RemoteFailure) {
+                return first + (try await blocks(middle..<heights.upperBound))
+            } catch {
+                return try Self.keeping(first, before: error)
+            }
         }
     }
 
@@ -103,9 +110,21 @@ final class BlockSource: Sendable {
                 manner.withLock { $0.isRaw = false }
                 return try await written(heights, of: network)
             }
-            let block: EthereumBlock = try Self.decoded(value, at: height)
-            blocks.append(try Self.prepared(block, at: height, of: network, named: nil))
+            do throws(RemoteFailure) {
+                blocks.append(
+                    try Self.prepared(try Self.decoded(value, at: height), at: height, of: network, named: nil))
+            } catch {
+                return try Self.keeping(blocks, before: error)
+            }
         }
+        return blocks
+    }
+
+    /// The blocks of a batch that precede one that cannot be decoded.
+    static func keeping(_ blocks: [PreparedBlock], before failure: RemoteFailure) throws(RemoteFailure)
+        -> [PreparedBlock]
+    {
+        guard failure.isUndecodable, !blocks.isEmpty else { throw failure }
         return blocks
     }
 
@@ -120,7 +139,7 @@ final class BlockSource: Sendable {
             } catch {
                 guard error.kind == .unknownMethod else { throw error }
                 throw RemoteFailure(
-                    .unknownMethod, "it cannot give sealed blocks: it is no node of Firetower, or an older one")
+                    .unknownMethod, "it does not serve sealed blocks: it is not a Firetower node, or an older version")
             }
             let certified: CertifiedBlock = try Self.decoded(value, at: height)
             try Self.check(certified.block.number, isFor: height)
@@ -158,7 +177,7 @@ final class BlockSource: Sendable {
         do throws(RLPError) {
             return try Value(rlp: encoding)
         } catch {
-            throw RemoteFailure(.malformed, "block \(height) is no encoding of a block: \(error)")
+            throw RemoteFailure(.malformed, "block \(height) cannot be decoded: \(error)")
         }
     }
 
@@ -171,11 +190,11 @@ final class BlockSource: Sendable {
 
     private static func check(_ found: Height, isFor height: Height) throws(RemoteFailure) {
         guard found == height else {
-            throw RemoteFailure(.malformed, "asked for block \(height), it gave block \(found)")
+            throw RemoteFailure(.malformed, "it returned block \(found) instead of block \(height)")
         }
     }
 
     static func absent(_ height: Height) -> RemoteFailure {
-        RemoteFailure(.absent, "it has no block \(height)")
+        RemoteFailure(.absent, "it does not have block \(height)")
     }
 }

@@ -29,6 +29,12 @@ protocol ChainAudit {
     /// does.
     func bundle(_ prepared: PreparedBlock, against flaw: BlockFlaw) throws(StorageError) -> Bytes?
 
+    /// The likely cause, if `flaw` of the next block may be the auditor's mistake; nil if it is certain.
+    func doubt(about prepared: PreparedBlock, _ flaw: BlockFlaw) throws(StorageError) -> String?
+
+    /// The same for a next block that cannot be decoded.
+    var doubtAboutEncoding: String? { get }
+
     var store: ForeignStore { get }
     /// What is needed to go on from the last block.
     var note: Bytes { get }
@@ -54,6 +60,8 @@ struct BlockConsequences {
     /// One a transaction.
     let receipts: [Receipt]
     let changes: StateChanges
+    /// Positions of transactions whose receipts differ from node to node: a party gets its private receipt.
+    var privateReceipts: Set<Int> = []
 }
 
 /// Why a block was not taken.

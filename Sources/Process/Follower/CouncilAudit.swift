@@ -33,7 +33,8 @@ struct CouncilAudit: ChainAudit {
             tally = try AuditTally(from: &list)
             try list.finish()
         } catch {
-            throw .corrupted(path: store.path, what: "the audit's notes", expected: "its own", found: "\(error)")
+            throw .corrupted(
+                path: store.path, what: "the audit's progress record", expected: "a valid record", found: "\(error)")
         }
     }
 
@@ -41,6 +42,9 @@ struct CouncilAudit: ChainAudit {
     var firstState: Height? { 0 }
     /// A certificate is final.
     var depth: Height { 0 }
+    /// There is one implementation of these rules, and it is this one.
+    var doubtAboutEncoding: String? { nil }
+    func doubt(about prepared: PreparedBlock, _ flaw: BlockFlaw) -> String? { nil }
 
     /// What the next block is checked against.
     private var ancestry: Ancestry {
@@ -55,7 +59,8 @@ struct CouncilAudit: ChainAudit {
         let certified = Self.certified(prepared)
         guard certified.block.header.parentHash == head.hash else { throw .flawed(.detached) }
         guard chain.knowsRules(after: head.extension) else {
-            throw .beyond("from block \(next) on it goes by rules that this program does not know: take a newer one")
+            throw .beyond(
+                "from block \(next) on it uses chain rules that this version does not support: upgrade Firetower")
         }
         if let decision = prepared.decision { try goOn(by: decision) }
         let ancestry = ancestry
@@ -85,8 +90,8 @@ struct CouncilAudit: ChainAudit {
                 || decision.isSigned(byOneOf: [], orBy: council, of: chain.genesis.identity, scheme: P256())
         else {
             throw .beyond(
-                "from block \(continuation.height + 1) on another council seals it, by a decision that no quorum of the "
-                    + "former one has signed")
+                "from block \(continuation.height + 1) on a different council seals the chain, and no quorum of the "
+                    + "previous council has signed the recovery record")
         }
         chain.eras.begin(decision)
         if continuation.height + 1 == next { councils.begin(continuation) }

@@ -8,8 +8,8 @@ extension Discrepancy {
     init(_ failure: RemoteFailure, by node: String, at height: Height) {
         self.init(
             .answer, at: height, .zero, rule: "block",
-            "\(node) gives an answer about block \(height) that cannot be: \(failure.reason).",
-            expected: "an answer that fits", found: failure.reason, node: node)
+            "\(node) returned an invalid response for block \(height): \(failure.reason).",
+            expected: "a valid response", found: failure.reason, node: node)
     }
 
     /// An answer about a block that is right itself.
@@ -17,8 +17,8 @@ extension Discrepancy {
         let place = difference.transaction.map { " of transaction \($0)" } ?? ""
         self.init(
             .answer, at: block.header.number, block.hash, rule: "answer",
-            "\(node) tells something else than block \(block.header.number) led to: \(difference.subject)\(place) is "
-                + "\(difference.expected), not \(difference.found).",
+            "\(node) returned a wrong answer about block \(block.header.number): \(difference.subject)\(place) should "
+                + "be \(difference.expected), not \(difference.found).",
             expected: difference.expected, found: difference.found, node: node)
         add(difference)
     }
@@ -27,13 +27,13 @@ extension Discrepancy {
     init(_ flaw: BlockFlaw, of block: PreparedBlock, toldBy node: String) {
         self.init(
             .answer, at: block.height, block.block.hash, rule: flaw.rule,
-            "\(node) tells a block \(block.height) that its network does not have: \(flaw.reason).",
+            "\(node) returned a block \(block.height) that its network did not seal: \(flaw.reason).",
             expected: flaw.expected, found: flaw.found, node: node)
     }
 
     /// A block that its network has.
     init(_ flaw: BlockFlaw, of block: PreparedBlock, sealedBy sealers: [Address], toldBy node: String) {
-        let consent = sealers.isEmpty ? "" : ", though \(sealers.count) validators sealed it"
+        let consent = sealers.isEmpty ? "" : ", though \(sealers.count.counted("validator")) sealed it"
         self.init(
             flaw.kind, at: block.height, block.block.hash, rule: flaw.rule,
             "Block \(block.height) is wrong\(consent): \(flaw.reason).", expected: flaw.expected, found: flaw.found,
@@ -45,8 +45,8 @@ extension Discrepancy {
         self.init(
             .history, at: height, toldNow, rule: "history",
             height == 0
-                ? "\(node) is a node of another network: its block 0 is \(toldNow), not \(checked)."
-                : "\(node) tells another history from block \(height) on than was checked before.",
+                ? "\(node) belongs to another network: its block 0 is \(toldNow), not \(checked)."
+                : "\(node) returned a history that differs from the verified one, starting at block \(height).",
             expected: "\(checked)", found: "\(toldNow)", node: node)
     }
 

@@ -34,18 +34,20 @@ struct EthereumAudit: ChainAudit {
                 if !list.isAtEnd { firstState = try list.uint64() }
                 try list.finish()
             } catch {
-                throw .corrupted(path: store.path, what: "the audit's notes", expected: "its own", found: "\(error)")
+                throw .corrupted(
+                    path: store.path, what: "the audit's progress record", expected: "a valid record", found: "\(error)"
+                )
             }
             return
         }
         parent = (genesis.header, genesis.hash)
         if store.ledger.stateRoot == genesis.header.stateRoot { firstState = 0 }
-        if let settings = network.seals, let format = network.seals?.format[0] {
+        if let settings = network.seals {
             do throws(RLPError) {
-                watch = SealWatch(settings, genesis: try ForeignHeader(genesis.header, in: format))
+                watch = SealWatch(settings, genesis: try settings.read(genesis.header))
             } catch {
                 throw .corrupted(
-                    path: store.path, what: "the genesis", expected: "validators of \(format)", found: "\(error)")
+                    path: store.path, what: "the genesis", expected: "a list of validators", found: "\(error)")
             }
         }
     }
@@ -65,48 +67,59 @@ struct EthereumAudit: ChainAudit {
         let block = prepared.block
         guard block.header.parentHash == parent.hash else { throw .flawed(.detached) }
         var watch = watch
-        let report = try follow(prepared, &watch, conceding: concedes)
+        let report = try follow(prepared, &watch, under: network.rules, conceding: concedes)
         var result: EthereumBlockResult?
         if !isStopped {
-            try check(block)
+            try check(block, conceding: concedes)
             if firstState == nil { try pass(prepared) } else { result = try execute(prepared) }
         }
-        let permissioned = network.rules.permissioned?[prepared.height]
+        let permissioned = network.rules.permissioned?[block.header]
         tally.count(
             transactions: block.transactions.count,
             private: permissioned.map { block.transactions.count(where: $0.hides) } ?? 0, report)
         self.watch = watch
         parent = (block.header, block.hash)
-        return result.map { BlockConsequences($0) }
+        return result.map { BlockConsequences($0, of: block, under: permissioned) }
     }
 
     func quorum(of prepared: PreparedBlock) -> [Address]? {
-        prepared.sealed.flatMap { watch?.quorum(of: $0) }
+        guard let sealed = prepared.sealed, let watch else { return nil }
+        // If the contract cannot be asked, the validators of the previous block are the best that is known.
+        let named = watch.settings.contract[sealed.header].flatMap {
+            hasState ? try? validators(by: $0, under: network.rules) : nil
+        }
+        return watch.quorum(of: sealed, named: named)
     }
 
+    /// Whether the state before the next block is known.
+    private var hasState: Bool { !isStopped && firstState != nil }
+
     private func follow(
-        _ prepared: PreparedBlock, _ watch: inout SealWatch?, conceding concedes: Bool
+        _ prepared: PreparedBlock, _ watch: inout SealWatch?, under rules: EthereumRules, conceding concedes: Bool
     ) throws(AuditFailure) -> SealReport? {
         guard let sealed = prepared.sealed, watch != nil else { return nil }
         var named: [Address]?
-        if let contract = network.seals?.contract[prepared.height] {
+        if let contract = watch?.settings.contract[sealed.header] {
             // Whom it names is not known where the state is not.
-            guard !isStopped, firstState != nil else { return nil }
-            named = try validators(by: contract)
+            guard hasState else {
+                watch?.concede(sealed)
+                return nil
+            }
+            named = try validators(by: contract, under: rules)
         }
         do throws(SealFault) {
             return try watch?.follow(sealed, named: named)
         } catch {
-            guard concedes else { throw .flawed(BlockFlaw(error)) }
+            guard concedes else { throw .flawed(BlockFlaw(error, under: network.seals)) }
             watch?.concede(sealed)
             return nil
         }
     }
 
-    private func validators(by contract: Address) throws(AuditFailure) -> [Address] {
+    private func validators(by contract: Address, under rules: EthereumRules) throws(AuditFailure) -> [Address] {
         do throws(EthereumFailure<StorageError>) {
             return try EthereumChain.validators(
-                namedBy: contract, after: parent.header, reading: store.ledger, under: network.rules, machine: machine)
+                namedBy: contract, after: parent.header, reading: store.ledger, under: rules, machine: machine)
         } catch {
             switch error {
             case .invalid(let fault): throw .flawed(BlockFlaw(.rules, fault))
@@ -115,13 +128,46 @@ struct EthereumAudit: ChainAudit {
         }
     }
 
-    private func check(_ block: EthereumBlock) throws(AuditFailure) {
+    private func check(_ block: EthereumBlock, conceding concedes: Bool) throws(AuditFailure) {
         do throws(EthereumFault) {
             try checkSealed(block, after: parent.header, hash: parent.hash, under: network.rules)
         } catch {
-            throw .flawed(BlockFlaw(.rules, error))
+            var flaw = BlockFlaw(.rules, error)
+            flaw.isEnforced = network.rules.permissioned?[block.header].unenforced.contains(error.rule) != true
+            guard concedes, !flaw.isEnforced else { throw .flawed(flaw) }
         }
     }
+
+    // MARK: Doubt
+
+    var doubtAboutEncoding: String? { network.caveats.first { $0.covers(undecodableAt: next) }?.reason }
+
+    func doubt(about prepared: PreparedBlock, _ flaw: BlockFlaw) throws(StorageError) -> String? {
+        for variant in network.variants(for: prepared.block) where flaw.kind == .result || !variant.isContradicted {
+            if try accepts(prepared, under: variant) { return variant.cause }
+        }
+        return network.caveat(about: prepared.block, breaking: flaw.rule)
+    }
+
+    /// Whether the next block passes every check under `variant`.
+    private func accepts(_ prepared: PreparedBlock, under variant: RuleVariant) throws(StorageError) -> Bool {
+        var watch = watch
+        if let seals = variant.seals { watch?.settings = seals }
+        do throws(AuditFailure) {
+            _ = try follow(prepared, &watch, under: variant.rules, conceding: false)
+        } catch {
+            if case .unreadable(let failure) = error { throw failure }
+            return false
+        }
+        let block = prepared.block
+        guard (try? checkSealed(block, after: parent.header, hash: parent.hash, under: variant.rules)) != nil else {
+            return false
+        }
+        guard hasState else { return true }
+        return try variant.reproduces(block, by: prepared.sealed?.proposer, reading: store.ledger)
+    }
+
+    // MARK: Execution
 
     /// Takes a block as it is, since the state before it is not there. The one that was given may be that after it.
     private mutating func pass(_ prepared: PreparedBlock) throws(AuditFailure) {
@@ -160,7 +206,10 @@ struct EthereumAudit: ChainAudit {
         do throws(EthereumFault) {
             try result.check(prepared.block.header)
         } catch {
-            throw .flawed(BlockFlaw(.result, error, result))
+            var flaw = BlockFlaw(.result, error)
+            let block = prepared.block
+            flaw.consequences = BlockConsequences(result, of: block, under: network.rules.permissioned?[block.header])
+            throw .flawed(flaw)
         }
         do throws(StorageError) {
             try keep(prepared, result.receipts, by: result.senders, result.changes, result.settlement)
@@ -182,13 +231,19 @@ struct EthereumAudit: ChainAudit {
             // A transaction that cannot run has read what shows that.
             if case .unreadable(let failure) = error { throw failure }
         }
+        // `verify-fault` tries the same variants, and needs the state that they read.
+        for variant in network.variants(for: prepared.block) {
+            _ = try variant.reproduces(prepared.block, by: prepared.sealed?.proposer, reading: recorder)
+        }
         var ancestors = [parent.header]
         let oldest = recorder.witness.oldestBlock ?? parent.header.number
         while let first = ancestors.first, first.number > oldest {
             guard let header = try? store.block(at: first.number - 1)?.block().header else { return nil }
             ancestors.insert(header, at: 0)
         }
-        return BlockBundle(prepared.block, after: ancestors, recorder.witness.state + recorder.witness.codes).rlp
+        return BlockBundle(
+            prepared.block, of: network, after: ancestors, recorder.witness.state + recorder.witness.codes
+        ).rlp
     }
 
     var note: Bytes {

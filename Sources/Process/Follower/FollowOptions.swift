@@ -65,4 +65,6 @@ public struct FollowEnd: Sendable {
     /// Nodes of which not one block could be compared, with the reason.
     public let silent: [String]
     public let findings: [Discrepancy]
+    /// Set if it ended at a block that could not be verified.
+    public let doubt: Doubt?
 }

@@ -1,7 +1,6 @@
-public import Chain
-public import EthereumChain
+import Chain
+import EthereumChain
 public import Primitives
-public import Seals
 import Storage
 public import Validation
 
@@ -58,20 +57,5 @@ public enum FollowedNetwork: Sendable {
                 }
             }
         }
-    }
-}
-
-/// An Ethereum network: its genesis, its forks, and how its validators seal.
-public struct EthereumNetwork: Sendable {
-    public let genesis: EthereumBlock
-    /// After the genesis, or after a later block, from which on blocks are executed.
-    public let accounts: [GenesisAccount]
-    public let rules: EthereumRules
-    /// Nil where nobody seals: then what the blocks lead to is checked, and who made them is taken on trust.
-    public let seals: SealSettings?
-
-    public init(genesis: EthereumBlock, accounts: [GenesisAccount], rules: EthereumRules, seals: SealSettings?) {
-        (self.genesis, self.accounts) = (genesis, accounts)
-        (self.rules, self.seals) = (rules, seals)
     }
 }

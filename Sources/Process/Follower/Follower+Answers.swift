@@ -1,4 +1,5 @@
 import EthereumChain
+import Primitives
 
 /// A block and what it led to, until nodes are asked about it.
 struct ExecutedBlock {
@@ -79,7 +80,7 @@ extension Follower {
         while true {
             do throws(RemoteFailure) {
                 if !isOrigin, try await source.hash(at: block.block.header.number) != block.block.hash {
-                    return .success(.untold("it has another block"))
+                    return .success(.untold("it has a different block"))
                 }
                 return .success(try await comparison.outcome())
             } catch {
@@ -99,7 +100,7 @@ extension Follower {
     /// What was not compared, in sentences.
     var untoldAnswers: [String] {
         untold.sorted { $0.key < $1.key }.map { name, untold in
-            "what \(name) says of \(untold.count) \(untold.count == 1 ? "block" : "blocks"): \(untold.reason)"
+            "the answers of \(name) about \(untold.count.counted("block")): \(untold.reason)"
         }
     }
 }

@@ -16,8 +16,11 @@ extension Follower {
         guard try await isTheNetworks(block, isSealed: sealers != nil, source) else {
             return report(Discrepancy(flaw, of: block, toldBy: source.node.name))
         }
+        if let cause = try doubt(about: block, flaw) {
+            return doubt = Doubt(at: block.height, flaw.reason, cause: cause)
+        }
         // The seals are no part of what was sealed: each node may have others.
-        let guilty = flaw.isOfTheSeals ? [] : sealers ?? []
+        let guilty = flaw.isOfTheSeals || !flaw.isEnforced ? [] : sealers ?? []
         var finding = Discrepancy(flaw, of: block, sealedBy: guilty, toldBy: source.node.name)
         if let result = flaw.consequences {
             let comparison = AnswerComparison(node: source.node, block: block.block, result: result)
@@ -26,7 +29,7 @@ extension Follower {
         }
         if !guilty.isEmpty { finding.bundle = try bundle(block, against: flaw) }
         report(finding)
-        if flaw.kind != .seals { try stop() }
+        if flaw.kind != .seals, flaw.isEnforced { try stop() }
         do throws(AuditFailure) {
             _ = try audit.follow(block, conceding: true)
         } catch {
@@ -36,6 +39,14 @@ extension Follower {
             // Its seals were not all that is wrong with it.
             case .flawed(let flaw): try await judge(block, flaw, source)
             }
+        }
+    }
+
+    private func doubt(about block: PreparedBlock, _ flaw: BlockFlaw) throws(Setback) -> String? {
+        do throws(StorageError) {
+            return try audit.doubt(about: block, flaw)
+        } catch {
+            throw .disk(error)
         }
     }
 
@@ -98,7 +109,12 @@ extension Follower {
         }
         guard let (_, found) = try await difference(from: source, at: last) else { return false }
         if let (ours, theirs) = try await difference(from: source, at: 0) {
-            report(Discrepancy(historyAt: 0, checked: ours, toldNow: theirs, by: source.node.name))
+            // Until a block has been verified, nothing shows that the genesis is the right one.
+            if audit.next == 1 {
+                doubt = Doubt(otherGenesis: theirs, at: source.node.name, expected: ours)
+            } else {
+                report(Discrepancy(historyAt: 0, checked: ours, toldNow: theirs, by: source.node.name))
+            }
             return true
         }
         // Below `low` both agree, at `high` they do not.

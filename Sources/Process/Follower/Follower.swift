@@ -22,6 +22,8 @@ public actor Follower {
     private var unreliable: Set<Int> = []
     private var findings: [Discrepancy] = []
     private var known: Set<Discrepancy> = []
+    /// Set when a block cannot be verified, which ends the audit.
+    var doubt: Doubt?
     private var troubles: Set<String> = []
     /// By node, what kept us waiting for it last.
     private var reasons: [String: String] = [:]
@@ -60,22 +62,6 @@ public actor Follower {
     /// Reads the chain as far as it is written, from another thread.
     public func reader() throws(StorageError) -> StoreReader { try store.reader() }
 
-    /// The nodes whose first block is not that of the genesis that was given; those that do not answer are left out.
-    public func strangers() async throws(StorageError) -> [String] {
-        guard let first = try store.hash(at: 0) else { return [] }
-        var names: [String] = []
-        for source in sources {
-            do throws(RemoteFailure) {
-                let found = try await source.hash(at: 0)
-                guard found != first else { continue }
-                names.append("\(source.node.name) has the block 0 \(found), and the genesis makes \(first)")
-            } catch {
-                say(error, of: source)
-            }
-        }
-        return names
-    }
-
     var source: BlockSource { sources[current] }
 
     // MARK: The loop
@@ -83,7 +69,8 @@ public actor Follower {
     /// Where so much does not agree, more of it tells nothing new: following ends.
     public static let findingsMax = 10_000
 
-    /// Follows the chain until `options.last` is reached, the task is cancelled, or `findingsMax` is reached.
+    /// Follows the chain until `options.last` is reached, the task is cancelled, a block cannot be verified, or
+    /// `findingsMax` is reached.
     ///
     /// - Throws: Where our own disk fails.
     public func run() async throws(StorageError) -> FollowEnd {
@@ -94,7 +81,7 @@ public actor Follower {
         if isComplete {
             do throws(Setback) { try await compareHistories() } catch { try await settle(error) }
         }
-        while !Task.isCancelled, !isComplete, findings.count < Self.findingsMax {
+        while !Task.isCancelled, !isComplete, doubt == nil, findings.count < Self.findingsMax {
             if !isFirst { try? await Task.sleep(for: options.pause) }
             isFirst = false
             let before = audit.next
@@ -127,13 +114,13 @@ public actor Follower {
         return FollowEnd(
             height: audit.next - 1, isComplete: isComplete, executed: store.height, firstState: audit.firstState,
             accounts: try store.accountCount(), tally: audit.tally,
-            untold: untoldAnswers, silent: silentNodes, findings: findings)
+            untold: untoldAnswers, silent: silentNodes, findings: findings, doubt: doubt)
     }
 
     private var silentNodes: [String] {
         sources.indices.filter { !compared.contains($0) }.map { index in
             let name = sources[index].node.name
-            return "\(name): \(reasons[name] ?? "it told no block that could be compared")"
+            return "\(name): \(reasons[name] ?? "it returned no block that could be compared")"
         }
     }
 
@@ -178,19 +165,20 @@ public actor Follower {
 
     /// Fetches and checks all blocks up to `target`.
     private func advance(to target: Height, head: Height) async throws(Setback) {
-        var waiting: [Task<[PreparedBlock], any Error>] = []
-        defer { for task in waiting { task.cancel() } }
+        var waiting: [(end: Height, task: Task<[PreparedBlock], any Error>)] = []
+        defer { for batch in waiting { batch.task.cancel() } }
         var start = audit.next
         while start <= target || !waiting.isEmpty {
             while start <= target, waiting.count < options.batchesMax {
                 let end = min(start + Height(source.batch), target + 1)
                 let (source, heights) = (source, start..<end)
-                waiting.append(Task { try await source.blocks(heights) })
+                waiting.append((end, Task { try await source.blocks(heights) }))
                 start = end
             }
+            let (end, task) = waiting.removeFirst()
             let blocks: [PreparedBlock]
             do {
-                blocks = try await waiting.removeFirst().value
+                blocks = try await task.value
             } catch {
                 throw .node(source, error as? RemoteFailure ?? RemoteFailure(.silent, "\(error)"))
             }
@@ -201,6 +189,10 @@ public actor Follower {
                 firstState: audit.firstState)
             tell(.reached(progress))
             if Task.isCancelled || findings.count >= Self.findingsMax { return }
+            guard audit.next < end else { continue }
+            // The batch ended before a block that cannot be decoded: that one is asked for next.
+            for batch in waiting { batch.task.cancel() }
+            (waiting, start) = ([], audit.next)
         }
     }
 
@@ -225,8 +217,15 @@ public actor Follower {
         switch setback {
         case .disk(let failure): throw failure
         case .node(let source, let failure):
-            guard failure.kind == .malformed else { return await wait(for: source, failure) }
-            report(Discrepancy(failure, by: source.node.name, at: audit.next))
+            if failure.kind == .unexpected {
+                doubt = Doubt(at: audit.next, "its seals cannot be read", cause: failure.reason)
+            } else if failure.kind != .malformed {
+                await wait(for: source, failure)
+            } else if let cause = audit.doubtAboutEncoding {
+                doubt = Doubt(at: audit.next, failure.reason, cause: cause)
+            } else {
+                report(Discrepancy(failure, by: source.node.name, at: audit.next))
+            }
         case .block(let source, let block, let flaw):
             do throws(Setback) {
                 try await judge(block, flaw, source)

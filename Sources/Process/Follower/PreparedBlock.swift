@@ -21,31 +21,35 @@ struct PreparedBlock: Sendable {
     /// - Throws: What the node gave that no block is.
     init(_ block: EthereumBlock, in network: EthereumNetwork, named: Hash32?) throws(RemoteFailure) {
         let height = block.header.number
-        var hash = block.header.hash
+        func failure(_ reason: String) -> RemoteFailure {
+            network.formatMismatch(of: block.header, named: named).map { RemoteFailure(.unexpected, $0) }
+                ?? RemoteFailure(.malformed, reason)
+        }
+        let hash: Hash32
         if let seals = network.seals {
             do throws(RLPError) {
                 let sealed = try seals.read(block.header)
                 hash = sealed.hash
                 self.sealed = SignedHeader(sealed)
             } catch {
-                throw RemoteFailure(
-                    .malformed, "the extra data of block \(height) is not of \(seals.format[height]): \(error)")
+                throw failure(
+                    "the extra data of block \(height) is not valid for \(seals.format[height].name): \(error)")
             }
         } else {
-            sealed = nil
+            (hash, sealed) = (block.header.hash, nil)
         }
         if let named, named != hash {
-            throw RemoteFailure(.malformed, "block \(height) is said to have the hash \(named), but has \(hash)")
+            throw failure("the reported hash of block \(height) is \(named), but its header hashes to \(hash)")
         }
         do throws(EthereumFault) {
             try checkContent(of: block)
         } catch {
             throw RemoteFailure(
-                .malformed, "the content of block \(height) is not what its header commits to: \(error)")
+                .malformed, "the body of block \(height) does not match its header: \(error)")
         }
         self.block = block.hash == hash ? block : block.named(hash)
         certified = nil
-        let permissioned = network.rules.permissioned?[height] ?? PermissionedRules()
+        let permissioned = network.rules.permissioned?[block.header] ?? PermissionedRules()
         senders = block.transactions.map { try? permissioned.sender(of: $0) }
     }
 
@@ -56,7 +60,7 @@ struct PreparedBlock: Sendable {
         let own = certified.block
         guard own.header.extraData == own.extension.hash.bytes, own.header.transactionsRoot == own.transactionsRoot
         else {
-            throw RemoteFailure(.malformed, "the content of block \(own.number) is not what its header commits to")
+            throw RemoteFailure(.malformed, "the body of block \(own.number) does not match its header")
         }
         (block, self.certified, sealed) = (EthereumBlock(own), certified, nil)
         senders = own.transactions.map { try? $0.recoverSender() }

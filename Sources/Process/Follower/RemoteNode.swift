@@ -22,6 +22,8 @@ public struct RemoteFailure: Error, Hashable, Sendable, CustomStringConvertible 
         case absent
         /// The answer is none.
         case malformed
+        /// The block is of a kind that the genesis does not lead us to expect; the reason is the likely cause.
+        case unexpected
     }
 
     public let kind: Kind
@@ -34,6 +36,9 @@ public struct RemoteFailure: Error, Hashable, Sendable, CustomStringConvertible 
     }
 
     public var description: String { reason }
+
+    /// Whether the node did answer, so that asking again in another way will not help.
+    var isUndecodable: Bool { kind == .malformed || kind == .unexpected }
 }
 
 /// A call of JSON-RPC.
@@ -73,7 +78,6 @@ extension RemoteNode {
         let answer = try Self.parse(try await post(Bytes("[\(request)]".utf8)))
         guard let answers = answer.array else {
             // The batch as a whole is refused: it is too long, or none is allowed.
-            _ = try? Self.result(answer).get()
             throw RemoteFailure(.tooMuch, Self.refusal(answer)?.reason ?? "expected an array, found \(answer.kind)")
         }
         var results = [Result<JSONValue, RemoteFailure>?](repeating: nil, count: calls.count)
@@ -81,7 +85,11 @@ extension RemoteNode {
             guard let id = answer["id"]?.int64, results.indices.contains(Int(id)) else { continue }
             results[Int(id)] = Self.result(answer)
         }
-        return results.map { $0 ?? .failure(RemoteFailure(.tooMuch, "the answer lacks some of \(calls.count) calls")) }
+        return results.map {
+            $0
+                ?? .failure(
+                    RemoteFailure(.tooMuch, "the response omits part of a batch of \(calls.count.counted("call"))"))
+        }
     }
 
     private static func parse(_ answer: Bytes) throws(RemoteFailure) -> JSONValue {
@@ -91,14 +99,14 @@ extension RemoteNode {
             return try JSONParser.parse(answer, limits: limits)
         } catch {
             // It may have been cut off on the way.
-            throw RemoteFailure(.silent, "no JSON: \(error)")
+            throw RemoteFailure(.silent, "the response is not JSON: \(error)")
         }
     }
 
     private static func result(_ answer: JSONValue) -> Result<JSONValue, RemoteFailure> {
         if let refusal = refusal(answer) { return .failure(refusal) }
         guard let result = answer["result"] else {
-            return .failure(RemoteFailure(.malformed, "neither a result nor an error"))
+            return .failure(RemoteFailure(.malformed, "the response has neither a result nor an error"))
         }
         return .success(result)
     }

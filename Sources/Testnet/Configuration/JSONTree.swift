@@ -156,6 +156,16 @@ extension JSONTree {
         self = try SettingsText.parse(try SettingsFile.read(path), file: path)
     }
 
+    /// Reads the documents in a file of another program, such as a genesis or a state dump, with the parser of settings.
+    public static func documents(in bytes: Bytes, file: String) throws(ConfigurationError) -> [JSONTree] {
+        try SettingsText.parseSequence(bytes, file: file)
+    }
+
+    /// The line and column of the key at `keyPath` in the first of those documents.
+    public static func place(of keyPath: String, in bytes: Bytes) -> (line: Int, column: Int)? {
+        SettingsText.place(of: keyPath, in: bytes)
+    }
+
     /// Reads the file of settings at `path` and makes a value of it. An error about a key says where that stands.
     static func reading<Value>(
         _ path: String, _ make: (JSONTree) throws(ConfigurationError) -> Value

@@ -9,6 +9,8 @@ struct SettingsText {
     private let file: String
     private var position = 0
     private var search: Search?
+    /// Whether the later of two equal keys counts, instead of being an error.
+    private var allowsDuplicates = false
 
     /// - Throws: `.misplaced` at the first place that cannot be read.
     static func parse(_ bytes: Bytes, file: String) throws(ConfigurationError) -> JSONTree {
@@ -19,10 +21,23 @@ struct SettingsText {
         return value
     }
 
+    /// Reads one value after another, as other programs write them: of two equal keys the later one counts.
+    static func parseSequence(_ bytes: Bytes, file: String) throws(ConfigurationError) -> [JSONTree] {
+        var text = SettingsText(text: TextEncoding.utf8(bytes), file: file)
+        text.allowsDuplicates = true
+        var values: [JSONTree] = []
+        repeat {
+            values.append(try text.value(depth: 0))
+            try text.skipSpace()
+        } while text.next == UInt8(ascii: "{")
+        guard text.next == nil else { throw text.unexpected("the end of the file") }
+        return values
+    }
+
     /// Where the key or item at `keyPath` stands, as errors name places, in text that `parse` has read.
     static func place(of keyPath: String, in bytes: Bytes) -> (line: Int, column: Int)? {
         var text = SettingsText(text: TextEncoding.utf8(bytes), file: "")
-        text.search = Search(wanted: "." + keyPath)
+        (text.search, text.allowsDuplicates) = (Search(wanted: "." + keyPath), true)
         _ = try? text.value(depth: 0)
         return text.search?.found.map { text.place(at: $0) }
     }
@@ -76,7 +91,7 @@ struct SettingsText {
             guard next == UInt8(ascii: "\"") else { throw unexpected("a key in double quotes, or }") }
             let start = position
             let key = try string()
-            guard members[key] == nil else {
+            guard allowsDuplicates || members[key] == nil else {
                 position = start
                 throw failure("duplicate key \"\(key)\"")
             }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Calls
 import Client
+import ClientProfiles
 import Configuration
 import Crypto
 import EthereumChain
@@ -45,6 +46,8 @@ struct ImportCommand: AsyncParsableCommand {
             "An additional address for WebSocket. The --rpc address also accepts WebSocket.", valueName: "host:port"))
     var ws: String?
 
+    @OptionGroup var client: ClientOption
+
     func validate() throws {
         guard trustSeals else {
             throw ValidationError("the seals of an Ethereum chain cannot be verified; pass --trust-seals to trust them")
@@ -84,8 +87,8 @@ struct ImportCommand: AsyncParsableCommand {
     private func replay(_ log: Logger) throws(ImportProblem) -> ImportedChain {
         let clock = ContinuousClock()
         let start = clock.now
-        let genesisBlock = try EthereumGenesis(file: genesis)
-        let accounts = try state.map { file throws(ImportProblem) in try DocumentFields(file: file).accounts() }
+        let genesisBlock = try EthereumGenesis(file: genesis, as: client.profile)
+        let accounts = try state.map { file throws(ImportProblem) in try StateDump.accounts(in: file) }
         let files = try chain.map { file throws(ImportProblem) in try ChainFile(file) }
         let imported = try ImportedChain(genesisBlock, files, state: accounts)
         let time = (clock.now - start).formattedTime

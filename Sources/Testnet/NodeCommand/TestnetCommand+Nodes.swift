@@ -9,13 +9,20 @@ struct StatusCommand: AsyncParsableCommand {
 
     @Flag(help: "Print a JSON array with one object per node. The field \"chain\" describes the state of the chain.")
     var json = false
+    @Flag(
+        help: ArgumentHelp(
+            "Exit with 1 if the chain has a problem or `follow` has a finding, and with 2 if `follow` could not verify a "
+                + "block."))
+    var check = false
     @OptionGroup var options: FolderOptions
 
     func run() async throws {
         let followed = FollowedFolder(options.folder.path)
         if followed.isThere {
             let status = try await followed.status()
-            return json ? sayJSON(status.json) : status.lines.forEach { say($0) }
+            json ? sayJSON(status.json) : status.lines.forEach { say($0) }
+            if check, status.exitCode != 0 { throw ExitCode(status.exitCode) }
+            return
         }
         let network = try options.network()
         let reader = StatusReader(network)
@@ -31,6 +38,7 @@ struct StatusCommand: AsyncParsableCommand {
             for line in economy.isEmpty ? [] : [""] + economy { say(line) }
             for line in await FamilySurvey.lines(of: network) { say(line) }
         }
+        if check, condition.cause != nil { throw ExitCode(1) }
     }
 }
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Chain
+import Client
 import Configuration
 import Crypto
 import FaultProofs
@@ -12,21 +13,25 @@ import Testnet
 /// `node verify-fault FILE [--genesis FILE | --genesis-hash 0x…]`: checks a fault proof with nothing but the genesis.
 struct VerifyFaultCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "verify-fault", abstract: "Checks a fault proof on any machine, without a network.",
+        commandName: "verify-fault", abstract: "Verifies a fault proof offline, on any machine.",
         discussion: """
-            The file holds just a proof, and then --genesis is needed, or a bundle that contains the genesis as well. \
-            Whoever made a bundle also chose that genesis, so name yours by --genesis or --genesis-hash.
-            Exits with 0 if the proof holds, 1 if it shows nothing, 2 if a file cannot be read or no genesis is there.
+            The file contains either a bare proof, which needs --genesis, or a bundle that includes the genesis. The \
+            author of a bundle also chose that genesis, so give your own with --genesis or --genesis-hash. A bundle that \
+            `follow` saved about another client's network is verified under the client profile that it names.
+            Exits with 0 if the proof is valid, 1 if it is not, and 2 if a file cannot be read, no genesis is given, or \
+            the block could not be verified.
             """)
 
-    @Argument(help: "What `\(Invocation.testnet("faults save"))` writes: raw bytes, or 0x and hex.")
+    @Argument(help: "The file that `\(Invocation.testnet("faults save"))` writes: raw bytes, or hex with 0x.")
     var file: String
 
     @Option(help: "The genesis file of the chain that the proof is about.")
     var genesis: String?
 
-    @Option(help: "The hash of block 0 of that chain, where the file brings its genesis along.")
+    @Option(help: "The hash of block 0 of that chain, if the file includes its genesis.")
     var genesisHash: String?
+
+    @OptionGroup var client: ClientOption
 
     func validate() throws {
         guard genesis == nil || genesisHash == nil else {
@@ -35,18 +40,10 @@ struct VerifyFaultCommand: ParsableCommand {
     }
 
     func run() throws {
-        let input: Bytes
-        let known: Genesis?
-        let expectedHash: Hash32?
-        do {
-            input = try Self.content(of: file)
-            if BlockBundle.isBundle(input) { return try verifyBlock(input) }
-            known = try genesis.map { try GenesisFile(file: $0).genesis }
-            expectedHash = try genesisHash.map { try Hash32(hex: $0) }
-        } catch {
-            say("unreadable: \(error)")
-            throw ExitCode(2)
-        }
+        let input = try Self.reading { try Self.content(of: file) }
+        if BlockBundle.isBundle(input) { return try verifyBlock(input) }
+        let known = try Self.reading { try genesis.map { try GenesisFile(file: $0).genesis } }
+        let expectedHash = try Self.reading { try genesisHash.map { try Hash32(hex: $0) } }
         let clock = ContinuousClock()
         let start = clock.now
         do {
@@ -61,25 +58,35 @@ struct VerifyFaultCommand: ParsableCommand {
         }
     }
 
+    /// Ends the command with exit code 2 if an input cannot be read.
+    static func reading<Value>(_ read: () throws -> Value) throws(ExitCode) -> Value {
+        do {
+            return try read()
+        } catch {
+            say("unreadable: \(error.readableDescription)")
+            throw ExitCode(2)
+        }
+    }
+
     /// Which chain the proof is checked against, and on whose word.
     private func source(of known: Genesis?, _ bundle: FaultBundle, _ expectedHash: Hash32?) throws -> String {
         if let known, let path = genesis { return "\(known.hash), from \(path)" }
         guard let found = bundle.genesis?.hash else {
-            say("unreadable: the file holds a proof without a genesis; name one by --genesis FILE")
+            say("unreadable: the file contains a proof without a genesis; give one with --genesis FILE")
             throw ExitCode(2)
         }
         if let expectedHash {
             guard found == expectedHash else { throw ProofRejection.wrongGenesis(expected: expectedHash, found: found) }
-            return "\(found), as asked for"
+            return "\(found), as given by --genesis-hash"
         }
-        say("*** THE GENESIS IS THE FILE'S OWN, CHOSEN BY WHOEVER MADE THE FILE: \(found) ***")
-        say("*** Compare it with that of the chain you know, or name yours by --genesis or --genesis-hash. ***")
-        return "\(found), the file's own"
+        say("*** THE GENESIS COMES FROM THE FILE ITSELF, SO THE FILE'S AUTHOR CHOSE IT: \(found) ***")
+        say("*** Compare it with the genesis of your chain, or give that with --genesis or --genesis-hash. ***")
+        return "\(found), from the file itself"
     }
 
     private func report(_ fault: ProvenFault, _ proof: FaultProof, _ input: Bytes, took time: Duration) {
         say("proven: \(fault)")
-        say("kind:     \(fault.kind.name), \(proof.rlp.count) bytes")
+        say("kind:     \(fault.kind.name), \(proof.rlp.count.counted("byte"))")
         say("rule:     \(fault.rule)")
         say("height:   \(fault.height)\(fault.round.map { ", round \($0)" } ?? "")")
         say("block:    \(fault.block)\(fault.isSealed ? " (sealed)" : "")")
@@ -87,7 +94,7 @@ struct VerifyFaultCommand: ParsableCommand {
         say("expected: \(fault.expected)")
         say("found:    \(fault.found)")
         let microseconds = time.microseconds
-        say("checked:  \(input.count) bytes in \(microseconds / 1_000).\(microseconds % 1_000 / 100) ms")
+        say("checked:  \(input.count.counted("byte")) in \(microseconds / 1_000).\(microseconds % 1_000 / 100) ms")
     }
 
     private static func content(of file: String) throws -> Bytes {

@@ -57,7 +57,7 @@ public struct BlockBuilding {
         do throws(EthereumFailure<CallState.Failure>) {
             let body = EthereumBlock(header: header, transactions: [], withdrawals: withdrawals ?? [])
             requests = try journal.finish(
-                body, in: block, after: receipts, depositsTo: rules.depositContract, on: machine)
+                body, in: block, after: receipts, under: rules, on: machine)
         } catch {
             switch error {
             case .invalid(let fault): throw .invalid(expected: fault.expected, found: fault.found)

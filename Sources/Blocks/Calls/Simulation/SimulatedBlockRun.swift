@@ -73,7 +73,7 @@ struct SimulatedBlockRun: ~Copyable {
             do throws(EthereumFailure<CallState.Failure>) {
                 let body = EthereumBlock(header: header, transactions: [], withdrawals: withdrawals)
                 header.requestsHash = try journal.close(
-                    body, in: block, after: receipts, depositsTo: rules.depositContract, on: machine)
+                    body, in: block, after: receipts, under: rules, on: machine)
             } catch {
                 switch error {
                 case .invalid(let fault): throw .invalid(expected: fault.expected, found: fault.found)

@@ -19,8 +19,15 @@ public struct BlockEnvironment: Hashable, Sendable {
     /// The longest code of a contract (EIP-170). Some permissioned networks allow more.
     public var codeBytesMax = 24_576
 
+    /// The initcode limit of a network on which it does not follow the code size limit.
+    public var fixedInitCodeBytesMax: Int?
+    /// The account that receives the tips, if it is not the one that COINBASE returns.
+    public var feeRecipient: Address?
+    /// Set on networks whose client skips a transfer of zero; nil on Ethereum, where it touches the recipient.
+    public var skippedTransfers: SkippedTransfers?
+
     /// The longest initcode (EIP-3860).
-    public var initCodeBytesMax: Int { 2 * codeBytesMax }
+    public var initCodeBytesMax: Int { fixedInitCodeBytesMax ?? 2 * codeBytesMax }
 
     public init(
         fork: Fork = .osaka, chainID: UInt64, number: Height, timestamp: UInt64, beneficiary: Address, gasLimit: Gas,

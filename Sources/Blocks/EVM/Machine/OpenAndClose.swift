@@ -11,7 +11,9 @@ extension CallStack {
     ) -> Step {
         show(callee, target, &tracer)
         let checkpoint = overlay.checkpoint()
-        if callee.movesValue {
+        if let rules = environment.block.skippedTransfers, callee.movesValue, callee.value.isZero {
+            skipTransfer(to: callee, &overlay, in: environment, rules)
+        } else if callee.movesValue {
             if !callee.value.isZero {
                 overlay.debit(callee.payer, callee.value)
                 if environment.logsTransfers {

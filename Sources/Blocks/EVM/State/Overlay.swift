@@ -19,6 +19,8 @@ struct Overlay: ~Copyable {
         var hasStorage: Bool?
         /// The position in `codes` of the code that `current` names, or -1.
         var code: Int32 = -1
+        /// An earlier transaction of this journal has removed it.
+        var wasRemoved = false
         // Of the transaction under way:
         var isListed = false
         /// Costs less from here on (EIP-2929).
@@ -137,6 +139,12 @@ struct Overlay: ~Copyable {
             .account(index: Int32(truncatingIfNeeded: index), entry.current, wasTouched: entry.isTouched))
         replace(index, by: account)
         accounts[index].isTouched = true
+    }
+
+    /// Creates an empty account that survives the end of the transaction unless something touches it.
+    mutating func createUntouched(_ index: Int) {
+        set(index, to: Account())
+        accounts[index].isTouched = false
     }
 
     /// Adds `amount`, making the account if it was not there. Adding nothing still touches it.
@@ -339,6 +347,7 @@ struct Overlay: ~Copyable {
             if isGone {
                 accounts[index].current = nil
                 accounts[index].code = -1
+                accounts[index].wasRemoved = true
             }
             if entry.isAccessed {
                 effects.accounts.append(

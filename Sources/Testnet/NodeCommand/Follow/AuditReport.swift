@@ -6,7 +6,7 @@ import Testnet
 
 /// What an audit found, for people.
 struct AuditReport {
-    let network: FollowedNetwork
+    let subject: AuditSubject
     let end: FollowEnd
     /// The block that it was to reach; nil where it was to go on.
     let last: UInt64?
@@ -18,25 +18,29 @@ struct AuditReport {
 
     /// Whether everything that was asked for was checked.
     var isWhole: Bool {
-        last == nil || (end.isComplete && end.firstState != nil && end.silent.isEmpty && !isMissingAnswers)
+        guard end.doubt == nil else { return false }
+        return last == nil || (end.isComplete && end.firstState != nil && end.silent.isEmpty && !isMissingAnswers)
     }
 
     private var isMissingAnswers: Bool { compares == .all && !end.untold.isEmpty }
 
     var lines: [String] {
         let tally = end.tally
+        let blocks = end.height == 0 ? "no blocks" : "blocks 1 to \(end.height)"
         var lines = [
-            "checked   blocks 1 to \(end.height), \(tally.transactions) transactions, \(end.accounts) accounts",
-            "network   chain \(network.chainID), genesis \(network.genesisHash)",
+            "checked   \(blocks), \(tally.transactions.counted("transaction")), \(end.accounts.counted("account"))",
+            "network   chain \(subject.network.chainID), genesis \(subject.network.genesisHash)",
         ]
+        if let profile = subject.profile { lines.append("client    \(profile)") }
         if let executed { lines.append("executed  \(executed)") }
         if tally.privateTransactions > 0 {
-            lines.append("private   \(tally.privateTransactions) transactions, whose content only some nodes know")
+            lines.append("private   \(tally.privateTransactions.counted("transaction")), visible only to the parties")
         }
         if !tally.validators.isEmpty {
-            lines += ["", "\(tally.lostRounds) rounds brought about no block", ""] + validators
+            lines += ["", "\(tally.lostRounds.counted("round")) ended without a block", ""] + validators
         }
-        lines += Self.list(network.trusted + end.untold, "taken on trust:")
+        lines += Self.list(subject.trusted + end.untold, "taken on trust:")
+        lines += Self.list(subject.caveats, "caveats:")
         if last != nil { lines += Self.list(end.silent, "never compared:") }
         return lines + [""] + conclusion
     }
@@ -48,27 +52,30 @@ struct AuditReport {
     private var conclusion: [String] {
         var lines: [String] = []
         if let last, !end.isComplete { lines.append("not finished: block \(last) was not reached") }
-        guard findings.isEmpty else {
-            lines.append("\(findings.count) \(findings.count == 1 ? "thing does" : "things do") not agree:")
-            lines += findings.map { "  \($0)" }
-            guard earlierCount > 0 else { return lines }
-            return lines + ["\(earlierCount) of them found by earlier runs; another --dir begins anew"]
+        if !findings.isEmpty {
+            lines += ["\(findings.count.counted("finding")):"] + findings.map { "  \($0)" }
+            if earlierCount > 0 {
+                lines.append("\(earlierCount.grouped) from earlier runs; use another --dir to start over")
+            }
         }
+        if let doubt = end.doubt { return lines + [doubt.description] }
+        guard findings.isEmpty else { return lines }
         guard end.height > 0 else { return lines + ["nothing was checked"] }
         return lines + [isWhole && last != nil ? "everything agrees" : "what was checked agrees"]
     }
 
     /// Which blocks were executed, where it is not all of them.
     private var executed: String? {
-        guard let first = end.firstState else { return "none: the state that was given is that of no block so far" }
+        guard let first = end.firstState else { return "none: the state from --state matches no block so far" }
         guard first > 0 || end.executed < end.height else { return nil }
-        return "blocks \(first + 1) to \(end.executed): of the others headers and seals were checked"
+        let range = end.executed > first ? "blocks \(first + 1) to \(end.executed)" : "none"
+        return "\(range); of the other blocks, headers and seals were verified"
     }
 
     private var validators: [String] {
         var table = Table("VALIDATOR", "PROPOSED", "SEALED", "OF", "MISSED TURNS")
         for (validator, work) in end.tally.validators.sorted(by: { $0.key < $1.key }) {
-            table.add("\(validator)", "\(work.proposed)", "\(work.sealed)", "\(work.due)", "\(work.missed)")
+            table.add(cells: ["\(validator)"] + [work.proposed, work.sealed, work.due, work.missed].map(\.grouped))
         }
         return table.lines
     }

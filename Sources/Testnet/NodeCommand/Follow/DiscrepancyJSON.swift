@@ -10,10 +10,16 @@ extension JSONTree {
         return guilty.isEmpty ? sentence : "\(sentence) Sealed by \(guilty.joined(separator: ", "))."
     }
 
+    /// What makes two findings the same one, however each is worded.
+    var findingKey: [JSONTree?] {
+        ["kind", "height", "block", "rule", "transaction", "account", "slot", "node"].map { self[$0] }
+    }
+
     /// A finding as users' programs get it.
     ///
     /// - Parameter bundle: The file that shows it to others.
-    init(_ finding: Discrepancy, shownBy bundle: String?) {
+    init(_ finding: Discrepancy, shownBy bundle: String?, under network: FollowedNetwork) {
+        let profile: String? = if case .ethereum(let network) = network { network.profile } else { nil }
         self = [
             "kind": .string(finding.kind.rawValue), "height": .integer(Int64(clamping: finding.height)),
             "block": .string(finding.block.hex), "rule": .string(finding.rule), "sentence": .string(finding.sentence),
@@ -22,7 +28,7 @@ extension JSONTree {
             "account": finding.account.map { .string($0.hex) } ?? .null,
             "slot": finding.slot.map { .string($0.hash.hex) } ?? .null,
             "guilty": .array(finding.guilty.map { .string($0.hex) }), "node": .string(finding.node),
-            "bundle": bundle.map { .string($0) } ?? .null,
+            "bundle": bundle.map { .string($0) } ?? .null, "client": profile.map { .string($0) } ?? .null,
         ]
     }
 }

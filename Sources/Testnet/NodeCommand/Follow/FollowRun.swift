@@ -1,4 +1,5 @@
 import Calls
+import Client
 import Configuration
 import EthereumChain
 import Follower
@@ -13,11 +14,10 @@ import Testnet
 
 /// A network that is being followed: its chain on disk, what does not agree, and whoever reads both.
 actor FollowRun {
-    private let network: FollowedNetwork
+    private let subject: AuditSubject
     private let folder: String
     private let follower: Follower
     private let board: FollowBoard
-    private let nodes: [RemoteEndpoint]
     private let log: Logger
     private var server: RPCServer?
     private var notice: DiscrepancyNotice?
@@ -25,8 +25,8 @@ actor FollowRun {
     private let sink: AsyncStream<FollowEvent>.Continuation
     /// One JSON object a line.
     private let findings: LineFile
-    /// What was told before, also by an earlier run.
-    private var told: Set<Bytes>
+    /// The keys of the findings that were reported before, also by an earlier run.
+    private var told: Set<[JSONTree?]>
     /// How many of them are of earlier runs.
     private let earlierCount: Int
     /// Those that the user's programs have not been told.
@@ -35,36 +35,36 @@ actor FollowRun {
 
     /// - Parameter state: A file with all accounts after some block, from which on blocks are executed.
     init(
-        _ network: FollowedNetwork, startingFrom state: String?, from nodes: [RemoteEndpoint], in folder: String?,
+        _ subject: AuditSubject, startingFrom state: String?, from nodes: [RemoteEndpoint], in folder: String?,
         _ options: FollowOptions, _ log: Logger
     ) throws {
-        self.nodes = nodes
-        self.folder = folder ?? "follow-\(network.chainID)"
+        self.folder = folder ?? "follow-\(subject.network.chainID)"
         guard !FollowedFolder(self.folder).isTaken else {
             throw TestnetError.operation(
-                "the chain cannot be kept in \(self.folder)", reason: "a network is there: take another --dir")
+                "cannot store the chain in \(self.folder)", reason: "it contains a network; choose another --dir")
         }
         self.log = log
         let path = "\(self.folder)/chain.sqlite"
-        var network = network
+        var subject = subject
         if let state, FileManager.default.fileExists(atPath: path) {
-            log.info("going on with \(path): \(state) was for its beginning")
+            log.info("resuming from \(path); \(state) is only read at the first start")
         } else if let state {
-            network = try network.starting(fromStateIn: state)
+            try subject.start(fromStateIn: state)
         }
-        self.network = network
+        self.subject = subject
         findings = try LineFile(FollowedFolder.findingsName, in: self.folder)
         try FollowedFolder(self.folder).write(url: nil)
         let earlier = try findings.lines()
         earlierCount = earlier.count
-        told = Set(earlier)
+        let name = findings.path
+        told = Set(try earlier.map { try JSONTree(parsing: $0, file: name).findingKey })
         board = FollowBoard(told: earlier)
         let (events, sink) = AsyncStream.makeStream(of: FollowEvent.self)
         (self.events, self.sink) = (events, sink)
         let board = board
         let thread = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
         follower = try Follower(
-            network, from: nodes, keeping: path, options, on: thread.executor
+            subject.network, from: nodes, keeping: path, options, on: thread.executor
         ) { event in
             board.take(event)
             sink.yield(event)
@@ -83,7 +83,7 @@ actor FollowRun {
             port: endpoint.port, clientVersion: "Firetower/\(RunningNode.version)/follow",
             profile: profile)
         (configuration.host, configuration.checksOthers) = (endpoint.host, true)
-        let chain = chain(StoreReaderPool(readers: readers) { [log] in log.error("the chain cannot be read: \($0)") })
+        let chain = chain(StoreReaderPool(readers: readers) { [log] in log.error("cannot read the chain: \($0)") })
         let server = try await RPCServer.start(
             configuration, chain: chain, node: FollowedNode(board: board), events: board.events)
         self.server = server
@@ -93,7 +93,7 @@ actor FollowRun {
     }
 
     private var profile: ChainProfile {
-        switch network {
+        switch subject.network {
         case .ethereum(let network): ChainProfile(network.rules)
         case .council(let chain): ChainProfile(chain)
         }
@@ -101,7 +101,7 @@ actor FollowRun {
 
     private func chain(_ readers: StoreReaderPool) -> any ChainReader {
         let board = board
-        return switch network {
+        return switch subject.network {
         case .ethereum(let network): FollowedChain(network: network, board: board, readers: readers)
         case .council(let chain): StoredChain(chain: chain, readers: readers) { board.written }
         }
@@ -109,11 +109,6 @@ actor FollowRun {
 
     /// Follows the network until its end is reached or the task is cancelled.
     func follow() async throws -> FollowEnd {
-        let strangers = try await follower.strangers()
-        guard strangers.isEmpty else {
-            throw TestnetError.operation(
-                "this is no network of that genesis", reason: strangers.joined(separator: "; "))
-        }
         let (notices, notify) = AsyncStream.makeStream(of: Bytes.self)
         let notifying = Task { for await line in notices { await send(line) } }
         let telling = Task { await tell(notify) }
@@ -125,6 +120,7 @@ actor FollowRun {
         let end = try await follower.run()
         sink.finish()
         await telling.value
+        if let doubt = end.doubt { try FollowedFolder(folder).write(url: nil, doubt: doubt) }
         await waitForNotices()
         return end
     }
@@ -140,7 +136,7 @@ actor FollowRun {
         }
         guard untold > 0 else { return }
         log.error(
-            "the webhook or the command was not waited for any longer: it was not told of \(untold) things, which \(findings.path) has"
+            "timed out before the webhook or command received \(untold.counted("finding")); see \(findings.path)"
         )
     }
 
@@ -151,13 +147,10 @@ actor FollowRun {
 
     func stop() async { await server?.stop() }
 
-    /// Waits for no answer any more.
-    func abandon() { for node in nodes { node.close() } }
-
     func report(_ end: FollowEnd, _ options: FollowOptions) -> AuditReport {
         let sentences = board.told.compactMap { try? JSONTree(parsing: $0, file: findings.path).findingText }
         return AuditReport(
-            network: network, end: end, last: options.last, compares: options.compares, findings: sentences,
+            subject: subject, end: end, last: options.last, compares: options.compares, findings: sentences,
             earlierCount: earlierCount)
     }
 
@@ -182,21 +175,22 @@ actor FollowRun {
     private func tell(_ progress: FollowProgress) {
         guard progress.height < progress.head, ContinuousClock.now - lastLine > Self.linePause else { return }
         lastLine = .now
-        log.info("checked block \(progress.height) of \(progress.head)")
+        log.info("verified block \(progress.height) of \(progress.head)")
     }
 
     /// - Returns: What it is as JSON; nil where it was told before.
     private func tell(_ finding: Discrepancy) -> Bytes? {
         log.error("\(finding.sentence)")
         let file = finding.bundle.map { _ in "\(folder)/block-\(finding.height).bundle" }
-        let line = JSONTree(finding, shownBy: file).json()
-        guard told.insert(line).inserted else { return nil }
+        let tree = JSONTree(finding, shownBy: file, under: subject.network)
+        guard told.insert(tree.findingKey).inserted else { return nil }
+        let line = tree.json()
         board.tell(line)
         do {
             if let file, let bundle = finding.bundle { try SettingsFile.write(bundle, to: file) }
             try findings.append(line)
         } catch {
-            log.error("what does not agree cannot be written: \(error)")
+            log.error("cannot save the finding: \(error.readableDescription)")
         }
         return line
     }

@@ -59,7 +59,7 @@ struct FollowedChain: FiledChain {
         do throws(EthereumFault) {
             return try recorded.get()
         } catch {
-            throw .unreadable("block \(height) does not execute: \(error)")
+            throw .unreadable("block \(height) cannot be executed: \(error)")
         }
     }
 }

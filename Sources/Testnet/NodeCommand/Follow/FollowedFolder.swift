@@ -1,5 +1,6 @@
 import Client
 import Configuration
+import Follower
 import FoundationEssentials
 import Primitives
 import Testnet
@@ -22,9 +23,13 @@ struct FollowedFolder {
             && ["network.json", "config.json"].contains { FileManager.default.fileExists(atPath: "\(path)/\($0)") }
     }
 
-    /// - Parameter url: Where JSON-RPC is served; nil for nowhere.
-    func write(url: String?) throws(ConfigurationError) {
-        let settings: JSONTree = ["rpcUrl": url.map { .string($0) } ?? .null]
+    /// - Parameters:
+    ///   - url: Where JSON-RPC is served; nil for nowhere.
+    ///   - doubt: What ended the audit, if a block could not be verified.
+    func write(url: String?, doubt: Doubt? = nil) throws(ConfigurationError) {
+        let settings: JSONTree = [
+            "rpcUrl": url.map { .string($0) } ?? .null, "unverified": doubt.map { .string($0.description) } ?? .null,
+        ]
         try SettingsFile.write(settings.json(pretty: true), to: settingsPath)
     }
 
@@ -39,6 +44,11 @@ struct FollowedFolder {
         let hindrance: String?
         /// What does not agree, oldest first.
         let findings: [JSONTree]
+        /// Why the last run could not verify a block.
+        let unverified: String?
+
+        /// For `status --check`.
+        var exitCode: Int32 { !findings.isEmpty ? 1 : unverified != nil ? 2 : 0 }
 
         var lines: [String] {
             let progress =
@@ -46,11 +56,11 @@ struct FollowedFolder {
                     "checked up to block \(checked) of \(head); served at \(url)"
                         + (hindrance.map { "\nwaiting for \($0)" } ?? "")
                 } else {
-                    "nobody follows it now: the same `follow` as before goes on where it stopped"
+                    "no running `follow` answers; the same command resumes where it stopped"
                 }
-            guard !findings.isEmpty else { return [progress, "everything agrees"] }
-            return [progress, "\(findings.count) \(findings.count == 1 ? "thing does" : "things do") not agree:"]
-                + findings.compactMap { $0.findingText.map { "  \($0)" } }
+            guard !findings.isEmpty else { return [progress, unverified ?? "no findings"] }
+            return [progress, "\(findings.count.counted("finding")):"]
+                + findings.compactMap { $0.findingText.map { "  \($0)" } } + (unverified.map { [$0] } ?? [])
         }
 
         var json: JSONTree {
@@ -59,6 +69,7 @@ struct FollowedFolder {
                 "waitingFor": hindrance.map { .string($0) } ?? .null,
                 "checked": reached.map { .integer(Int64(clamping: $0.checked)) } ?? .null,
                 "head": reached.map { .integer(Int64(clamping: $0.head)) } ?? .null, "findings": .array(findings),
+                "unverified": unverified.map { .string($0) } ?? .null,
             ]
         }
     }
@@ -68,8 +79,9 @@ struct FollowedFolder {
         let findings = try LineFile(Self.findingsName, in: path).lines().map {
             try JSONTree(parsing: $0, file: Self.findingsName)
         }
+        let unverified = settings["unverified"]?.text
         guard let url = settings["rpcUrl"]?.text else {
-            return Status(url: nil, reached: nil, hindrance: nil, findings: findings)
+            return Status(url: nil, reached: nil, hindrance: nil, findings: findings, unverified: unverified)
         }
         let client = RPCClient(try RPCAddress(parsing: url))
         defer { client.close() }
@@ -78,6 +90,7 @@ struct FollowedFolder {
         let reached = height("validatedHeight").flatMap { checked in
             height("followedHeight").map { (checked: checked, head: $0) }
         }
-        return Status(url: url, reached: reached, hindrance: report?["halted"]?.text, findings: findings)
+        return Status(
+            url: url, reached: reached, hindrance: report?["halted"]?.text, findings: findings, unverified: unverified)
     }
 }

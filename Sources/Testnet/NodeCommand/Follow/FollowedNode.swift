@@ -8,7 +8,7 @@ struct FollowedNode: OnlookingService {
     let board: FollowBoard
 
     func submit(_ transactions: [SentTransaction]) async -> [Result<Hash32, TransactionRefusal>] {
-        let refusal = TransactionRefusal("this node only follows: send transactions to a node of the network")
+        let refusal = TransactionRefusal("this node is read-only: send transactions to a node of the network")
         return transactions.map { _ in .failure(refusal) }
     }
 
@@ -27,13 +27,13 @@ struct FollowedNode: OnlookingService {
             return VerdictReport(height: height, outcome: .invalid, explanation: finding.sentence)
         }
         if height <= board.executed, height > board.firstState ?? .max {
-            return VerdictReport(height: height, outcome: .valid, explanation: "executed here with the same result")
+            return VerdictReport(height: height, outcome: .valid, explanation: "re-executed with the same result")
         }
         let reason =
             switch height {
-            case 0: "it is the genesis that was given"
-            case ...board.executed: "its header and its seals agree; it lies before the state that was given"
-            case ...board.progress.checked: "its header and its seals agree; it stands on a block that is wrong"
+            case 0: "it is the configured genesis"
+            case ...board.executed: "its header and seals are valid; it precedes the state from --state"
+            case ...board.progress.checked: "its header and seals are valid; it builds on an invalid block"
             default: "not checked yet"
             }
         return VerdictReport(height: height, outcome: .unknown, explanation: reason)

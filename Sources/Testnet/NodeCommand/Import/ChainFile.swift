@@ -1,3 +1,4 @@
+import ClientProfiles
 import EthereumChain
 import Primitives
 import Seals

@@ -1,5 +1,6 @@
 import Calls
 import Chain
+import ClientProfiles
 import Crypto
 import EVM
 import EthereumChain

@@ -1,21 +1,18 @@
 import Compression
 import Configuration
-import FoundationEssentials
-import Primitives
+public import Primitives
 
 /// Reads files as people have them.
-enum ImportedFile {
+public enum ImportedFile {
     /// All of the file, unpacked where gzip has packed it; at most `limit` bytes.
-    static func content(of file: String, limit: Int) throws(ImportProblem) -> Bytes {
-        let data: Data
-        do {
-            data = try Data(contentsOf: URL(filePath: file))
+    public static func content(of file: String, limit: Int) throws(ImportProblem) -> Bytes {
+        let bytes: Bytes
+        do throws(ConfigurationError) {
+            bytes = try SettingsFile.read(file, bytesMax: limit)
         } catch {
-            let isThere = FileManager.default.fileExists(atPath: file)
-            throw .unreadable(file: file, reason: isThere ? "\(error)" : "there is no such file")
+            guard case .inaccessible(_, let reason) = error else { throw .unreadable(file: file, reason: "\(error)") }
+            throw .unreadable(file: file, reason: reason)
         }
-        guard data.count <= limit else { throw .tooLarge(file: file, bytes: data.count, limit: limit) }
-        let bytes = Bytes(data)
         guard isGzip(bytes) else { return bytes }
         do throws(GunzipError) {
             return try gunzipped(bytes, limit: limit)
@@ -29,5 +26,5 @@ enum ImportedFile {
         text(try content(of: file, limit: limit))
     }
 
-    static func text(_ content: Bytes) -> Bytes { TextEncoding.utf8(content) }
+    public static func text(_ content: Bytes) -> Bytes { TextEncoding.utf8(content) }
 }

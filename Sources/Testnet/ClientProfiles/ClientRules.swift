@@ -1,0 +1,44 @@
+import EthereumChain
+import Follower
+import Primitives
+import Seals
+
+/// How one client reads a genesis. Everything that is particular to a client is in the one file that conforms to this.
+protocol ClientRules {
+    /// The keys that the client reads, or that have no effect on blocks.
+    static var keys: GenesisKeys { get }
+    /// One version for each earlier period in which the client had other rules.
+    static var olderVersions: [ClientVersion] { get }
+
+    /// Whether the client would start with this configuration and nothing in it is meant for another client.
+    static func canRun(_ config: DocumentFields) -> Bool
+
+    /// - Parameter version: Nil for the latest.
+    static func configuration(of genesis: GenesisFields, version: ClientVersion?) throws(ImportProblem)
+        -> ChainConfiguration
+}
+
+/// A genesis file, with the two parts that every client reads first.
+struct GenesisFields: Sendable {
+    let document: DocumentFields
+    let config: DocumentFields
+    let timestamp: UInt64
+
+    init(_ document: DocumentFields) throws(ImportProblem) {
+        guard let config = try document.fields("config") else { throw document.wrong("config", "is missing") }
+        (self.document, self.config) = (document, config)
+        timestamp = try document.number("timestamp") ?? 0
+    }
+}
+
+/// What a genesis means to one client.
+struct ChainConfiguration {
+    var rules: EthereumRules
+    /// Nil if blocks are not sealed by validators.
+    var seals: SealSettings?
+    /// Of block 0; nil if its header has none.
+    var baseFee: UInt256?
+    /// Whether addresses in `alloc` may lack leading zeros.
+    var padsAddresses = false
+    var caveats: [RuleCaveat] = []
+}

@@ -1,0 +1,56 @@
+public import Chain
+import EVM
+public import EthereumChain
+import Follower
+import Primitives
+public import Seals
+
+/// The genesis of an Ethereum chain, as one client reads it.
+public struct EthereumGenesis: Sendable {
+    public let rules: EthereumRules
+    /// Nil where the genesis names no way of sealing.
+    public let seals: SealSettings?
+    public let block: EthereumBlock
+    public let accounts: [GenesisAccount]
+
+    public init(rules: EthereumRules, seals: SealSettings?, block: EthereumBlock, accounts: [GenesisAccount]) {
+        (self.rules, self.seals, self.block, self.accounts) = (rules, seals, block, accounts)
+    }
+
+    /// Reads a genesis for replaying a chain.
+    ///
+    /// - Parameter profile: Nil for the client that the file is written for.
+    /// - Throws: Also if it activates a fork by time that Firetower does not know.
+    public init(file: String, as profile: ClientProfile? = nil) throws(ImportProblem) {
+        let document = try GenesisDocument(file: file)
+        let network = try document.network(as: profile).network
+        if let fork = try document.unknownFork() { throw .unknownFork(name: fork) }
+        self.init(rules: network.rules, seals: network.seals, block: network.genesis, accounts: network.accounts)
+    }
+}
+
+extension ChainConfiguration {
+    /// Block 0.
+    func block(of genesis: GenesisFields, stateRoot: Hash32) throws(ImportProblem) -> EthereumBlock {
+        let document = genesis.document
+        var header = EthereumHeader(
+            parentHash: try document.hash("parentHash") ?? .zero, stateRoot: stateRoot, number: 0,
+            gasLimit: try document.number("gasLimit") ?? 5_000, timestamp: genesis.timestamp, baseFeePerGas: baseFee,
+            withdrawalsRoot: nil, blobGasUsed: nil, excessBlobGas: nil, parentBeaconBlockRoot: nil, requestsHash: nil)
+        header.beneficiary = try document.address("coinbase") ?? .zero
+        header.difficulty = try document.word("difficulty") ?? 0
+        header.extraData = try document.data("extraData") ?? []
+        header.nonce = try document.number("nonce") ?? 0
+        header.prevRandao = try document.hash("mixHash") ?? .zero
+        // A header's encoding ends at the first field that it lacks.
+        let fork = baseFee == nil ? .berlin : rules.phase(of: header).fork
+        if fork >= .shanghai { header.withdrawalsRoot = Header.emptyTrieRoot }
+        if fork >= .cancun {
+            header.blobGasUsed = try document.number("blobGasUsed") ?? 0
+            header.excessBlobGas = try document.number("excessBlobGas") ?? 0
+            header.parentBeaconBlockRoot = .zero
+        }
+        if fork >= .prague { header.requestsHash = Header.emptyRequestsHash }
+        return EthereumBlock(header: header, transactions: [], withdrawals: fork >= .shanghai ? [] : nil)
+    }
+}

@@ -1,0 +1,97 @@
+import Configuration
+import EVM
+import EthereumChain
+import Follower
+import Primitives
+
+/// The keys by which a client activates Ethereum's forks.
+struct ForkKeys {
+    /// In the order of the forks.
+    var byHeight: [(name: String, fork: Fork)] = [
+        ("homesteadBlock", .homestead), ("eip150Block", .tangerineWhistle), ("eip158Block", .spuriousDragon),
+        ("byzantiumBlock", .byzantium), ("constantinopleBlock", .constantinople), ("petersburgBlock", .petersburg),
+        ("istanbulBlock", .istanbul), ("berlinBlock", .berlin), ("londonBlock", .london),
+    ]
+    /// The client ignores the keys of later forks.
+    var latest = Fork.osaka
+
+    /// Each is followed by "Time" in the configuration.
+    private static let byTime: [(name: String, fork: Fork, blobs: BlobSchedule)] = [
+        ("shanghai", .shanghai, .none), ("cancun", .cancun, .cancun), ("prague", .prague, .prague),
+        ("osaka", .osaka, .prague), ("bpo1", .osaka, .firstBlobFork), ("bpo2", .osaka, .secondBlobFork),
+        ("bpo3", .osaka, .secondBlobFork), ("bpo4", .osaka, .secondBlobFork), ("bpo5", .osaka, .secondBlobFork),
+    ]
+
+    /// The keys that all clients have, for `GenesisKeys`.
+    static let shared =
+        """
+        chainId homesteadBlock daoForkBlock daoForkSupport eip150Block eip150Hash eip155Block eip158Block byzantiumBlock
+        constantinopleBlock petersburgBlock istanbulBlock muirGlacierBlock berlinBlock londonBlock arrowGlacierBlock
+        grayGlacierBlock mergeNetsplitBlock terminalTotalDifficulty terminalTotalDifficultyPassed depositContractAddress
+        blobSchedule ethash clique \(byTime.map { $0.name + "Time" }.joined(separator: " "))
+
+        """
+
+    /// The time at which the first fork by time activates, as the file has it.
+    static func firstTime(in config: DocumentFields) throws(ImportProblem) -> UInt64? {
+        try byTime.map { fork throws(ImportProblem) in try config.number(fork.name + "Time") }.compactMap(\.self).min()
+    }
+
+    /// The chain without seals. A fork implies all earlier ones.
+    func configuration(of genesis: GenesisFields) throws(ImportProblem) -> ChainConfiguration {
+        let config = genesis.config
+        guard let chainID = try config.number("chainId") else { throw config.wrong("chainId", "is missing") }
+        var early: [EthereumRules.EarlyFork] = []
+        for (name, fork) in byHeight where fork <= latest {
+            guard let height = try config.number(name) else { continue }
+            // A fork at the height of the one before takes its place.
+            early.removeAll { $0.activation >= height }
+            early.append(EthereumRules.EarlyFork(activation: height, fork: fork))
+        }
+        let phases = try phases(of: genesis)
+        var caveats: [RuleCaveat] = []
+        if case let homestead = early.first?.activation ?? .max, homestead > 0 {
+            early.insert(EthereumRules.EarlyFork(activation: 0, fork: .homestead), at: 0)
+            if homestead > 1, phases[0].activation > 0 {
+                let reason = "the chain begins under Frontier rules, which Firetower executes as Homestead"
+                caveats.append(RuleCaveat(.heights(1...homestead - 1), reason))
+            }
+        }
+        if let height = config.member("daoForkBlock")?.value.word?.asUInt64, height > 0 {
+            caveats.append(RuleCaveat(.heights(height...height), "Firetower does not apply the DAO fork"))
+        }
+        var rules = EthereumRules(chainID: chainID, phases: phases, earlyForks: early)
+        if let address = try config.address("depositContractAddress") { rules.depositContract = address }
+        func starts(endingIn suffix: String, after start: UInt64) -> [UInt64] {
+            let members = config.members.filter { $0.name.lowercased().hasSuffix(suffix) }
+            return Set(members.compactMap { $0.value.word?.asUInt64 }.filter { $0 > start }).sorted()
+        }
+        rules.forkHeights = starts(endingIn: "block", after: 0)
+        rules.forkTimes = starts(endingIn: "time", after: genesis.timestamp)
+        return ChainConfiguration(rules: rules, caveats: caveats)
+    }
+
+    private func phases(of genesis: GenesisFields) throws(ImportProblem) -> [EthereumRules.Phase] {
+        let schedules = try genesis.config.fields("blobSchedule")
+        var phases: [EthereumRules.Phase] = []
+        for (name, fork, known) in Self.byTime where fork <= latest {
+            guard let time = try genesis.config.number(name + "Time") else { continue }
+            var blobs = known
+            if let schedules, let schedule = try schedules.fields(name) {
+                blobs = BlobSchedule(
+                    target: try schedule.number("target") ?? known.target, max: try schedule.number("max") ?? known.max,
+                    baseFeeUpdateFraction: try schedule.number("baseFeeUpdateFraction") ?? known.baseFeeUpdateFraction)
+                guard blobs.max > 0, blobs.max <= 1_000, blobs.target <= blobs.max, blobs.baseFeeUpdateFraction > 0
+                else {
+                    throw schedules.wrong(
+                        name, "expected a max from 1 to 1,000, a target up to max, and a baseFeeUpdateFraction above 0")
+                }
+            }
+            let activation = time <= genesis.timestamp ? 0 : time
+            phases.removeAll { $0.activation >= activation }
+            phases.append(EthereumRules.Phase(activation: activation, fork: fork, blobs: blobs))
+        }
+        // A chain that never comes so far has no block at this time.
+        return phases.isEmpty ? [EthereumRules.Phase(activation: .max, fork: .shanghai, blobs: .none)] : phases
+    }
+}

@@ -1,0 +1,130 @@
+import Chain
+import Configuration
+import EthereumChain
+public import Follower
+import Primitives
+import Seals
+import Validation
+
+/// A genesis file before it is known which client's reading applies.
+public struct GenesisDocument: Sendable {
+    private let document: DocumentFields
+
+    public init(file: String) throws(ImportProblem) { document = try DocumentFields(file: file) }
+
+    /// Whether it is the genesis of one of Firetower's own networks, which has another format.
+    public var namesCouncil: Bool { document.has("council") }
+
+    /// Why a profile was chosen.
+    public enum ProfileSource: Sendable {
+        case request, node, genesis
+    }
+
+    /// The network under the profile that is requested, else the one that a node reports, else the one that the file is
+    /// written for; with every other reading that cannot be ruled out.
+    ///
+    /// - Parameter nodes: What the network's nodes say of themselves, if any were asked.
+    public func network(
+        as requested: ClientProfile?, servedBy nodes: [RemoteIdentity] = []
+    ) throws(ImportProblem) -> (network: EthereumNetwork, source: ProfileSource) {
+        let genesis = try GenesisFields(document)
+        try refuseKlaytn(genesis.config, nodes)
+        let reported = nodes.lazy.compactMap { $0.clientVersion.flatMap(ClientProfile.init(clientVersion:)) }.first
+        let inferred = Self.client(for: genesis.config)
+        var clients = ClientProfile.Client.allCases.filter { $0 == inferred || $0.rules.canRun(genesis.config) }
+        var (profile, source) = (ClientProfile(inferred), ProfileSource.genesis)
+        if let reported, clients.contains(reported.client) { (profile, source) = (reported, .node) }
+        if let requested { (profile, source) = (requested, .request) }
+        var network = try network(of: genesis, as: profile)
+        // Clients differ in block 0 too, so the node's may show that the guess was wrong.
+        if requested == nil, let hash = nodes.compactMap(\.genesisHash).first, hash != network.genesis.hash,
+            let other = readings(of: genesis, by: ClientProfile.Client.allCases, giving: hash, like: network).first
+        {
+            (profile, source, clients) = (other.profile, .genesis, clients + [other.profile.client])
+            network = try self.network(of: genesis, as: profile)
+        }
+        if let reported, !clients.contains(reported.client) { clients.append(reported.client) }
+        if !clients.contains(profile.client) {
+            let reason = "the genesis is written for \(inferred.rawValue), but is read as \(profile) would read it"
+            network.caveats.append(RuleCaveat(.everything, reason))
+        }
+        network.alternatives = readings(of: genesis, by: clients, giving: network.genesis.hash, like: network)
+            .filter { $0.chain.rules != network.rules || $0.chain.seals != network.seals }
+            .map { other, chain in
+                RuleVariant(
+                    cause: "the block is valid under the rules of \(other), but was checked under those of \(profile); "
+                        + "try --client \(other)",
+                    rules: chain.rules, seals: chain.seals,
+                    isContradicted: reported?.client == profile.client && other.client != profile.client)
+            }
+        network.isChainIDConfirmed = nodes.isEmpty || nodes.contains { $0.chainID != nil }
+        return (network, source)
+    }
+
+    /// The first key that activates a fork by time which no supported client has.
+    func unknownFork() throws(ImportProblem) -> String? {
+        let config = try GenesisFields(document).config
+        return try GenesisKeys.unknown(in: config).map(\.name).first {
+            $0.lowercased().hasSuffix("time") && config.has($0)
+        }
+    }
+
+    /// The client that a configuration is written for.
+    private static func client(for config: DocumentFields) -> ClientProfile.Client {
+        if Besu.hasOwnSections(config) { return .besu }
+        if GoQuorum.hasOwnSections(config) || config.has("ibft") { return .goquorum }
+        guard Geth.isNeutral(config) else { return .besu }
+        return .geth
+    }
+
+    private func network(of genesis: GenesisFields, as profile: ClientProfile) throws(ImportProblem) -> EthereumNetwork
+    {
+        let chain = try profile.client.rules.configuration(of: genesis, version: profile.version)
+        let accounts = try document.fields("alloc")?.accounts(padsAddresses: chain.padsAddresses) ?? []
+        let block = try chain.block(of: genesis, stateRoot: GenesisState(holding: accounts).settlement.stateRoot)
+        var network = EthereumNetwork(genesis: block, accounts: accounts, rules: chain.rules, seals: chain.seals)
+        network.profile = profile.description
+        network.caveats = try GenesisKeys.caveats(in: genesis.config) + chain.caveats
+        let isMined = ["ethash", "terminalTotalDifficulty"].contains(where: genesis.config.has)
+        if chain.seals == nil, !isMined,
+            SealFormat.allCases.contains(where: {
+                (try? SealedExtra(block.header.extraData, in: $0))?.validators.isEmpty == false
+            })
+        {
+            let reason =
+                "the extraData of the genesis lists validators, but no consensus protocol is configured for them"
+            network.caveats.append(RuleCaveat(.everything, reason))
+        }
+        return network
+    }
+
+    /// The readings by each version of `clients` whose block 0 is `hash`. A client that cannot read the file has none.
+    ///
+    /// - Parameter network: Another reading, which has the same accounts.
+    private func readings(
+        of genesis: GenesisFields, by clients: [ClientProfile.Client], giving hash: Hash32,
+        like network: EthereumNetwork
+    ) -> [(profile: ClientProfile, chain: ChainConfiguration)] {
+        let profiles = clients.flatMap { client in
+            [ClientProfile(client)] + client.rules.olderVersions.map { ClientProfile(client, $0) }
+        }
+        return profiles.compactMap { profile in
+            guard let chain = try? profile.client.rules.configuration(of: genesis, version: profile.version),
+                (try? chain.block(of: genesis, stateRoot: network.genesis.header.stateRoot))?.hash == hash
+            else { return nil }
+            return (profile, chain)
+        }
+    }
+
+    private func refuseKlaytn(_ config: DocumentFields, _ nodes: [RemoteIdentity]) throws(ImportProblem) {
+        for node in nodes {
+            let client = node.clientVersion?.prefix { $0 != "/" }.lowercased()
+            if let client, ["klaytn", "kaia"].contains(client) {
+                throw .klaytn(evidence: "\(node.name) runs \(client)")
+            }
+        }
+        if let key = ["unitPrice", "deriveShaImpl"].first(where: config.has) {
+            throw .klaytn(evidence: "the genesis has the key \(config.path(of: key))")
+        }
+    }
+}
