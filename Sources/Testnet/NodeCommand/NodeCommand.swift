@@ -39,8 +39,7 @@ struct NodeCommand: AsyncParsableCommand {
         OpenFiles.raiseLimit()
         do {
             let words = try CommandPath.resolve(Array(CommandLine.arguments.dropFirst()), from: Self.self)
-            var command = try await asyncParseAsRoot(words)
-            try await run(&command)
+            try await run(try await asyncParseAsRoot(words))
         } catch let unknown as UnknownCommand {
             Console.complain("Error: \(unknown)\n")
             exit(withError: ExitCode.validationFailure)
@@ -53,12 +52,13 @@ struct NodeCommand: AsyncParsableCommand {
     }
 
     /// Runs `command`, and reports its failure here: the argument parser prints unknown errors as Swift values.
-    private static func run(_ command: inout any ParsableCommand) async throws {
+    private static func run(_ command: sending any ParsableCommand) async throws {
         do {
             if var asynchronous = command as? any AsyncParsableCommand {
                 try await asynchronous.run()
             } else {
-                try command.run()
+                var synchronous = command
+                try synchronous.run()
             }
         } catch let error where !(error is ExitCode) && exitCode(for: error) == .failure {
             Console.complain("Error: \(error.readableDescription)\n")
