@@ -127,7 +127,7 @@ struct ReluctantNodeTests {
     @Test func `what one never tells is named`() async throws {
         let end = try await follow { _, method, _ in method.contains("Receipt") ? "null" : nil }
         #expect(end.isComplete && end.findings.isEmpty && end.untold.count == 1, "\(end)")
-        #expect(end.untold.first?.hasPrefix("what node one says of 12 blocks: ") == true, "\(end.untold)")
+        #expect(end.untold.first?.hasPrefix("the answers of node one about 12 blocks: ") == true, "\(end.untold)")
     }
 
     @Test func `a second node is compared as far as it goes, and its answers too`() async throws {

@@ -33,9 +33,10 @@ extension Processes {
                 async let proposal = run(
                     network, "inject", "wrong-transactions-root", "--height", "+8", "--wait", "10s")
                 for (run, words) in [
-                    (try await silence, "silence proves nothing"), (try await proposal, "Proof: BODY transactionsRoot"),
+                    (try await silence, "silence cannot be proven"),
+                    (try await proposal, "Proof: BODY transactionsRoot"),
                 ] {
-                    #expect(run.status == 0 && run.output.contains("Noticed by rn"), "\(run.testDescription)")
+                    #expect(run.status == 0 && run.output.contains("Detected by rn"), "\(run.testDescription)")
                     #expect(run.output.contains(words), "\(run.testDescription)")
                 }
 
@@ -72,20 +73,20 @@ extension Processes {
                     return job
                 }
                 let calledOff = try await order()
-                #expect(try await run(network, "inject", "--call-off").output == "called off: 1 fault\n")
+                #expect(try await run(network, "inject", "--call-off").output == "cancelled 1 fault\n")
                 let no = try await calledOff.end(within: .seconds(20))
-                #expect(no.status == 1 && no.output.contains("it was called off"), "\(no.testDescription)")
+                #expect(no.status == 1 && no.output.contains("the injection was cancelled"), "\(no.testDescription)")
 
                 let interrupted = try await order()
                 kill(interrupted.process.processIdentifier, SIGINT)
                 let end = try await interrupted.end(within: .seconds(20))
-                #expect(end.status == 130 && end.output.contains("inject --call-off"), "\(end.testDescription)")
-                #expect(try await run(network, "inject", "--call-off").output == "called off: 1 fault\n")
+                #expect(end.status == 130 && end.output.contains("inject --cancel"), "\(end.testDescription)")
+                #expect(try await run(network, "inject", "--cancel").output == "cancelled 1 fault\n")
 
                 let stopped = try await order()
                 _ = try await network.network.down()
                 let never = try await stopped.end(within: .seconds(20))
-                #expect(never.status == 1 && never.output.contains("did not happen"), "\(never.testDescription)")
+                #expect(never.status == 1 && never.output.contains("did not occur"), "\(never.testDescription)")
             }
         }
 
@@ -115,9 +116,9 @@ extension Processes {
                     (["inject", "double-commit", "--node", "cn9", "--wait", "5s"], 2, "no node cn9"),
                     (["inject", "double-commit", "--node", "cn9"], 1, "no node cn9"),
                     (["inject", "double-commit", "--wait", "0"], 64, "--wait: expected more than 0"),
-                    (["faults", "--expect", "nothing"], 64, "--expect: expected none or names"),
-                    (["faults", "--expect", "silent-validator"], 64, "leaves no proof"),
-                    (["faults", "--expect", "none", "--wait", "1s"], 64, "--wait goes with"),
+                    (["faults", "--expect", "nothing"], 64, "--expect: expected `none` or fault names"),
+                    (["faults", "--expect", "silent-validator"], 64, "produces no fault proof"),
+                    (["faults", "--expect", "none", "--wait", "1s"], 64, "--wait requires"),
                 ] {
                     let job = try NodeProgram.Job(["testnet"] + arguments + ["--dir", network.folder.path])
                     let run = try await job.end(within: NodeProgram.runDeadline)
@@ -141,12 +142,14 @@ extension Processes {
             try await TestNetwork.run(rangers: 0) { network in
                 let refused = try await run(network, "inject", "wrong-state-root", "--level", "P", "--wait", "10s")
                 #expect(refused.status == 0, "\(refused.testDescription)")
-                #expect(refused.output.contains("validators refused the proposal"), "\(refused.testDescription)")
+                #expect(refused.output.contains("validators rejected the proposal"), "\(refused.testDescription)")
                 let nobody = try await run(network, "inject", "too-few-seals", "--wait", "5s")
                 #expect(
-                    nobody.status == 2 && nobody.errors.contains("nobody would notice"), "\(nobody.testDescription)")
+                    nobody.status == 2 && nobody.errors.contains("no node would detect"), "\(nobody.testDescription)")
                 let unknown = try await run(network, "faults", "--expect", "none")
-                #expect(unknown.status == 2 && unknown.errors.contains("no ranger runs"), "\(unknown.testDescription)")
+                #expect(
+                    unknown.status == 2 && unknown.errors.contains("no ranger is running"), "\(unknown.testDescription)"
+                )
             }
         }
     }

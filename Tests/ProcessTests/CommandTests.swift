@@ -48,7 +48,7 @@ extension Processes {
             (["testnet", "stauts"], "did you mean `node testnet status`?"),
             (["tesnet", "up"], "did you mean `node testnet`?"),
             (["testnet", "faults", "shwo"], "did you mean `node testnet faults show`?"),
-            (["testnet", "zebra"], "there are up, status, "),
+            (["testnet", "zebra"], "the commands are up, status, "),
         ])
         func `suggests the nearest command for a misspelt one`(arguments: [String], words: String) async throws {
             let job = try NodeProgram.Job(arguments)
@@ -60,7 +60,7 @@ extension Processes {
             (["help"], "USAGE: firetower "), (["up", "--help"], "USAGE: firetower up "),
             (["help", "testnet", "up"], "USAGE: firetower testnet up "),
             (["stauts"], "did you mean `firetower status`?"), (["down"], "/firetower up`, or pass --dir"),
-            (["inject", "none"], "/firetower inject --list` shows them all"),
+            (["inject", "none"], "/firetower inject --list` lists all faults"),
         ])
         func `is called firetower where it was installed as that`(arguments: [String], words: String) async throws {
             let folder = try TemporaryFolder()

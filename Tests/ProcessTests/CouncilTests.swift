@@ -84,7 +84,7 @@ extension Processes {
                 let refusal = await #expect(throws: (any Error).self) {
                     try await network.call(network.node("cn1"), "istanbul_propose", .string(watcher.address.hex), true)
                 }
-                #expect("\(try #require(refusal))".contains("name the account that is paid"))
+                #expect("\(try #require(refusal))".contains("pass its reward address"))
                 _ = try await network.call(
                     network.node("cn1"), "istanbul_propose", .string(watcher.address.hex), true,
                     .string(Address(Bytes(repeating: 0x77, count: 20)).hex))

@@ -63,7 +63,7 @@ extension Processes {
             let statuses = await reader.read()
             let condition = ChainCondition(statuses, in: ChainSurroundings(network.network))
             #expect(
-                condition.text.contains("block \(height) was sealed, but its balances do not follow"),
+                condition.text.contains("block \(height) was sealed, but its state root does not match"),
                 "\(condition.text)")
             for status in statuses where status.node.role == .ranger {
                 #expect(status.stateText(in: condition) == "stopped at \(height - 1)")

@@ -84,11 +84,12 @@ struct ImportFileTests {
             }
         }
         let second = blocks[1].encodedBytes
-        #expect(try problem(encoded(1..<3).dropLast()).contains("no block at byte \(second): the file ends within it"))
+        #expect(
+            try problem(encoded(1..<3).dropLast()).contains("invalid block at byte \(second): the file is truncated"))
         #expect(try problem(encoded(5..<9)).contains("expected block 1, found block 5"))
         #expect(try problem(encoded(1..<5), encoded(7..<9)).contains("expected block 5, found block 7"))
         #expect(try problem(Data("0xf9zz".utf8)).contains("at byte 4"))
-        #expect(try problem(Data("0xf90".utf8)).contains("an odd number of hex digits"))
+        #expect(try problem(Data("0xf90".utf8)).contains("expected an even number of hex digits"))
         var other = blocks[0].header
         other.extraData = [1]
         let strange = EthereumBlock(header: other, transactions: [], withdrawals: nil)

@@ -27,7 +27,7 @@ struct ImportTests {
 
     /// Bytes of the file that are changed, and what is found.
     enum Change: String, CaseIterable {
-        case theEndIsCut = "no block at byte"
+        case theEndIsCut = "invalid block at byte"
         case theParentHash = "names the parent"
         case theDataOfATransaction = "transactionsRoot"
 

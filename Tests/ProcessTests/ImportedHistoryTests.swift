@@ -33,8 +33,9 @@ struct ImportedHistoryTests {
         let block = try #require(try explorer.chain.block(at: 42))
         let sender = try #require(try explorer.chain.senders(of: block).first)
         let page = try await explorer.answer("ots_searchTransactionsAfter", .string(sender.hex), "0x0", "0x19")
-        #expect(page["result"]?["notice"] == "nothing is known of what blocks up to 41 did")
+        #expect(page["result"]?["notice"] == "blocks up to 41 were not searched: their history is not available")
         let old = try await explorer.answer("ots_getTransactionBySenderAndNonce", .string(sender.hex), "0x0")["error"]
-        #expect(old?["message"] == "that was in block 41 or before, whose states are not known")
+        #expect(
+            old?["message"] == "that happened in block 41 or earlier, and the state of those blocks is not available")
     }
 }

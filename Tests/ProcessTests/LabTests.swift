@@ -69,7 +69,7 @@ extension Processes {
             let answer = try run.json()
             #expect(run.status == 1 && answer["green"] == .bool(false))
             let reasons = try #require(answer["reasons"]?.items).compactMap(\.text)
-            #expect(reasons.contains { $0.hasPrefix("the step could not be done: fork (F)") }, "\(reasons)")
+            #expect(reasons.contains { $0.hasPrefix("the step failed: fork (F)") }, "\(reasons)")
         }
 
         @Test

@@ -63,7 +63,7 @@ extension Processes {
             try put(FaultBundle(proof: proof, genesis: genesis).rlp, "bundle")
             let alone = try await verifyFault("bundle")
             #expect(alone.status == 0, "\(alone.testDescription)")
-            #expect(alone.output.contains("*** THE GENESIS IS THE FILE'S OWN"))
+            #expect(alone.output.contains("*** THE GENESIS COMES FROM THE FILE ITSELF"))
             #expect(alone.output.contains(genesis.hash.hex))
             let named = try await verifyFault("bundle", "--genesis-hash", genesis.hash.hex)
             #expect(named.status == 0 && !named.output.contains("***"), "\(named.testDescription)")

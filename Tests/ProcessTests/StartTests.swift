@@ -66,7 +66,7 @@ extension Processes {
             }
             try await TestNetwork.run(council: 1, rangers: 0) { network in
                 let run = try await NodeProgram.run("testnet", "resync", "cn1", "--dir", network.folder.path)
-                #expect(!run.succeeded && run.errors.contains("no other node runs"), "\(run.testDescription)")
+                #expect(!run.succeeded && run.errors.contains("no other node is running"), "\(run.testDescription)")
                 try await network.advance(1)
             }
         }

@@ -34,7 +34,7 @@ extension Processes {
                     network.node("cn1"), "eth_sendRawTransaction", .string(leftover.envelope.hex))
                 let run = try await NodeProgram.run(
                     "load", "--tps", "10", "--duration", "1s", "--senders", "2", "--dir", network.folder.path)
-                #expect(run.succeeded && !run.text.contains("refused"), "\(run.testDescription)")
+                #expect(run.succeeded && !run.text.contains("rejected"), "\(run.testDescription)")
             }
         }
 
