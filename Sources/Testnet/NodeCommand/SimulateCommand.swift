@@ -10,53 +10,61 @@ import Testnet
 /// `node simulate --seed N`: runs of the whole network, each drawn from a number.
 struct SimulateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "simulate", abstract: "Runs a seeded simulation and prints what happened.",
+        commandName: "simulate", abstract: "Runs a deterministic simulation of a network and prints the result.",
         discussion: """
-            Everything that happens in a run follows from its seed, so the seed and the other options are a whole bug \
-            report. --trace prints every event. Of a run that fails it says what is left of it once everything is left out \
-            that the failure does not need; --small runs only that. Exits with 1 if the network broke one of its promises.
+            The seed determines every event of a run, so the seed and the options are enough to reproduce a bug. \
+            If a run fails, the command shrinks it to the smallest scenario that still fails and prints that \
+            scenario; --shrink runs it. Exits with code 1 if an invariant is violated.
             """)
 
     @Option(
         name: .customLong("seed"),
-        help: "The number from which everything in the run follows (default: 1, or that of the scenario).")
+        help: "Random seed of the run (default: 1, or the scenario's seed).")
     var chosenSeed: UInt64?
     var seed: UInt64 { chosenSeed ?? 1 }
 
-    @Option(help: "How many seeds to run, from --seed on.")
+    @Option(help: "Number of consecutive seeds to run, starting at --seed.")
     var count: UInt64 = 1
 
-    @Option(help: "Threads that run seeds side by side; each run keeps to one.")
+    @Option(help: "Number of seeds to run in parallel, one per thread.")
     var jobs: Int = 1
 
-    @Flag(help: "More liars than the council can bear, who try to fork the chain.")
+    @Flag(
+        name: [.customLong("collusion"), .long],
+        help: "More Byzantine validators than the council tolerates collude to fork the chain.")
     var conspiracy = false
 
-    @Flag(help: "Nobody lies; with --blocks, until so many blocks are sealed over all seeds.")
+    @Flag(help: "Simulate honest nodes only.")
     var honest = false
 
-    @Flag(help: "A chain and one below it, and people who send money to and fro.")
+    @Flag(
+        name: [.customLong("child-chains"), .long],
+        help: "Simulate a parent chain and a child chain, with transfers in both directions.")
     var family = false
 
-    @Option(help: "With --honest: blocks to seal over all seeds.")
+    @Option(help: "With --honest: run seeds until this many blocks are sealed in total.")
     var blocks: UInt64?
 
-    @Option(help: ArgumentHelp("Run this scenario of the lab instead, and judge it.", valueName: "name or file"))
+    @Option(help: ArgumentHelp("Simulate this lab scenario and check its expectations.", valueName: "name or file"))
     var scenario: String?
 
-    @Flag(help: "Print the trace also where all is well.")
+    @Flag(help: "Print every event of the run.")
     var trace = false
 
-    @Flag(help: "Leave out of a run that fails whatever the failure does not need.")
+    @Flag(
+        name: [.customLong("shrink"), .long],
+        help: "Shrink a failing run to the smallest scenario that still fails, and run that.")
     var small = false
 
-    @Flag(help: "Stop at the first failure.")
+    @Flag(name: [.customLong("fail-fast"), .long], help: "Stop at the first failure.")
     var first = false
 
-    @Flag(help: "Fail also if there is anything that no run came across, such as a vote log that was damaged.")
+    @Flag(
+        name: [.customLong("require-coverage"), .long],
+        help: "Also fail if some kind of event, such as a damaged vote log, occurred in no run.")
     var reachAll = false
 
-    @Flag(help: "Print failures, progress and the sum only.")
+    @Flag(help: "Print only failures, progress and the summary.")
     var quiet = false
 
     /// Blocks of one run with --honest.
@@ -69,22 +77,22 @@ struct SimulateCommand: ParsableCommand {
 
     func validate() throws {
         guard count >= 1, seed.addingReportingOverflow(count - 1).overflow == false else {
-            throw ValidationError("--count must be at least 1, and the last seed below 2^64")
+            throw ValidationError("--count must be at least 1, and the last seed must be below 2^64")
         }
         guard (1...Self.jobsMax).contains(jobs) else {
             throw ValidationError("--jobs must be between 1 and \(Self.jobsMax)")
         }
         guard [conspiracy, honest, family].count(where: \.self) <= 1 else {
-            throw ValidationError("one of --conspiracy, --honest and --family")
+            throw ValidationError("use only one of --collusion, --honest and --child-chains")
         }
         guard !(family && (small || reachAll)) else {
-            throw ValidationError("--small and --reach-all are for one chain, not for --family")
+            throw ValidationError("--shrink and --require-coverage cannot be combined with --child-chains")
         }
         guard scenario == nil || (count == 1 && blocks == nil && !conspiracy && !honest && !family && !small) else {
             throw ValidationError(
-                "--scenario is one run by itself: of the other options only --seed and --trace go with it")
+                "--scenario can only be combined with --seed and --trace")
         }
-        guard blocks == nil || honest else { throw ValidationError("--blocks goes with --honest") }
+        guard blocks == nil || honest else { throw ValidationError("--blocks requires --honest") }
     }
 
     func run() throws {
@@ -118,8 +126,8 @@ struct SimulateCommand: ParsableCommand {
     /// Says what a failure needs.
     private func explain(_ seed: Seed) {
         guard let smallest = Simulation.smallest(drawn(seed)) else { return }
-        say("seed \(seed) needs only: \(smallest)")
-        say("  step by step: \(replay(seed)) --small")
+        say("smallest failing scenario for seed \(seed): \(smallest)")
+        say("  trace it with: \(replay(seed)) --shrink")
     }
 
     private func runLab(_ file: String) throws {
@@ -127,8 +135,8 @@ struct SimulateCommand: ParsableCommand {
         if let chosenSeed { scenario.seed = chosenSeed }
         let (assessment, events) = try Simulation.run(scenario, keepsTrace: trace)
         events.forEach { say($0) }
-        for finding in assessment.findings { say("\(finding.expectation): \(finding.outcome)") }
-        for proof in assessment.proofs { say("proof \(proof.kind) \(proof.rule), \(proof.byteCount) bytes") }
+        for finding in assessment.findings { say(finding.summary) }
+        for proof in assessment.proofs { say("proof \(proof.kind) \(proof.rule), \(proof.byteCount.counted("byte"))") }
         assessment.reasons.forEach { say($0) }
         say("\(assessment.scenario.name): \(assessment.isGreen ? "green" : "red")")
         guard assessment.isGreen else { throw ExitCode(1) }
@@ -144,7 +152,7 @@ struct SimulateCommand: ParsableCommand {
         return honest ? .drawnHonest(from: seed, blocks: Self.blocksPerSeed) : .drawn(from: seed)
     }
 
-    private var kind: String { conspiracy ? " --conspiracy" : honest ? " --honest" : family ? " --family" : "" }
+    private var kind: String { conspiracy ? " --collusion" : honest ? " --honest" : family ? " --child-chains" : "" }
 
     /// How a failing seed is run again.
     func replay(_ seed: Seed) -> String {
@@ -199,8 +207,8 @@ private final class Series: Sendable {
             guard command.quiet, state.tally.seeds % SimulateCommand.seedsPerLine == 0 else { return }
             let tally = state.tally
             say(
-                "\(time.components.seconds) s: \(tally.seeds) seeds, \(tally.blocks) blocks, \(tally.forks) forks, "
-                    + "\(tally.failed.count) failed")
+                "\(time.components.seconds.grouped) s: \(tally.seeds.counted("seed")), \(tally.blocks.counted("block")), "
+                    + "\(tally.forks.counted("fork")), \(tally.failed.count.grouped) failed")
         }
     }
 
@@ -208,10 +216,10 @@ private final class Series: Sendable {
         var parts = ["height \(report.height)", "digest \(String(report.digest, radix: 16))"]
         if let finding = report.world.finding {
             let sort = finding.fork.isSameRound ? "in round \(finding.fork.rounds[0])" : "across rounds"
-            parts.append("fork at \(finding.fork.height) \(sort)")
-            parts.append("convicted \(finding.convicted.count) of at least \(finding.wanted)")
+            parts.append("fork at height \(finding.fork.height) \(sort)")
+            parts.append("\(finding.convicted.count) convicted (at least \(finding.wanted) required)")
         }
-        return (parts + ["all oracles hold"]).joined(separator: ", ")
+        return (parts + ["no invariant violated"]).joined(separator: ", ")
     }
 }
 

@@ -44,28 +44,32 @@ public struct Accident: Sendable, Hashable {
 
 extension Accident: CustomStringConvertible {
     public var description: String {
-        let when = "at \(time.milliseconds) ms"
+        let when = "at \(time.milliseconds.grouped) ms"
         return switch kind {
-        case .powerCut(let machine, let lasting): "machine \(machine) off for \(lasting.milliseconds) ms \(when)"
-        case .blackout(let lasting): "all off for \(lasting.milliseconds) ms \(when)"
+        case .powerCut(let machine, let lasting):
+            "machine \(machine) off for \(lasting.milliseconds.grouped) ms \(when)"
+        case .blackout(let lasting): "all machines off for \(lasting.milliseconds.grouped) ms \(when)"
         case .brokenLink(let one, let other): "link \(one)-\(other) breaks \(when)"
-        case .partition(let side, let lasting): "\(side) alone for \(lasting.milliseconds) ms \(when)"
+        case .partition(let side, let lasting):
+            "\(side.machineList) isolated for \(lasting.milliseconds.grouped) ms \(when)"
         case .oneWayLoss(let from, let to, let lasting):
-            "\(from) does not reach \(to) for \(lasting.milliseconds) ms \(when)"
+            "machine \(from) cannot reach machine \(to) for \(lasting.milliseconds.grouped) ms \(when)"
         case .lostData(let machine, let lasting):
-            "machine \(machine) loses its data, off for \(lasting.milliseconds) ms \(when)"
+            "machine \(machine) loses its data, off for \(lasting.milliseconds.grouped) ms \(when)"
         case .lostVotes(let machine, let lasting):
-            "machine \(machine) loses its votes, off for \(lasting.milliseconds) ms \(when)"
+            "machine \(machine) loses its vote log, off for \(lasting.milliseconds.grouped) ms \(when)"
         case .crash(let machine, let actions, let lasting):
-            "machine \(machine) off for \(lasting.milliseconds) ms, \(actions) actions after \(time.milliseconds) ms"
+            "machine \(machine) off for \(lasting.milliseconds.grouped) ms, \(actions.counted("action")) after \(time.milliseconds.grouped) ms"
         case .damagedVotes(let machine, let lasting):
-            "machine \(machine) off for \(lasting.milliseconds) ms \(when), with a damaged vote log then"
+            "machine \(machine) off for \(lasting.milliseconds.grouped) ms \(when), restarts with a damaged vote log"
         case .damagedBlock(let machine, let height): "block \(height) of machine \(machine) damaged \(when)"
         case .usurped(let machine, let blocks):
-            "machine \(machine) tells of a stranger's decision, \(blocks) blocks back, \(when)"
+            "machine \(machine) announces an unauthorized rollback of \(blocks.counted("block")) \(when)"
         case .doubled(let machine): "machine \(machine) copied and started twice \(when)"
-        case .goneBack(let machine, let blocks): "machine \(machine) takes the chain back by \(blocks) blocks \(when)"
-        case .clockSet(let machine, let milliseconds): "clock of machine \(machine) off by \(milliseconds) ms \(when)"
+        case .goneBack(let machine, let blocks):
+            "machine \(machine) rolls the chain back by \(blocks.counted("block")) \(when)"
+        case .clockSet(let machine, let milliseconds):
+            "clock of machine \(machine) off by \(milliseconds.grouped) ms \(when)"
         }
     }
 }

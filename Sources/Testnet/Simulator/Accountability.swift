@@ -65,7 +65,8 @@ extension World {
         guard let evidence, oracle.violation == nil else { return }
         for height in evidence.heard.heights {
             for entry in evidence.heard.convicted(at: height) where !oracle.liars.contains(entry.validator) {
-                return oracle.report(.honestAccused(entry.validator, rule: entry.rule, by: "the vote book"))
+                return oracle.report(
+                    .honestAccused(entry.validator, rule: entry.rule, by: "the simulator's vote record"))
             }
         }
         oracle.demandForks()

@@ -70,13 +70,18 @@ extension World {
     mutating func reply(_ ticket: UInt64, _ outcome: Result<Hash32, PoolRefusal>, from index: Int) {
         guard ticket > 0 else {
             if case .failure(let refusal) = outcome, keepsTrace {
-                record("\(name(index)) refuses a transaction: \(refusal)")
+                record("\(name(index)) rejects a transaction: \(refusal)")
             }
             return
         }
         if keepsTrace {
             let deposit = deposits[Int(ticket) - 1]
-            record("\(name(index)) answers wallet \(deposit.wallet), transaction \(deposit.nonce): \(outcome)")
+            let answer =
+                switch outcome {
+                case .success(let hash): "accepted as \(hash.short)"
+                case .failure(let refusal): "rejected: \(refusal)"
+                }
+            record("\(name(index)) answers wallet \(deposit.wallet), transaction \(deposit.nonce): \(answer)")
         }
         guard case .success = outcome else { return }
         machines[index].disk.journal.append(deposits[Int(ticket) - 1].envelope)
@@ -104,7 +109,7 @@ extension World {
         count(.journal)
         if keepsTrace {
             let numbers = entries.map { "\($0.sent.sender.short)/\($0.sent.transaction.nonce)" }
-            record("\(name(index)) takes up \(numbers.joined(separator: ", "))")
+            record("\(name(index)) restores the pending transactions \(numbers.joined(separator: ", "))")
         }
         deliver(.admitted(entries, from: .journal), to: index)
     }

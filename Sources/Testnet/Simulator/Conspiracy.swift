@@ -61,18 +61,27 @@ public struct Conspiracy: Sendable, Hashable {
     }
 }
 
+extension [Int] {
+    /// Machine numbers as text: "machine 1", "machines 0+2".
+    var machineList: String {
+        guard !isEmpty else { return "no machines" }
+        return (count == 1 ? "machine " : "machines ") + map(\.description).joined(separator: "+")
+    }
+}
+
 extension Conspiracy: CustomStringConvertible {
     public var description: String {
-        var parts = ["\(liars) lie (\(style)) to \(secondAudience) and the rest"]
-        parts.append("from \(begins.milliseconds) ms on for \(lasts.milliseconds) ms")
-        if !bridges.isEmpty { parts.append("bridges \(bridges)") }
-        if forgets { parts.append("forgetting") }
-        if stays { parts.append("staying") }
+        let method = style == .twins ? "duplicated nodes" : "conflicting messages"
+        var parts = ["collusion of \(liars.machineList) (\(method)), splitting off \(secondAudience.machineList)"]
+        parts.append("starting at \(begins.milliseconds.grouped) ms for \(lasts.milliseconds.grouped) ms")
+        if !bridges.isEmpty { parts.append("both sides visible to \(bridges.machineList)") }
+        if forgets { parts.append("duplicates start without their vote logs") }
+        if stays { parts.append("duplicates keep running") }
         if hidesFromRangers { parts.append("hiding from rangers") }
-        if leak > 0 { parts.append("leak \(leak) %") }
-        if lag > 0 { parts.append("lag \(lag) ms") }
+        if leak > 0 { parts.append("\(leak)% of messages cross sides") }
+        if lag > 0 { parts.append("\(lag.grouped) ms delay between sides") }
         for gag in gags {
-            parts.append("no \(gag.kind)s up to round \(gag.roundMax) in story \(gag.isSecondStory ? 2 : 1)")
+            parts.append("no \(gag.kind.plural) up to round \(gag.roundMax) on side \(gag.isSecondStory ? 2 : 1)")
         }
         return parts.joined(separator: ", ")
     }

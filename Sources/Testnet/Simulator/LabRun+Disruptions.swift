@@ -36,7 +36,7 @@ extension LabRun {
         case .lose(let links, let percent): world.disturb(pairs(links)) { $0.lossPercent = percent }
         case .heal: world.healLinks()
         case .tearVoteLog(let name):
-            guard world.tearVoteLog(of: named[0]) else { return "\(name) is running, or its vote log holds no record" }
+            guard world.tearVoteLog(of: named[0]) else { return "\(name) is running, or its vote log is empty" }
             torn.append(named[0])
         case .nothing, .twin, .garbageFrames, .oversizeFrame, .flood, .hugeRequest: break
         }
@@ -68,9 +68,9 @@ extension LabRun {
         _ fault: String, _ level: Lab.Level, by culprit: Disruption.Culprit, at moment: Scenario.Moment,
         _ act: inout Observations.Act
     ) -> String? {
-        guard case .height(let height, let round) = moment else { return "a fault inside a node has a height" }
+        guard case .height(let height, let round) = moment else { return "an inject step needs a height" }
         guard let kind = Injection.Fault(rawValue: fault), let place = Injection.Level(rawValue: level.rawValue) else {
-            return "no node can commit \(fault)"
+            return "\(fault) cannot be injected into a node"
         }
         var actor: Address?
         if case .node(let name) = culprit { actor = world.machines[index(of: name)].address }

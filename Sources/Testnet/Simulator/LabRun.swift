@@ -20,9 +20,10 @@ public enum LabRefusal: Error, Hashable, Sendable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .problem(let problem): problem.description
-        case .disruption(let kind): "the simulator has no sockets and processes, so it cannot do this: \(kind.rawValue)"
-        case .expectation(let what): "the simulator has no sockets and processes, so it cannot see this: \(what)"
-        case .unknownFault(let name): "no node can commit the fault \(name)"
+        case .disruption(let kind):
+            "the simulator has no sockets or processes, so it cannot run this step: \(kind.rawValue)"
+        case .expectation(let what): "the simulator has no sockets or processes, so it cannot check that \(what)"
+        case .unknownFault(let name): "the fault \(name) cannot be injected into a node"
         }
     }
 }
@@ -129,7 +130,7 @@ struct LabRun {
 
     mutating func runSteps() -> Assessment {
         guard begin() else {
-            seen.trouble("the network was not up within \(Self.startPatience)")
+            seen.trouble("the network did not start within \(Self.startPatience.milliseconds.grouped) ms")
             return assess(scenario, seen)
         }
         perform()
@@ -172,7 +173,7 @@ struct LabRun {
             if isDone(seen) { return true }
             guard world.oracle.violation == nil else { return false }
             guard seen.now <= scenario.patience else {
-                seen.trouble("the run took longer than \(scenario.patience)")
+                seen.trouble("the run exceeded its timeout of \(scenario.patience.milliseconds.grouped) ms")
                 return false
             }
             advance()

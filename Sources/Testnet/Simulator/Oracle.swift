@@ -127,7 +127,9 @@ public struct Oracle: Sendable {
         // Each machine may have been given other seals. Counted apart from the rule that all nodes share.
         let (seals, seats) = (Set(block.certificate.signers).count, council.members.count)
         guard seats < 4 ? seals == seats : 3 * seals >= 2 * seats else {
-            return report(.invalidBlock(height: block.number, why: "\(seals) of \(seats) have sealed it"))
+            return report(
+                .invalidBlock(
+                    height: block.number, why: "it was sealed by only \(seals) of \(seats.counted("validator"))"))
         }
         guard states[block.hash] == nil, !isAboveWrong(block, in: eras) else { return }
         guard let parent = states[block.block.header.parentHash] else {
@@ -193,7 +195,7 @@ public struct Oracle: Sendable {
     ) {
         guard !liars.contains(validator) else { return }
         guard origin.council(at: vote.height, in: eras).member(validator) != nil else {
-            return report(.badSignature(by: name, vote: vote, why: "it has no seat at this height"))
+            return report(.badSignature(by: name, vote: vote, why: "it is not a validator at this height"))
         }
         if let problem = signing.problem(
             with: vote, in: eras.identity(at: vote.height).genesis, by: validator, log: log)

@@ -23,7 +23,9 @@ struct SigningOracle: Sendable {
     ) -> String? {
         guard log.last(where: { $0 == .vote(vote) }) != nil else { return "signed before it was on disk" }
         let slot = Slot(validator: validator, era: era, height: vote.height, kind: vote.kind, round: vote.round)
-        if let earlier = signed[slot], earlier != vote { return "contradicts an earlier \(vote.kind) of its round" }
+        if let earlier = signed[slot], earlier != vote {
+            return "contradicts earlier \(vote.kind.plural) of the same round"
+        }
         signed[slot] = vote
         let heightSlot = Slot(validator: validator, era: era, height: vote.height, kind: .commit, round: 0)
         switch vote.kind {
@@ -38,7 +40,7 @@ struct SigningOracle: Sendable {
                 guard let prepared = vote.preparedRound else { return true }
                 return prepared < commit.round || (prepared == commit.round && vote.block != commit.block)
             }
-            return isForgetful ? "forgets what it has committed to (E4)" : nil
+            return isForgetful ? "omits a block that it committed to (E4)" : nil
         }
     }
 
@@ -46,6 +48,6 @@ struct SigningOracle: Sendable {
     private func crosses(_ vote: Vote, _ kind: VoteKind, of validator: Address, _ era: Hash32) -> String? {
         let slot = Slot(validator: validator, era: era, height: vote.height, kind: kind, round: vote.round)
         guard let other = signed[slot], other.block != vote.block else { return nil }
-        return "crosses a \(kind) of its round (E3)"
+        return "conflicts with its \(kind.plural) of the same round (E3)"
     }
 }

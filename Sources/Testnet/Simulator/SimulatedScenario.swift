@@ -85,25 +85,29 @@ extension SimulatedScenario: CustomStringConvertible {
 
     /// On one line, what is not as usual.
     public var description: String {
-        var parts = ["\(council) validators", "\(rangers) rangers", "blocks every \(blockTime.milliseconds) ms"]
-        parts.append("delay \(delay.lowerBound)-\(delay.upperBound) ms")
-        if isHandmade { parts.append("made by hand") }
-        if loss > 0 { parts.append("loss \(loss) %") }
-        if duplication > 0 { parts.append("duplication \(duplication) %") }
-        if clockSkew > 0 { parts.append("clocks ±\(clockSkew) ms") }
+        var parts = [
+            council.counted("validator"), rangers.counted("ranger"),
+            "blocks every \(blockTime.milliseconds.grouped) ms",
+        ]
+        parts.append("delay \(delay.lowerBound.grouped)-\(delay.upperBound.grouped) ms")
+        if isHandmade { parts.append("nodes set up without the launcher") }
+        if loss > 0 { parts.append("loss \(loss)%") }
+        if duplication > 0 { parts.append("duplication \(duplication)%") }
+        if clockSkew > 0 { parts.append("clock skew ±\(clockSkew.grouped) ms") }
         if transferTime > .zero { parts.append("transfers take \(transferTime.milliseconds) ms") }
-        if losesLatestBlocks { parts.append("power cuts take blocks") }
+        if losesLatestBlocks { parts.append("power cuts lose the latest blocks") }
         parts += accidents.map { "\($0)" }
         for injection in injections {
             let actor = injection.actor.map { " by \($0.short)" } ?? ""
-            parts.append("\(injection.fault.rawValue) (\(injection.level.rawValue)) at \(injection.height)\(actor)")
+            parts.append(
+                "\(injection.fault.rawValue) (\(injection.level.rawValue)) at height \(injection.height)\(actor)")
         }
         for handover in handovers.prefix(Self.handoversTold) {
-            parts.append("\(handover.seats) from \(handover.first)")
+            parts.append("council of \(handover.seats.machineList) from height \(handover.first)")
         }
         if let conspiracy { parts.append("\(conspiracy)") }
-        if !traitors.isEmpty { parts.append("traitors \(traitors)") }
-        if !garblers.isEmpty { parts.append("garblers \(garblers)") }
+        if !traitors.isEmpty { parts.append("Byzantine \(traitors.machineList)") }
+        if !garblers.isEmpty { parts.append("corrupted messages from \(garblers.machineList)") }
         return parts.joined(separator: ", ")
     }
 }

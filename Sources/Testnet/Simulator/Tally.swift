@@ -1,3 +1,5 @@
+import Primitives
+
 /// What many runs came to.
 public struct SimulationTally: Sendable {
     public private(set) var seeds: UInt64 = 0
@@ -108,20 +110,24 @@ extension SimulationTally {
 extension SimulationTally: CustomStringConvertible {
     public var description: String {
         var lines = [
-            "seeds \(seeds), failed \(failed.count)",
-            "blocks \(blocks), checked apart \(checkedBlocks), validated by rangers \(rangerBlocks)",
-            "faults recorded \(faults), honest accused \(honestAccused)",
+            "seeds \(seeds.grouped), failed \(failed.count.grouped)",
+            "blocks \(blocks.grouped), checked independently \(checkedBlocks.grouped), "
+                + "validated by rangers \(rangerBlocks.grouped)",
+            "faults recorded \(faults.grouped), honest validators accused \(honestAccused.grouped)",
         ]
-        lines += Reach.allCases.filter { reached[$0.rawValue] > 0 }.map { "  \($0) \(reached[$0.rawValue])" }
-        if !unreached.isEmpty { lines.append("never seen: " + unreached.map { "\($0)" }.joined(separator: ", ")) }
+        lines += Reach.allCases.filter { reached[$0.rawValue] > 0 }.map { "  \($0) \(reached[$0.rawValue].grouped)" }
+        if !unreached.isEmpty { lines.append("not covered: " + unreached.map { "\($0)" }.joined(separator: ", ")) }
         guard forks > 0 else { return (lines + ["forks 0"]).joined(separator: "\n") }
-        lines.append("forks \(forks): in one round \(sameRoundForks), across rounds \(crossRoundForks)")
-        let byRule = rules.map { "\($0.rule) \($0.count)" }.joined(separator: ", ")
         lines.append(
-            "convicted by the votes \(convicted) (\(byRule)), least above 2q-n \(leastSurplus.map { "\($0)" } ?? "-")")
+            "forks \(forks.grouped): in one round \(sameRoundForks.grouped), across rounds \(crossRoundForks.grouped)")
+        let byRule = rules.map { "\($0.rule) \($0.count.grouped)" }.joined(separator: ", ")
         lines.append(
-            "forks that rangers could prove \(provableForks), did prove \(provenForks), least above 2q-n "
-                + (leastRangerSurplus.map { "\($0)" } ?? "-") + "; without a ranger \(forksWithoutRanger)")
+            "validators convicted by their votes \(convicted.grouped) (\(byRule)), "
+                + "smallest margin above 2q-n \(leastSurplus?.grouped ?? "-")")
+        lines.append(
+            "forks provable by rangers \(provableForks.grouped), proven \(provenForks.grouped), "
+                + "smallest margin above 2q-n \(leastRangerSurplus?.grouped ?? "-"); "
+                + "forks without a ranger \(forksWithoutRanger.grouped)")
         return lines.joined(separator: "\n")
     }
 }

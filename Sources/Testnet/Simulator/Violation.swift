@@ -46,32 +46,37 @@ extension Oracle {
         public var description: String {
             switch self {
             case .disagreement(let height, let blocks, let machine):
-                "agreement: \(machine) sealed \(blocks[1].short) at \(height), somebody else \(blocks[0].short)"
+                "agreement: \(machine) sealed \(blocks[1].short) at height \(height), another node sealed \(blocks[0].short)"
             case .invalidBlock(let height, let why): "validity: block \(height): \(why)"
             case .unchecked(let height): "validity: block \(height) could not be checked"
-            case .unnoticed(let height, let machine): "detection: \(machine) did not notice block \(height)"
+            case .unnoticed(let height, let machine): "detection: \(machine) did not detect the invalid block \(height)"
             case .impunity(let height, let convicted, let wanted):
-                "accountability: the votes at \(height) convict \(convicted.count) validators, not \(wanted)"
+                "accountability: the votes at height \(height) convict \(convicted.count.counted("validator")), "
+                    + "expected \(wanted)"
             case .unproven(let height, let convicted, let wanted, let machine):
-                "accountability: at \(height) \(machine) has convicted \(convicted.count) validators, not \(wanted)"
+                "accountability: \(machine) convicted \(convicted.count.counted("validator")) at height \(height), "
+                    + "expected \(wanted)"
             case .honestAccused(let address, let rule, let machine):
-                "no honest accused: \(machine) holds a proof of \(rule) against \(address.short)"
+                "false accusation: \(machine) has a proof of \(rule) against \(address.short)"
             case .honestPenalised(let address, let why, let machine):
-                "no honest penalised: \(machine) penalised \(address.short): \(why)"
+                "false penalty: \(machine) penalised \(address.short): \(why)"
             case .badSignature(let machine, let vote, let why):
-                "votes: \(machine) signed a \(vote.kind) of \(vote.height)/\(vote.round): \(why)"
-            case .halted(let machine, let why): "no honest halted: \(machine): \(why)"
+                "votes: \(machine) signed an invalid vote at height \(vote.height), round \(vote.round) "
+                    + "(one of its \(vote.kind.plural)): \(why)"
+            case .halted(let machine, let why): "honest node halted: \(machine): \(why)"
             case .noProgress(let machine, let height, let wanted):
-                "liveness: \(machine) is at \(height), should have reached \(wanted)"
+                "liveness: \(machine) is at height \(height), expected \(wanted)"
             case .lostTransaction(let wallet, let nonce, let machine, let places):
-                "transactions: number \(nonce) of wallet \(wallet), taken by \(machine), is in no block; it waits at "
+                "transactions: nonce \(nonce) of wallet \(wallet) was accepted by \(machine) but never included; pending on "
                     + (places.isEmpty ? "no node" : places.joined(separator: ", "))
-            case .usurped(let machine, let height): "trust: \(machine) went back to \(height) for a stranger"
-            case .moneyMade(let wallet, let peb): "money: wallet \(wallet) has \(peb.inKLAY) more than it had"
-            case .moneyLost(let wallet, let peb): "money: wallet \(wallet) has \(peb.inKLAY) less than it had"
-            case .lettersWait(let down, let up): "letters: \(down) have not come down, \(up) not up"
+            case .usurped(let machine, let height):
+                "trust: \(machine) accepted an unauthorized rollback to block \(height)"
+            case .moneyMade(let wallet, let peb): "balances: wallet \(wallet) gained \(peb.formattedKLAY)"
+            case .moneyLost(let wallet, let peb): "balances: wallet \(wallet) lost \(peb.formattedKLAY)"
+            case .lettersWait(let down, let up):
+                "cross-chain messages: \(down.grouped) undelivered to the child chain, \(up.grouped) to the parent chain"
             case .badDisk(let machine, let why): "disks: \(machine): \(why)"
-            case .endless(let steps): "liveness: still busy after \(steps) steps"
+            case .endless(let steps): "liveness: still busy after \(steps.counted("step"))"
             }
         }
     }

@@ -19,7 +19,7 @@ extension World {
 
     mutating func decide(at index: Int, back blocks: Height) {
         guard let decision = decision(at: index, back: blocks, by: Self.decider) else { return }
-        if keepsTrace { record("\(name(index)) takes the chain back to \(decision.continuation.height)") }
+        if keepsTrace { record("\(name(index)) rolls the chain back to block \(decision.continuation.height)") }
         plan(.decided(decision), for: index, at: now)
     }
 

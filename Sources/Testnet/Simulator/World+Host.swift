@@ -122,7 +122,7 @@ extension World {
         case .success(let block):
             answerFromLedger(.built(block, height: height, round: round), to: index, after: block.block.header.gasUsed)
         case .failure(let failure):
-            if keepsTrace { record(name(index) + " cannot build: \(failure)") }
+            if keepsTrace { record(name(index) + " cannot build a block: \(failure)") }
             answerFromLedger(.built(nil, height: height, round: round), to: index)
         }
     }

@@ -39,12 +39,12 @@ extension World {
             breakLinks { ($0.low, $0.high) == (min(one, other), max(one, other)) }
         case .partition(let side, let lasting):
             count(.partition)
-            if keepsTrace { record("\(side.map(name)) are alone") }
+            if keepsTrace { record("partition isolates \(side.map(name).joined(separator: ", "))") }
             partition = side
             breakLinks { side.contains($0.low) != side.contains($0.high) }
             agenda.plan(.heal, at: now + lasting)
         case .oneWayLoss(let from, let to, let lasting):
-            if keepsTrace { record("\(name(from)) does not reach \(name(to))") }
+            if keepsTrace { record("\(name(from)) cannot reach \(name(to))") }
             lossy.append(from * machines.count + to)
             agenda.plan(.endLoss(direction: from * machines.count + to), at: now + lasting)
         case .lostData(let machine, let lasting):

@@ -23,7 +23,7 @@ extension World {
             bytes.removeSubrange(written...)
         }
         guard let found = votes(in: bytes) else {
-            return oracle.report(.badDisk(machine: name(index), why: "a power cut has made its vote log unreadable"))
+            return oracle.report(.badDisk(machine: name(index), why: "a power cut made its vote log unreadable"))
         }
         machines[index].disk.votes += found
         if !found.isEmpty { count(.wholeVote) }

@@ -24,7 +24,7 @@ extension World {
 
     mutating func reveal() {
         guard let conspiracy = plot?.conspiracy, plot?.phase == .active else { return }
-        if keepsTrace { record("all honest machines reach each other again") }
+        if keepsTrace { record("all honest machines are reconnected") }
         plot?.phase = .over
         milestones += 1
         corrupt(machines.indices.filter { plot?.isLiar($0) == true })

@@ -291,7 +291,7 @@ public struct World: Sendable {
 
     mutating func take(_ note: Note, of index: Int) {
         fold(note.digestWord)
-        if keepsTrace { record("\(name(index)) \(note)") }
+        if keepsTrace { record("\(name(index)) \(note.logText)") }
         if let reach = note.reach { count(reach) }
         if keepsNotes, notes.count < Self.notesMax { notes.append((now, index, note)) }
         oracle.noted(note, by: name(index), address: machines[index].address)

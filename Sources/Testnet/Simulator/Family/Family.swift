@@ -170,7 +170,8 @@ struct Family: Sendable {
         clients[index].send(
             Courier.Order(contract: SystemAddress.mailbox, data: letter, value: value), on: sight.chain.rules.chainID)
         record(
-            "wallet \(index) sends \(value.inKLAY) \(goesDown ? "down" : "up")\(fails ? " to a call that fails" : "")")
+            "wallet \(index) sends \(value.formattedKLAY) to the \(goesDown ? "child" : "parent") chain"
+                + (fails ? " with a call that fails" : ""))
     }
 
     // MARK: Laws
