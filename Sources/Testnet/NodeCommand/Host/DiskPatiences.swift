@@ -14,7 +14,7 @@ struct DiskPatiences: Sendable {
     /// What this node waits for, in words for people; nil while its disk takes everything.
     var trouble: String? {
         guard let refusal = chain.refusal?.description ?? votes.refusal?.description else { return nil }
-        return "waiting: \(refusal) The node goes on by itself."
+        return "waiting: \(refusal) The node will resume automatically."
     }
 
     /// Nothing is waited for any more.
@@ -27,9 +27,9 @@ struct DiskPatiences: Sendable {
 extension Logger {
     fileprivate func write(_ refusal: (any DiskFailure)?) {
         if let refusal {
-            error("no blocks and no votes until the disk takes them: \(refusal)")
+            error("blocks and votes are paused until the disk is writable: \(refusal)")
         } else {
-            notice("the disk takes everything again: going on")
+            notice("the disk is writable again: resuming")
         }
     }
 }

@@ -46,7 +46,7 @@ extension FiledChain {
         do {
             return try readers.read(body)
         } catch .tooMany(let what, let limit) {
-            throw .notRetained("that needs more than \(limit) \(what)")
+            throw .notRetained("the request needs more than \(limit.grouped) \(what)")
         } catch {
             throw .unreadable("\(error)")
         }
@@ -76,7 +76,7 @@ extension FiledChain {
         if let known = atHand.first(where: { $0.block.hash == block.hash }) { return known.senders }
         guard let senders = try read({ (view) throws(StorageError) in try view.senders(at: block.header.number) })
         else {
-            throw .unreadable("the senders of block \(block.header.number) are not there")
+            throw .unreadable("the senders of block \(block.header.number) are missing from the database")
         }
         return senders
     }

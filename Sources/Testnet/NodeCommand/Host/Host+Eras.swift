@@ -17,7 +17,7 @@ extension Host {
     func goOn(by eras: Eras) {
         ledger.goOn(by: eras) { result in
             switch result {
-            case .failure(let failure): self.post(.storageFailed("the chain cannot go back: \(failure)"))
+            case .failure(let failure): self.post(.storageFailed("the rollback failed: \(failure)"))
             case .success(let end): self.beginVotes(of: eras, after: end)
             }
         }
@@ -74,7 +74,7 @@ struct HostEras: EraService {
         let staying = council.members.filter { !without.contains($0.address) }
         guard let next = try? Council(staying, committeeSize: council.committeeSize) else {
             return .failure(
-                FaultRefusal("nobody would be left in the council: `recover --keep` leaves everybody their seat"))
+                FaultRefusal("the council would be empty: use `recover --keep` to keep all validators"))
         }
         let genesis = board.chain.genesis.identity
         let continuation = await host.moment { node in
@@ -88,13 +88,15 @@ struct HostEras: EraService {
             let (latest, isOfOneEra) = await host.moment { ($0.eras.latest, $0.isOfOneEra) }.answer
             if latest == continuation, isOfOneEra { return .success(continuation) }
             if let latest, latest.era >= continuation.era, latest != continuation {
-                return .failure(FaultRefusal("somebody else has taken the network back at the same time: try again"))
+                return .failure(FaultRefusal("another rollback happened at the same time: try again"))
             }
             // It fails only where this task is cancelled, which ends the loop.
             try? await Task.sleep(for: Self.interval)
         }
         let latest = await host.moment { $0.eras.latest }.answer
-        guard latest == continuation else { return .failure(FaultRefusal("this node could not go back: see its log")) }
+        guard latest == continuation else {
+            return .failure(FaultRefusal("this node could not roll back: see its log"))
+        }
         return .success(continuation)
     }
 }
@@ -141,11 +143,11 @@ struct SelfRecovery {
             let outcome = await eras.goOn(by: order)
             // Another node may know of more guilty ones: one of the two decisions holds for all.
             guard await eras.host.moment({ $0.standstill }).answer != nil else {
-                return log.notice("the network goes on from block \(height) by itself")
+                return log.notice("the network recovered automatically from block \(height)")
             }
-            if case .failure(let refusal) = outcome { log.error("cannot go on by itself: \(refusal.message)") }
+            if case .failure(let refusal) = outcome { log.error("automatic recovery failed: \(refusal.message)") }
         } catch {
-            log.error("cannot go on by itself: \(error)")
+            log.error("automatic recovery failed: \(error)")
         }
     }
 }

@@ -69,15 +69,16 @@ extension Host {
     func verdictReport(at height: Height) -> VerdictReport {
         switch node.verdict(of: height) {
         case .valid:
-            VerdictReport(height: height, outcome: .valid, explanation: "this node has executed it")
+            VerdictReport(height: height, outcome: .valid, explanation: "this node executed and verified the block")
         case .invalid(let fault):
-            VerdictReport(height: height, outcome: .invalid, explanation: "proven wrong: see the fault", fault: fault)
+            VerdictReport(
+                height: height, outcome: .invalid, explanation: "proven invalid: see the fault proof", fault: fault)
         case .forked(let fault):
             VerdictReport(
-                height: height, outcome: .unknown, explanation: "not final: the council has sealed two blocks",
+                height: height, outcome: .unknown, explanation: "not final: the council sealed two conflicting blocks",
                 fault: fault)
         case .unknown:
-            VerdictReport(height: height, outcome: .unknown, explanation: "it lies above a block proven wrong")
+            VerdictReport(height: height, outcome: .unknown, explanation: "an earlier block was proven invalid")
         case nil:
             VerdictReport(height: height, outcome: .unknown, explanation: "not seen yet")
         }

@@ -42,7 +42,7 @@ extension Host {
                     }
                     (next, entry) = (steward, order.flatMap { reader.entries(for: [$0.envelope])[0] })
                 } catch {
-                    self.log.warning("this node's account could not be looked after: \(error)")
+                    self.log.warning("cannot prepare the automatic transactions of this node's account: \(error)")
                 }
                 let answer = (next, entry)
                 self.loop.execute { self.assumeIsolated { $0.heed(answer.0, answer.1, in: era) } }
@@ -60,7 +60,7 @@ extension Host {
         }
         guard let entry else { return }
         for case .failure(let refusal) in take([entry]) {
-            log.warning("a transaction of this node's account was refused: \(refusal)")
+            log.warning("a transaction from this node's account was rejected: \(refusal)")
         }
     }
 
@@ -70,12 +70,12 @@ extension Host {
     func planDrill() -> String? {
         guard let steward, !steward.isRanger else {
             return
-                "drills are held by members of the council, on chains with an economy: this node has no account for it"
+                "this node has no account for drills: only validators on a chain with an economy can run one"
         }
         guard node.councils.council(at: node.tail.height + 1).member(publicKey.address) != nil else {
-            return "this node has no seat in the council"
+            return "this node is not in the council"
         }
-        guard steward.drill == nil, drillSecret == nil else { return "this node is at a drill already" }
+        guard steward.drill == nil, drillSecret == nil else { return "this node is already running a drill" }
         drillSecret = NodeKey().secret
         return nil
     }

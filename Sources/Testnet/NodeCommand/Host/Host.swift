@@ -190,7 +190,7 @@ actor Host {
     private func send(_ frame: Bytes, to numbers: [PeerNumber], isVital: Bool = false) {
         // A fault proof with the witness of a very large block may not fit: better one message lost than the node.
         guard frame.count <= Self.frameBytesMax else {
-            return log.error("a message of \(frame.count) bytes is too large to send")
+            return log.error("a message of \(frame.count.grouped) bytes is too large to send")
         }
         network?.broadcast(frame, to: numbers.map { PeerID(value: $0) }, isVital: isVital)
     }
@@ -199,7 +199,7 @@ actor Host {
         do {
             network?.connect(to: try Endpoint(parsing: text))
         } catch {
-            log.debug("a peer told of an unusable endpoint: \(error)")
+            log.debug("a peer advertised an invalid endpoint: \(error)")
             handle(.connectFailed(endpoint: text))
         }
     }

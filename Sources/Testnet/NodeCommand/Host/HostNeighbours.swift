@@ -1,3 +1,4 @@
+import Client
 import Configuration
 import Primitives
 import RPC
@@ -59,13 +60,14 @@ struct HostNeighbours: NetworkService {
 
     func run(_ words: [String]) async -> Result<NetworkOutcome, FaultRefusal> {
         guard await canRun() else {
-            return .failure(FaultRefusal("the launcher did not start this node: it cannot command the others"))
+            return .failure(
+                FaultRefusal("this node was not started by `firetower up`, so it cannot control other nodes"))
         }
         do throws(TestnetError) {
             let outcome = try await commands.run(words, within: Self.deadline)
             return .success(NetworkOutcome(exitCode: outcome.exitCode, text: outcome.text))
         } catch {
-            return .failure(FaultRefusal("\(error)"))
+            return .failure(FaultRefusal("\(error.readableDescription)"))
         }
     }
 }

@@ -144,7 +144,7 @@ struct HostService: NodeService {
             })
         {
             explanation.advice = [
-                "Nothing: the chain has left this block behind. It went on from block \(way.height)."
+                "No action is needed: this block was discarded when the chain was rolled back to block \(way.height)."
             ]
         }
         return explanation

@@ -22,7 +22,7 @@ struct HostTestnet: TestnetService {
         guard let fault = Injection.Fault(rawValue: request.fault) else {
             return .failure(
                 FaultRefusal(
-                    "unknown fault \(request.fault): `firetower inject --list` has the names, as testnet_listFaults does"
+                    "unknown fault \(request.fault): see `firetower inject --list` or testnet_listFaults"
                 )
             )
         }
@@ -59,7 +59,8 @@ struct HostTestnet: TestnetService {
                 jitter: .milliseconds(order.jitterMilliseconds), lossPercent: order.lossPercent)
         }
         guard rules.count <= PeerNetwork.linkRulesMax, rules.values.allSatisfy(\.isPossible) else {
-            return .failure(FaultRefusal("no link can be disturbed so"))
+            return .failure(
+                FaultRefusal("invalid link rules: too many links, or a delay, jitter or loss that is out of range"))
         }
         return .success(await host.setLinks(rules, seed: seed))
     }
@@ -100,7 +101,7 @@ extension FaultRequest {
 extension Host {
     /// - Returns: How many live connections a rule is about.
     func setLinks(_ rules: [Address: LinkRule], seed: UInt64) -> Int {
-        log.warning("\(rules.count) links are disturbed on purpose")
+        log.warning("network faults are injected on \(rules.count.counted("link"))")
         return network?.setLinks(rules, seed: seed) ?? 0
     }
 

@@ -1,7 +1,9 @@
 import Chain
+import Client
 import Logging
 import NIOCore
 import Node
+import Primitives
 import Storage
 
 /// The journal of clients' transactions on a thread of its own: the disk may be slow, and nothing waits for it.
@@ -54,15 +56,15 @@ actor JournalWorker {
         do {
             let left = try work()
             guard left > 0 else { return }
-            complain("it is full, and \(left) transactions were not noted")
+            complain("it is full, \(left.counted("transaction")) skipped")
         } catch {
-            complain("\(error)")
+            complain("\(error.readableDescription)")
         }
     }
 
     private func complain(_ reason: String) {
         guard !hasComplained else { return }
         hasComplained = true
-        log.warning("the journal \(journal.path) does not take all transactions that clients send: \(reason)")
+        log.warning("cannot save all pending transactions to the journal \(journal.path): \(reason)")
     }
 }

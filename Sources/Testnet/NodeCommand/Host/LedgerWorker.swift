@@ -1,4 +1,5 @@
 import Chain
+import Client
 import Crypto
 import EVM
 import FaultProofs
@@ -64,7 +65,7 @@ actor LedgerWorker {
     ) {
         guard builds.add(1, ordering: .relaxed).newValue <= Self.buildsMax else {
             builds.subtract(1, ordering: .relaxed)
-            return answer(.failure(BuildFailure("the disk holds up \(Self.buildsMax) others")))
+            return answer(.failure(BuildFailure("\(Self.buildsMax) other blocks are waiting for the disk")))
         }
         enqueue { worker in
             answer(worker.built(request, by: executor))
@@ -173,7 +174,7 @@ actor LedgerWorker {
             try work()
             return nil
         } catch {
-            return "\(error)"
+            return "\(error.readableDescription)"
         }
     }
 

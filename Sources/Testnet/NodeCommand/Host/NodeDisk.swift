@@ -1,4 +1,5 @@
 import Chain
+import Client
 import Configuration
 import Consensus
 import Crypto
@@ -41,7 +42,7 @@ struct NodeDisk {
             log.notice(
                 """
                 converted \(store.path) from version \(conversion.from) to \(conversion.to) in \
-                \(conversion.duration.wholeMilliseconds) ms: \(conversion.changes.joined(separator: "; "))
+                \(conversion.duration.wholeMilliseconds.grouped) ms: \(conversion.changes.joined(separator: "; "))
                 """)
         }
         var chain = chain
@@ -79,11 +80,12 @@ struct NodeDisk {
         do {
             let opening = try TransactionJournal.open(path: settings.dataDirectory + "/transactions.log")
             if opening.bytesCut > 0 {
-                log.warning("the journal of transactions was damaged at its end, \(opening.bytesCut) bytes are lost")
+                log.warning(
+                    "the end of the transaction journal was damaged: \(opening.bytesCut.counted("byte")) discarded")
             }
             return opening
         } catch {
-            log.warning("clients' transactions will not outlive a restart: \(error)")
+            log.warning("pending transactions will not survive a restart: \(error.readableDescription)")
             return nil
         }
     }
@@ -136,11 +138,11 @@ struct NodeDisk {
             if opening.presence == .fresh { try opening.log.restart(with: []) }
             try FileManager.default.removeItem(atPath: mark)
         }
-        if opening.bytesCut > 0 { log.warning("vote log tail repaired, \(opening.bytesCut) bytes") }
+        if opening.bytesCut > 0 { log.warning("vote log tail repaired, \(opening.bytesCut.counted("byte"))") }
         do {
             memory.votes = try opening.records.map { try VoteRecord(rlp: $0.payload) }
         } catch {
-            throw StartError.badRecord(path: path, reason: "\(error)")
+            throw StartError.badRecord(path: path, reason: "\(error.readableDescription)")
         }
         if let height = opening.log.silentThrough, height > store.head.height {
             memory.lacksVotes = true

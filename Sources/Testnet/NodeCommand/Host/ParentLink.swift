@@ -48,7 +48,7 @@ struct ParentLink: Sendable {
                 (told, board.parentTrouble) = ("", nil)
             } catch {
                 // The parent is down, or another relay was quicker: once is enough for the same news.
-                if told != error.description, !Task.isCancelled { log.warning("the chain above: \(error)") }
+                if told != error.description, !Task.isCancelled { log.warning("parent chain: \(error)") }
                 (told, pause, board.parentTrouble) = (error.description, Self.failurePause, error.description)
                 (relay, turn) = (nil, turn + 1)
             }
@@ -63,10 +63,10 @@ struct ParentLink: Sendable {
             let verdict = try await relay.parent.verdict(on: chain.chainID, ending: identity, through: height)
             guard let next = verdict?.continuation else {
                 throw .operation(
-                    "commitments of this chain count no more there",
-                    reason: "it has gone back by itself, which its parent did not decide")
+                    "the parent chain no longer accepts this chain's checkpoints",
+                    reason: "this chain was rolled back without a decision by the parent chain")
             }
-            log.warning("the chain above sends this one back to block \(next.height)")
+            log.warning("the parent chain rolls this chain back to block \(next.height)")
             let decision = decider.map { Decision(next, of: chain, by: [$0]) } ?? Decision(next, seals: [])
             return await host.handle(.decided(decision))
         }
@@ -74,14 +74,15 @@ struct ParentLink: Sendable {
         guard let standing = try await relay.parent.standing(of: chain.chainID) else { return }
         guard !standing.isFrozen else {
             throw .operation(
-                "this one is frozen: its whole council has sealed something wrong, or shown nobody its blocks",
-                reason: "`firetower leave` takes home what people had here")
+                "this chain is frozen because its whole council sealed an invalid block or withheld blocks",
+                reason: "users can withdraw their funds with `firetower leave` (forced exit)")
         }
         if let frozen = try await relay.frozenAncestor() {
-            throw .operation("chain \(frozen) above it is frozen", reason: "what people have here cannot get home")
+            throw .operation(
+                "the ancestor chain \(frozen) is frozen", reason: "funds on this chain cannot be withdrawn")
         }
         if let missing = try await relay.missingBlock(), let block = try await relay.shownBlock(missing) {
-            log.info("block \(missing) was shown on the chain above")
+            log.info("block \(missing) was published on the parent chain")
             await host.handle(.found(block))
         }
         guard relayKey != nil else { return }

@@ -1,4 +1,5 @@
 import Chain
+import Client
 import Configuration
 import FoundationEssentials
 import Logging
@@ -25,14 +26,14 @@ struct Replay {
     func run() throws {
         removeReport()
         guard store.stateHeight < store.head.height else { return }
-        log.notice("executing blocks \(store.stateHeight + 1) to \(store.head.height) again after a crash")
+        log.notice("re-executing blocks \(store.stateHeight + 1) to \(store.head.height) after a crash")
         defer { removeReport() }
         let councils = try store.councils(since: chain.genesis)
         var (flushDue, reportDue) = (ContinuousClock.now + Self.flushPeriod, ContinuousClock.now)
         while store.stateHeight < store.head.height {
             let height = store.stateHeight + 1
             if ContinuousClock.now >= reportDue {
-                report("executing block \(height) of \(store.head.height) again")
+                report("re-executing block \(height) of \(store.head.height)")
                 reportDue = ContinuousClock.now + Self.reportPeriod
             }
             try store.reapply(try execute(height, by: councils.council(at: height)))
@@ -50,7 +51,7 @@ struct Replay {
         do {
             try SettingsFile.write(Bytes("\(line)\n".utf8), to: reportPath)
         } catch {
-            log.debug("nobody can read how far this is: \(error)")
+            log.debug("cannot write the progress file: \(error.readableDescription)")
         }
     }
 
@@ -62,7 +63,7 @@ struct Replay {
     private func execute(_ height: Height, by council: Council) throws -> ValidatedBlock {
         guard let parent = try store.view.block(at: height - 1), let block = try store.view.block(at: height),
             let certificate = try store.view.certificate(at: height), let senders = try store.view.senders(at: height)
-        else { throw StartError.replay(height: height, reason: "it is not whole") }
+        else { throw StartError.replay(height: height, reason: "the stored data is incomplete") }
         do {
             return try validate(
                 block, after: Ancestry(after: parent, council: council, under: chain.rules),
@@ -70,7 +71,7 @@ struct Replay {
                 senders: Dictionary(
                     zip(block.transactions.map(\.hash), senders), uniquingKeysWith: { first, _ in first }))
         } catch {
-            throw StartError.replay(height: height, reason: "\(error)")
+            throw StartError.replay(height: height, reason: "\(error.readableDescription)")
         }
     }
 }

@@ -29,13 +29,14 @@ enum StartError: Error, CustomStringConvertible {
     var description: String {
         switch self {
         case .notInCouncil(let name, let address):
-            "\(name) is to be a council node, but its key (\(address)) is not in the genesis council"
+            "\(name) is configured as a validator, but its key (\(address)) is not in the genesis council"
         case .inCouncil(let name, let address):
-            "\(name) is to be a ranger, but its key (\(address)) is in the genesis council"
+            "\(name) is configured as a ranger, but its key (\(address)) is in the genesis council"
         case .badRecord(let path, let reason):
-            "the vote log \(path) holds a record that this version does not understand: \(reason)"
-        case .badParent(let reason): "\"parentNode\" in the configuration names no node of another chain: \(reason)"
-        case .replay(let height, let reason): "stored block \(height) cannot be executed again: \(reason)"
+            "the vote log \(path) contains a record that this version cannot read: \(reason)"
+        case .badParent(let reason):
+            "\"parentNode\" in the configuration is not a valid URL of a parent chain node: \(reason)"
+        case .replay(let height, let reason): "stored block \(height) cannot be re-executed: \(reason)"
         }
     }
 }
@@ -164,7 +165,7 @@ struct RunningNode {
                     complain: { log.warning("challenger: \($0)") }
                 ).run()
             } catch {
-                log.error("challenger: cannot start: \(error)")
+                log.error("challenger: cannot start: \(error.readableDescription)")
             }
         }
     }
@@ -177,7 +178,7 @@ struct RunningNode {
         do throws(RPCAddressError) {
             parent = try RPCAddress(parsing: url)
         } catch {
-            throw StartError.badParent(reason: "\(error)")
+            throw StartError.badParent(reason: "\(error.readableDescription)")
         }
         return ParentLink(
             host: host, chain: chain.genesis.identity, parent: parent, child: RPCAddress(settings.rpc),
@@ -269,14 +270,16 @@ struct RunningNode {
         do {
             try await ledger.close()
         } catch {
-            log.error("the next start executes the last blocks again: \(error)")
+            log.error(
+                "cannot save the state, so the next start will re-execute the latest blocks: \(error.readableDescription)"
+            )
         }
         do {
             try await crew.stop()
             try await finishWork()
             try await group.shutdownGracefully()
         } catch {
-            log.error("stopping: \(error)")
+            log.error("error during shutdown: \(error.readableDescription)")
         }
     }
 

@@ -1,5 +1,6 @@
 import Calls
 import Chain
+import Client
 import EVM
 import EthereumChain
 import Primitives
@@ -69,7 +70,7 @@ struct StoredChain: FiledChain {
         do throws(BlockFault) {
             return try found?.get()
         } catch {
-            throw .unreadable("sealed block \(height) does not execute: \(error)")
+            throw .unreadable("sealed block \(height) cannot be executed: \(error.readableDescription)")
         }
     }
 }

@@ -1,3 +1,4 @@
+import Client
 import Consensus
 import Journals
 import NIOCore
@@ -83,7 +84,7 @@ actor VoteLogWorker {
             }
             order.answer(nil)
         } catch {
-            order.answer("the vote log cannot be written: \(error)")
+            order.answer("the vote log cannot be written: \(error.readableDescription)")
         }
     }
 

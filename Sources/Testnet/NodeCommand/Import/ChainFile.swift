@@ -20,8 +20,8 @@ struct ChainFile {
                 blocks.append(try EthereumBlock(from: &decoder))
             } catch {
                 let position = start.position
-                let reason = (try? start.skip()) == nil ? "the file ends within it" : "\(error)"
-                throw .malformed(file: name, reason: "no block at byte \(position): \(reason)")
+                let reason = (try? start.skip()) == nil ? "the file is truncated" : "\(error)"
+                throw .malformed(file: name, reason: "invalid block at byte \(position): \(reason)")
             }
         }
         self.blocks = blocks
@@ -37,7 +37,7 @@ struct ChainFile {
             do throws(RLPError) {
                 named.append(block.named(try seals.read(block.header).hash))
             } catch {
-                throw .malformed(file: name, reason: "the seals of block \(block.header.number): \(error)")
+                throw .malformed(file: name, reason: "invalid seals in block \(block.header.number): \(error)")
             }
         }
         return ChainFile(name, named)
@@ -56,10 +56,10 @@ struct ChainFile {
             } else if character | 0x20 == UInt8(ascii: "x"), high == 0 {
                 high = nil
             } else if high != nil || !separators.contains(character) {
-                throw .malformed(file: file, reason: "neither blocks in RLP nor hex digits at byte \(position)")
+                throw .malformed(file: file, reason: "expected RLP-encoded blocks or hex digits at byte \(position)")
             }
         }
-        guard high == nil else { throw .malformed(file: file, reason: "an odd number of hex digits") }
+        guard high == nil else { throw .malformed(file: file, reason: "expected an even number of hex digits") }
         return bytes
     }
 

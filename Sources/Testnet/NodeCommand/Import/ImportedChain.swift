@@ -1,5 +1,6 @@
 import Calls
 import Chain
+import Client
 import ClientProfiles
 import Crypto
 import EVM
@@ -67,12 +68,12 @@ final class ImportedChain: Sendable {
     ) throws(ImportProblem) -> EthereumBlockResult {
         let height = block.header.number
         guard let ledger = archive.state(at: height - 1) else {
-            throw .invalidBlock(height: height, reason: "the state before it is not there")
+            throw .invalidBlock(height: height, reason: "the state of its parent block is not available")
         }
         do throws(EthereumFailure<StateGap>) {
             return try EthereumChain.replay(block, by: proposer, after: parent, reading: ledger, under: rules)
         } catch {
-            throw .invalidBlock(height: height, reason: "\(error)")
+            throw .invalidBlock(height: height, reason: "\(error.readableDescription)")
         }
     }
 
@@ -90,14 +91,15 @@ final class ImportedChain: Sendable {
         do {
             return try body()
         } catch {
-            throw .unreadable("\(error)")
+            throw .unreadable("\(error.readableDescription)")
         }
     }
 
     /// What is known of an executed block; nil above the head.
     private func executed<Fact>(_ facts: [Fact], at height: Height, _ name: String) throws(ChainReadError) -> Fact? {
         guard height > firstState else {
-            throw .notRetained("\(name) of block \(height) are not there: execution began after block \(firstState)")
+            throw .notRetained(
+                "\(name) of block \(height) are not available: execution began after block \(firstState)")
         }
         let index = Int(height - firstState - 1)
         return facts.indices.contains(index) ? facts[index] : nil
@@ -108,8 +110,8 @@ extension ChainReadError {
     /// - Parameter first: The block after which execution began; nil where it has not.
     static func stateBefore(_ first: Height?, at height: Height) -> ChainReadError {
         let reason =
-            first.map { "execution began after block \($0)" } ?? "the state that was given is that of a later one"
-        return .notRetained("the state of block \(height) is not there: \(reason)")
+            first.map { "execution began after block \($0)" } ?? "the imported state belongs to a later block"
+        return .notRetained("the state of block \(height) is not available: \(reason)")
     }
 }
 
@@ -140,7 +142,7 @@ extension ImportedChain: ChainReader {
             do throws(TransactionError) {
                 senders.append(try transaction.recoverSender())
             } catch {
-                throw .unreadable("the signature of \(transaction.hash) does not recover: \(error)")
+                throw .unreadable("cannot recover the sender of \(transaction.hash): \(error.readableDescription)")
             }
         }
         return senders
@@ -167,7 +169,7 @@ extension ImportedChain: ChainReader {
         _ = try state(at: height)
         let slots = archive.slots(of: address)
         guard slots.count <= countMax else {
-            throw .notRetained("that needs more than \(countMax) slots of \(address)")
+            throw .notRetained("the request needs more than \(countMax.grouped) storage slots of \(address)")
         }
         return slots
     }
@@ -190,13 +192,13 @@ extension ImportedChain: ChainReader {
                 block, by: seals?.proposer(of: block.header), after: blocks[Int(height) - 1], reading: recorder,
                 under: rules)
         } catch {
-            throw .unreadable("block \(height) does not execute: \(error)")
+            throw .unreadable("block \(height) cannot be executed: \(error.readableDescription)")
         }
         return recorder.witness
     }
 
     func code(_ hash: Hash32) throws(ChainReadError) -> Bytes {
-        guard let code = archive.code(hash) else { throw .unreadable("no code has the hash \(hash)") }
+        guard let code = archive.code(hash) else { throw .unreadable("no code was found for the hash \(hash)") }
         return code
     }
 
@@ -217,7 +219,7 @@ extension ImportedChain: ChainReader {
             }
             return AccountProof(leaf: leaf, nodes: nodes, slots: proofs)
         } catch {
-            throw .unreadable("\(error)")
+            throw .unreadable("\(error.readableDescription)")
         }
     }
 }

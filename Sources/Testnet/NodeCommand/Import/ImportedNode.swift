@@ -1,5 +1,6 @@
 import Calls
 import Chain
+import Client
 import EVM
 import EthereumChain
 import FaultProofs
@@ -40,7 +41,7 @@ actor ImportedNode: OnlookingService {
         do throws(ChainReadError) {
             account = try chain.account(sent.sender, at: chain.headHeight)
         } catch {
-            throw TransactionRefusal("the state cannot be read: \(error)")
+            throw TransactionRefusal("the state cannot be read: \(error.readableDescription)")
         }
         let nonce = account?.nonce ?? 0
         guard transaction.nonce >= nonce else {
@@ -112,7 +113,8 @@ actor ImportedNode: OnlookingService {
     }
 
     func verdict(at height: Height) async -> VerdictReport {
-        VerdictReport(height: height, outcome: .unknown, explanation: "this chain is taken on trust")
+        VerdictReport(
+            height: height, outcome: .unknown, explanation: "this chain was imported, and no ranger verifies it")
     }
 
     func watchReport() async -> WatchReport { .alone(at: chain.headHeight) }
