@@ -107,7 +107,7 @@ def refuse_clearly(place):
     """Commands say what is wrong, and exit as the manual has it."""
     module, trap = place.header[0], place.scratch / "trap.wasm"
     place.alone("task", "run", trap, code=1, says="unreachable")
-    place.alone("task", "run", *place.header, "--steps-max", 1000, code=1, says="after 1,000 steps")
+    place.alone("task", "run", *place.header, "--steps-max", 1000, code=1, says="within 1,000 steps")
     place.alone("task", "run", __file__, code=2, says="is not a valid program")
     place.alone("task", "run", module, "--input", "0xz", code=64, says="--input")
     place.run("challenger", "--game", 1, code=64, says="expected 2 to 64")
