@@ -1,3 +1,4 @@
+import Client
 import Compression
 import Configuration
 import Fixtures
@@ -66,6 +67,53 @@ extension Processes {
             await TestNetwork.remove(place)
         }
 
+        /// This network has an economy, a rollback with slashing, fee-delegated transfers, a task and a child chain.
+        @Test
+        func `of 1259834 returns the recorded answers and resumes, with its child chain`() async throws {
+            let release = Release(commit: "1259834", storeVersion: nil, isFixture: true)
+            let folder = try TemporaryFolder()
+            let parent = NetworkFolder("\(folder.path)/net")
+            let child = try parent.child("shop")
+            do {
+                try Self.unpack(release, to: folder, parent)
+                let expected = try Self.expected(release)
+                // The answers are filed under the JSON-RPC port of the ranger that gave them.
+                for (place, port, options) in [(parent, "28204", []), (child, "28302", ["--child", "shop"])] {
+                    let up = try await NodeProgram.run(["testnet", "up", "--dir", parent.path] + options)
+                    try #require(up.succeeded, "\(up.testDescription)")
+                    let network = TestNetwork(network: try LocalNetwork(place), executable: try NodeProgram.path())
+                    try await Self.replay(try #require(expected[port]), against: network)
+                    try await network.advance(2, network.record.nodes)
+                    try await network.nobodyIsPenalised()
+                }
+            } catch {
+                for place in [child, parent] { await TestNetwork.remove(place) }
+                throw error
+            }
+            for place in [child, parent] { await TestNetwork.remove(place) }
+        }
+
+        /// Every node gives the recorded answer to each recorded call, and rangers still have the recorded faults.
+        private static func replay(_ recording: JSONTree, against network: TestNetwork) async throws {
+            let answers = try #require(recording["answers"]?.items)
+            try #require(!answers.isEmpty)
+            for node in network.record.nodes {
+                let client = RPCClient(node.rpc, timeout: .seconds(10))
+                defer { client.close() }
+                for (index, answer) in answers.enumerated() {
+                    let method = try #require(answer["method"]?.text)
+                    let request = RPCRequest(method, parameters: try #require(answer["params"]?.items))
+                    let found = try await client.batch([request])[0].get()
+                    expect(found, "call \(index) (\(method)) at \(node.rpc)", has: answer["result"])
+                }
+            }
+            let faults = try #require(recording["faults"]?.items).compactMap(\.text)
+            for ranger in network.rangers {
+                let found = try #require(try await network.call(ranger, "ranger_getFaults").items)
+                #expect(found.compactMap { $0["id"]?.text }.sorted() == faults.sorted(), "faults at \(ranger.rpc)")
+            }
+        }
+
         private static func expected(_ release: Release) throws -> JSONTree {
             let file = try release.file("expected.json.gz")
             return try JSONTree(parsing: gunzipped(Bytes(Data(contentsOf: file)), limit: 64 << 20), file: file.path)
@@ -128,18 +176,33 @@ extension Processes {
         }
 
         /// Somebody else may have the ports that the network was made with.
-        private static func useFreePorts(_ place: NetworkFolder) throws {
-            let record = try place.record()
-            let base = try FreePorts.base(nodes: record.nodes.count)
-            for path in [place.path + "/network.json"] + record.nodes.map({ place.configPath(of: $0.name) }) {
-                let file = URL(filePath: path)
-                let text = try String(contentsOf: file, encoding: .utf8)
-                    .replacing(#/127\.0\.0\.1:(\d+)/#) { match in
-                        "127.0.0.1:\(Int(match.1).map { $0 - record.basePort + base } ?? 0)"
-                    }
-                    .replacing("\"basePort\" : \(record.basePort)", with: "\"basePort\" : \(base)")
-                try text.write(to: file, atomically: true, encoding: .utf8)
+        private static func useFreePorts(_ root: NetworkFolder) throws {
+            let places = [root] + root.children.map(\.folder)
+            // A child's nodes also name a port of the parent, so one table covers all chains.
+            var ports: [Int: Int] = [:]
+            for record in try places.map({ try $0.record() }) {
+                let base = try FreePorts.base(nodes: record.nodes.count)
+                // JSON-RPC, WebSocket and peer ports are 1,000 apart.
+                for offset in [0, 1_000, 2_000].flatMap({ $0..<$0 + Self.nodesMax }) {
+                    ports[record.basePort + offset] = base + offset
+                }
+            }
+            for place in places {
+                let record = try place.record()
+                let base = try #require(ports[record.basePort])
+                for path in [place.recordPath] + record.nodes.map({ place.configPath(of: $0.name) }) {
+                    let file = URL(filePath: path)
+                    let text = try String(contentsOf: file, encoding: .utf8)
+                        .replacing(#/127\.0\.0\.1:(\d+)/#) { match in
+                            "127.0.0.1:\(Int(match.1).flatMap { ports[$0] } ?? 0)"
+                        }
+                        .replacing("\"basePort\" : \(record.basePort)", with: "\"basePort\" : \(base)")
+                    try text.write(to: file, atomically: true, encoding: .utf8)
+                }
             }
         }
+
+        /// Maximum number of nodes that a stored chain ever had.
+        private static let nodesMax = 16
     }
 }
