@@ -45,8 +45,8 @@ public struct GenesisDocument: Sendable {
         }
         if let reported, !clients.contains(reported.client) { clients.append(reported.client) }
         if !clients.contains(profile.client) {
-            let reason = "the genesis is written for \(inferred.rawValue), but is read as \(profile) would read it"
-            network.caveats.append(RuleCaveat(.everything, reason))
+            let reason = "\(profile) cannot run this genesis (try --client \(inferred.rawValue))"
+            network.caveats.insert(RuleCaveat(.everything, reason), at: 0)
         }
         network.alternatives = readings(of: genesis, by: clients, giving: network.genesis.hash, like: network)
             .filter { $0.chain.rules != network.rules || $0.chain.seals != network.seals }
