@@ -85,8 +85,8 @@ public enum FamilySurvey {
         }
         if let missing = child["missing"]?.unsigned {
             sentences.append(
-                "Its block \(missing) was reported missing: the child chain will be frozen unless a node publishes that "
-                    + "block on this chain by block \(number("shownUntil")).")
+                "Its block \(missing) was reported missing: the child chain will be frozen unless a node publishes "
+                    + "that block on this chain by block \(number("shownUntil")).")
         }
         if !isFrozen, let trouble { sentences.append("Problem: \(WatchFrame.cut(trouble, 400)).") }
         return [sentences.joined(separator: " ")]
