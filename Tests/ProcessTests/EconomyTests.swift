@@ -39,7 +39,7 @@ extension Processes {
                 #expect(drill.succeeded && drill.output.contains("Flagged by"), "\(drill.testDescription)")
                 let flagged = try await FaultLab(network.network).flags()
                 let told = try await run(["faults", "show", try #require(flagged.first).id] + place)
-                #expect(told.output.contains("to do     Nothing: this was a drill"), "\(told.testDescription)")
+                #expect(told.output.contains("No action is needed: this was a drill"), "\(told.testDescription)")
                 let status = try await run(["status"] + place)
                 #expect(status.output.contains("STAKED") && status.output.contains("cn5"), "\(status.output)")
                 // Two whole epochs after the rangers have registered.
