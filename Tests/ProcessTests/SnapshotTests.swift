@@ -1,5 +1,6 @@
 import Client
 import Configuration
+import Foundation
 import Primitives
 import Testing
 
@@ -28,6 +29,17 @@ extension Processes {
                     _ = try await NodeProgram.run("reset", "--dir", copy)
                     throw error
                 }
+            }
+        }
+
+        @Test
+        func `that fails names the file and leaves nothing behind`() async throws {
+            try await TestNetwork.run { network in
+                let folder = network.network.folder.path
+                try FileManager.default.moveItem(atPath: "\(folder)/cn2/key", toPath: "\(folder)/cn2/moved")
+                let failed = try await NodeProgram.run("snapshot", "save", "one", "--dir", folder)
+                #expect(failed.status == 1 && failed.errors.contains("cn2/key"), "\(failed.testDescription)")
+                #expect(try FileManager.default.contentsOfDirectory(atPath: "\(folder)/snapshots") == [])
             }
         }
 

@@ -51,6 +51,18 @@ struct Snapshots {
         let record = try folder.record()
         let part = "\(place)/.\(name)"
         try remove(part)
+        do {
+            let entry = try write(record, named: name, to: part)
+            try files.moveItem(atPath: part, toPath: target)
+            return entry
+        } catch {
+            // The usual cause is a full disk, which a partial copy would keep full.
+            try remove(part)
+            throw error
+        }
+    }
+
+    private func write(_ record: NetworkRecord, named name: String, to part: String) throws -> Entry {
         try files.createDirectory(atPath: part, withIntermediateDirectories: true)
         var heights: [Height] = []
         for node in record.nodes { heights.append(try copy(node.name, to: "\(part)/\(node.name)")) }
@@ -63,7 +75,6 @@ struct Snapshots {
             "height": .integer(Int64(clamping: entry.height)), "savedAt": .integer(Int64(clamping: entry.savedAt)),
         ]
         try SettingsFile.write(note.json(pretty: true), to: "\(part)/\(Self.noteName)", mode: 0o600)
-        try files.moveItem(atPath: part, toPath: target)
         return entry
     }
 
