@@ -56,7 +56,7 @@ private func motionMethods(_ context: RPCContext) -> [RPCMethod] {
         RPCMethod(
             "istanbul_candidates",
             "Returns this validator's open membership votes by node: true to add, false to remove.",
-            result: "object of true or false",
+            result: "object of booleans",
             .reading { _, writer throws(RPCError) in
                 let seats = try context.ownMotions().compactMap(\.decision.seat)
                 writer.value(.object(JSONObject(seats.map { JSONObject.Member($0.node.hex, .bool($0.joins)) })))
