@@ -1,5 +1,6 @@
 import Logging
 import Storage
+import Testnet
 
 /// How a node bears with its disk: the chain and the vote log wait each on a thread of its own.
 struct DiskPatiences: Sendable {
@@ -14,7 +15,7 @@ struct DiskPatiences: Sendable {
     /// What this node waits for, in words for people; nil while its disk takes everything.
     var trouble: String? {
         guard let refusal = chain.refusal?.description ?? votes.refusal?.description else { return nil }
-        return "waiting: \(refusal) The node will resume automatically."
+        return "\(NodeStatus.waitingPrefix)\(refusal) The node will resume automatically."
     }
 
     /// Nothing is waited for any more.
