@@ -15,7 +15,7 @@ struct BridgeOutput {
     // MARK: Deployment
 
     func lines(created: [BridgeSide.Role]) -> [String] {
-        var table = Table("chain", "chain id", "JSON-RPC")
+        var table = Table("CHAIN", "CHAIN ID", "JSON-RPC")
         for side in sides { table.add(side.role.rawValue, "\(side.chainID)", side.url) }
         let state = created.isEmpty ? "already deployed and open" : "open"
         return ["The bridge is \(state), at \(bridge.address.checksummed) on both chains."] + table.lines
@@ -106,14 +106,14 @@ struct BridgeOutput {
     // MARK: Status
 
     func lines(of status: BridgeStatus) -> [String] {
-        var chains = Table("chain", "chain id", "JSON-RPC", "bridge", "incoming messages")
+        var chains = Table("CHAIN", "CHAIN ID", "JSON-RPC", "BRIDGE", "INCOMING MESSAGES")
         for side in sides {
             chains.add(
                 side.role.rawValue, "\(side.chainID)", side.url,
                 status.deployedOn.contains(side.role) ? bridge.address.checksummed : "not deployed",
                 (status.messagesInFlight[side.role] ?? 0).grouped)
         }
-        var tokens = Table("token", "standard", "origin", "address", "wrapped token", "locked")
+        var tokens = Table("TOKEN", "STANDARD", "ORIGIN", "ADDRESS", "WRAPPED TOKEN", "LOCKED")
         for listing in status.tokens {
             let token = listing.token
             tokens.add(
@@ -122,7 +122,7 @@ struct BridgeOutput {
                 token.standard == .erc721
                     ? listing.lockedIDs.count.counted("token") : token.formatted(listing.lockedAmount))
         }
-        var transfers = Table("message", "to", "tokens", "recipient", "state")
+        var transfers = Table("MESSAGE", "TO", "TOKENS", "RECIPIENT", "STATE")
         for transfer in status.unsettled {
             transfers.add(
                 "\(transfer.number)", transfer.destination.rawValue, transfer.token.formatted(transfer.valueOrID),
