@@ -323,7 +323,9 @@ class Rollbacks(Networks):
         self.firetower("snapshot", "save", "early")
         self.bridge("deploy")
         self.firetower("snapshot", "restore", "early")
-        self.refused("Error: ", *self.order)
+        self.firetower("up", "--child", "game")
+        self.assertEqual(self.bridge("status")["state"], "incomplete")
+        self.refused("rolled back", *self.order)
 
 
 if __name__ == "__main__":
