@@ -43,8 +43,7 @@ func testnetMethods(_ context: RPCContext, _ testnet: any TestnetService) -> [RP
             "Returns the status of each fault injected into this node: waiting, bystander, applied or missed.",
             result: "array of objects",
             .asking { _, writer in
-                let statuses = await testnet.injections()
-                writer.array(statuses) { writer, status in writer.object { $0.status(status) } }
+                writer.array(await testnet.injections()) { writer, status in writer.object { $0.status(status) } }
             }),
         RPCMethod(
             "testnet_callOff", "Cancels all injected faults on this node that have not started yet.",
