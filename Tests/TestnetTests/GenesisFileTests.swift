@@ -78,33 +78,33 @@ struct `A genesis file` {
     @Test(
         arguments: [
             ("council", [["publicKey": "0x00", "rewardAddress": "0x00"]], "council[0].publicKey: expected a P-256"),
-            ("council", [], "council: expected a council, found a council needs at least one member"),
+            ("council", [], "council: expected a valid council, found a council needs at least one member"),
             (
                 "alloc", ["0x0000000000000000000000000000000000000009": ["balance": "ten"]],
                 "9.balance: expected an amount"
             ),
             ("alloc", ["0x0000000000000000000000000000000000000009": [:]], "9.balance is missing"),
-            ("alloc", ["nine": ["balance": "1"]], "alloc.nine: expected an address as key"),
+            ("alloc", ["nine": ["balance": "1"]], "alloc.nine: expected an address as the key"),
             (
                 "alloc",
                 ["0x00000000000000000000000000000000000000ab": "1", "00000000000000000000000000000000000000AB": "1"],
-                "expected each address once"
+                "expected unique addresses"
             ),
             (
                 "alloc", ["0x0000000000000000000000000000000000000009": ["nonce": 1, "storage": ["10": "1"]]],
-                "storage.10: expected a storage slot as key: 0x"
+                "storage.10: expected a storage slot as the key: 0x"
             ),
             (
                 "alloc",
                 ["0x0000000000000000000000000000000000000009": ["nonce": 1, "storage": ["0x1": "1", "0x01": "1"]]],
-                "expected each storage slot once"
+                "expected unique storage slots"
             ),
             (
                 "alloc", ["0x0000000000000000000000000000000000000009": ["balance": "0"]],
-                "neither nonce, balance nor code"
+                "it needs a nonce, a balance or code"
             ),
             ("chainId", 0, "chainId: expected an integer from 1"),
-            ("gasLimit", 1, "the gas limit must be at least 5000"),
+            ("gasLimit", 1, "the gas limit must be at least 5,000"),
             ("rules", ["kirFund": "0x0000000000000000000000000000000000000009"], "rules.pocFund is missing"),
             ("difficulty", 1, "unknown key difficulty"),
         ] as [(String, JSONTree, String)])

@@ -76,7 +76,7 @@ struct `Settings` {
             error
                 == .wrong(
                     file: "m.json", keyPath: "idlePeriod",
-                    expected: "a duration above 0 and of at least the block time, 2s", found: "the string \"1s\""))
+                    expected: "a duration above 0 and no shorter than the block time (2s)", found: "the string \"1s\""))
     }
 
     @Test

@@ -39,16 +39,16 @@ struct `A file of settings` {
     @Test(arguments: [
         ("{\n  \"council\": 4\n  \"rangers\": 2\n}", 3, 3, "expected a comma or }, found \""),
         ("{\r\n  \"council\": 4,\r\n  rangers: 2\r\n}", 3, 3, "expected a key in double quotes, or }, found rangers"),
-        ("{\"council\": 4,\n \"rangers\": 2,\n \"council\": 7}", 3, 2, "the key \"council\" stands twice"),
-        ("{\"ä\": 1, \"council\" 4}", 1, 20, "expected a colon behind the key \"council\", found 4"),
+        ("{\"council\": 4,\n \"rangers\": 2,\n \"council\": 7}", 3, 2, "duplicate key \"council\""),
+        ("{\"ä\": 1, \"council\" 4}", 1, 20, "expected a colon after the key \"council\", found 4"),
         ("{\"council\": four}", 1, 13, "expected a value: \"text\", a number, true, false, null, { or [, found four"),
         ("{\"council\": 4", 1, 14, "expected a comma or }, found the end of the file"),
-        ("{\"council\": \"4\n}", 1, 15, "expected a double quote at the end of the text, found the end of the line"),
+        ("{\"council\": \"4\n}", 1, 15, "expected a closing double quote, found the end of the line"),
         ("{\"council\": 04}", 1, 13, "expected a number without leading zeros"),
-        ("{\"council\": 4}}", 1, 15, "expected nothing behind the value, found }"),
-        ("/* {\"council\": 4}", 1, 1, "the comment that begins here has no end"),
+        ("{\"council\": 4}}", 1, 15, "expected the end of the file, found }"),
+        ("/* {\"council\": 4}", 1, 1, "unterminated comment"),
         ("{“council”: 4}", 1, 2, "expected a key in double quotes, or }, found “"),
-        (#"{"mnemonic": "C:\words"}"#, 1, 17, "a backslash itself is written \\\\"),
+        (#"{"mnemonic": "C:\words"}"#, 1, 17, "write a backslash as \\\\"),
         ("", 1, 1, "found the end of the file"),
     ])
     func `that cannot be read is named with line, column and what was expected`(
