@@ -162,6 +162,13 @@ struct `The condition of a chain` {
         #expect(condition.text.contains("halted after block 12: two blocks are sealed at height 13."))
     }
 
+    @Test func `does not call a chain live that builds on an invalid block`() {
+        let (condition, _) = condition {
+            $0[0].stopped = NodeStatus.Stop(lastGoodHeight: 9, reason: "block 10 is invalid", fault: nil, advice: "")
+        }
+        #expect(condition.goesOn && condition.cause == .fault && !condition.text.contains("is live"))
+    }
+
     @Test func `advises no restart to a node that resumes automatically`() {
         let (condition, _) = condition { $0[0].halted = NodeStatus.waitingPrefix + "the database is locked" }
         #expect(condition.text.hasSuffix("the database is locked."))

@@ -26,9 +26,10 @@ extension ChainCondition {
             cause = words.cause
             let moment = age.map { $0 < 2 ? ", just now" : ", \(Self.text(ofAge: $0)) ago" } ?? ""
             let next = awaited.map { " The next block is waiting for \($0)." } ?? ""
-            let progress = "The chain is live: \(place)\(moment).\(next)"
             // That blocks come is no good news where they build on what is false.
             let isFalse = cause == .fault
+            let state = isFalse ? "Other nodes keep producing blocks despite the fault" : "The chain is live"
+            let progress = "\(state): \(place)\(moment).\(next)"
             text = (isFalse ? hindrances + [progress] : [progress] + hindrances).joined(separator: " ")
             return
         }
