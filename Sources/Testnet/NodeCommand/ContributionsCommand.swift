@@ -11,7 +11,7 @@ import Validation
 
 struct ContributionsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "contributions", abstract: "Shows the contribution rewards of an epoch, from a node's database.",
+        commandName: "contributions", abstract: "Show the contribution rewards of an epoch, from a node's database.",
         discussion: """
             Requires a network with an economy (`up --economy`). It reads the database file, so it also works while \
             the node is stopped. It recounts seals, users, fees, ranger answers and fault reports from the blocks, and \

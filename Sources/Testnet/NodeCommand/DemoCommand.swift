@@ -5,7 +5,7 @@ import Testnet
 
 struct DemoCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "demo", abstract: "Runs a guided demo on a temporary network and explains each step.",
+        commandName: "demo", abstract: "Run a guided demo on a temporary network and explain each step.",
         discussion: Story.allCases.map { "\($0.rawValue): \($0.summary)\n\n" }.joined() + """
             On a terminal, the network keeps running after the last step until you press Enter or Ctrl-C. Otherwise it \
             is removed when the demo ends.

@@ -4,7 +4,7 @@ import Testnet
 struct DrillCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "drill",
-        abstract: "Makes a validator send an invalid block to the rangers, and reports which of them flag it.",
+        abstract: "Make a validator send an invalid block to the rangers, and report which of them flag it.",
         discussion: """
             Requires a network with an economy (`up --economy`). No node adopts the block, and the validator is not \
             slashed, because it announces the drill on chain beforehand. Exits with 0 if a ranger flagged the block, \

@@ -9,7 +9,7 @@ import Testnet
 struct ExampleCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "example",
-        abstract: "Prints or writes a sample manifest, scenario, contract or program; lists them all without a name.",
+        abstract: "Print or write a sample manifest, scenario, contract or program; list them all without a name.",
         discussion: """
             A single file is printed to standard output. Save a manifest or a scenario, edit it, and pass it to \
             `\(Invocation.testnet("up --manifest FILE"))` or `\(Invocation.testnet("run-scenario NAME.json"))`.

@@ -7,7 +7,7 @@ import Testnet
 
 struct LeaveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "leave", abstract: "Withdraws KLAY from a frozen child chain (forced exit).",
+        commandName: "leave", abstract: "Withdraw KLAY from a frozen child chain (forced exit).",
         discussion: """
             A child chain is frozen if its whole council has signed an invalid block or withheld blocks. The parent \
             chain then pays out each account's balance as of the last valid checkpoint. Anyone can request this for \

@@ -7,7 +7,7 @@ import Testnet
 
 struct RegisterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "register", abstract: "Registers a chain as a child chain of another chain.",
+        commandName: "register", abstract: "Register a chain as a child chain of another chain.",
         discussion: """
             The child chain's genesis must name the parent chain in its rules. After registration, `relay` submits its \
             checkpoints and delivers cross-chain messages, and the parent chain accepts fault proofs against it.

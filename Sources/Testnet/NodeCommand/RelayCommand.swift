@@ -8,7 +8,7 @@ import Testnet
 struct RelayCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "relay",
-        abstract: "Relays cross-chain messages and checkpoints between a parent and a child chain.",
+        abstract: "Relay cross-chain messages and checkpoints between a parent and a child chain.",
         discussion: """
             A relayer does not have to be trusted: anyone can run one, and several can run at once. It keeps no state \
             outside the two chains, so it can be killed at any time. Its account pays for transactions on both chains.

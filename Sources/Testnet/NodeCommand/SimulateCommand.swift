@@ -10,7 +10,7 @@ import Testnet
 /// `node simulate --seed N`: runs of the whole network, each drawn from a number.
 struct SimulateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "simulate", abstract: "Runs a deterministic simulation of a network and prints the result.",
+        commandName: "simulate", abstract: "Run a deterministic simulation of a network and print the result.",
         discussion: """
             The seed determines every event of a run, so the seed and the options are enough to reproduce a bug. \
             If a run fails, the command shrinks it to the smallest scenario that still fails and prints that \

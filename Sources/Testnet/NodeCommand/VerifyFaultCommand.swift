@@ -13,7 +13,7 @@ import Testnet
 /// `node verify-fault FILE [--genesis FILE | --genesis-hash 0x…]`: checks a fault proof with nothing but the genesis.
 struct VerifyFaultCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "verify-fault", abstract: "Verifies a fault proof offline, on any machine.",
+        commandName: "verify-fault", abstract: "Verify a fault proof offline, on any machine.",
         discussion: """
             The file contains either a bare proof, which needs --genesis, or a bundle that includes the genesis. The \
             author of a bundle also chose that genesis, so give your own with --genesis or --genesis-hash. A bundle that \

@@ -7,7 +7,7 @@ import Testnet
 
 struct BridgeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "bridge", abstract: "Moves ERC-20 and ERC-721 tokens between a chain and its child chain.",
+        commandName: "bridge", abstract: "Move ERC-20 and ERC-721 tokens between a chain and its child chain.",
         discussion: """
             The bridge locks a token on its own chain and mints a wrapped token on the other one. Sending the wrapped \
             token back burns it and unlocks the original. --child is needed only if there are several child chains.
@@ -75,7 +75,7 @@ struct BridgeSenderOptions: ParsableArguments {
 
 struct BridgeDeployCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "deploy", abstract: "Deploys the bridge on both chains, and waits until it is open.",
+        commandName: "deploy", abstract: "Deploy the bridge on both chains, and wait until it is open.",
         discussion: """
             Deploys only what is missing, so it is safe to run again, also after an interruption. Exits with 0 once the \
             bridge is open, and with 2 otherwise.
@@ -97,7 +97,7 @@ struct BridgeDeployCommand: AsyncParsableCommand {
 
 struct BridgeSendCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "send", abstract: "Sends tokens to the other chain, and waits until they arrive.",
+        commandName: "send", abstract: "Send tokens to the other chain, and wait until they arrive.",
         discussion: """
             Approves the bridge first if necessary. Exits with 0 once the tokens have arrived, with 1 if they were \
             refunded or are still in flight, and with 2 if the transfer could not be made.
@@ -175,7 +175,7 @@ struct BridgeSendCommand: AsyncParsableCommand {
 
 struct BridgeStatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "status", abstract: "Shows the bridge, its tokens, and the transfers in flight.")
+        commandName: "status", abstract: "Show the bridge, its tokens, and the transfers in flight.")
 
     @OptionGroup var options: BridgeOptions
 

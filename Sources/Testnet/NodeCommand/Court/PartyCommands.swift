@@ -6,7 +6,7 @@ import Testnet
 struct SolverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "solver",
-        abstract: "Solves tasks from the task market, defends its claims and collects the rewards.",
+        abstract: "Solve tasks from the task market, defend the claims and collect the rewards.",
         discussion: """
             It can be killed at any time, and resumes from the state of the chain when restarted. It loses its deposit \
             if a challenge is not answered within the task's challenge period.
@@ -47,7 +47,7 @@ struct SolverCommand: AsyncParsableCommand {
 
 struct ChallengerCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "challenger", abstract: "Checks every claim submitted to the court, and refutes the false ones.",
+        commandName: "challenger", abstract: "Check every claim submitted to the court, and refute the false ones.",
         discussion: """
             It receives half of the deposit of each move that it defeats. It also defends correct claims whose solvers \
             are offline. It can be killed at any time, and resumes from the state of the chain when restarted.

@@ -8,7 +8,7 @@ import Wasm
 
 struct TaskCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "task", abstract: "Runs, posts and lists tasks: computations that are too large for a block.",
+        commandName: "task", abstract: "Run, post and list tasks: computations that are too large for a block.",
         subcommands: [
             TaskRunCommand.self, TaskPostCommand.self, TaskListCommand.self, TaskCloseCommand.self,
             TaskMarketCommand.self,
@@ -17,7 +17,7 @@ struct TaskCommand: AsyncParsableCommand {
 
 struct TaskRunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "run", abstract: "Runs a program locally, without a chain, and prints its result and step count.",
+        commandName: "run", abstract: "Run a program locally, without a chain, and print its result and step count.",
         discussion:
             """
             Exits with 0 if the program finishes, with 1 if it traps or exceeds the step limit, and with 2 if it \
@@ -49,7 +49,7 @@ struct TaskRunCommand: AsyncParsableCommand {
 
 struct TaskPostCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "post", abstract: "Posts a task: offers a reward for the result of a program.",
+        commandName: "post", abstract: "Post a task: offer a reward for the result of a program.",
         discussion: """
             Deploys the task market and the program first if necessary. With --wait or --solve, it exits with 0 if the \
             program finishes, and with 1 if the program traps or there is no result in time. It exits with 2 if the \
@@ -168,7 +168,7 @@ struct TaskPostCommand: AsyncParsableCommand {
 }
 
 struct TaskListCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(commandName: "list", abstract: "Lists the latest tasks.")
+    static let configuration = CommandConfiguration(commandName: "list", abstract: "List the latest tasks.")
 
     @Option(help: ArgumentHelp("The number of tasks to list.", valueName: "number"))
     var last: UInt64 = 20
@@ -188,7 +188,7 @@ struct TaskListCommand: AsyncParsableCommand {
 
 struct TaskCloseCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "close", abstract: "Pays the solver of a solved task, or refunds the reward of an expired task."
+        commandName: "close", abstract: "Pay the solver of a solved task, or refund the reward of an expired task."
     )
 
     @Argument(help: "The task number.")
@@ -201,7 +201,7 @@ struct TaskCloseCommand: AsyncParsableCommand {
 
 struct TaskMarketCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "market", abstract: "Prints the address of the task market, deploying it first if necessary.")
+        commandName: "market", abstract: "Print the address of the task market, deploying it first if necessary.")
 
     @OptionGroup var chain: CourtAccountOptions
 

@@ -11,7 +11,7 @@ import Testnet
 /// `node follow URL… --genesis FILE`: checks a network that others run, from outside.
 struct FollowCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "follow", abstract: "Audits a Besu, GoQuorum, geth or Firetower network through its JSON-RPC.",
+        commandName: "follow", abstract: "Audit a Besu, GoQuorum, geth or Firetower network through its JSON-RPC.",
         discussion: """
             Fetches every block, re-executes it, verifies its seals, and reports each mismatch. QBFT, IBFT 2.0, \
             Istanbul, Clique and Firetower's own networks are supported. The client's rules are chosen from the \
