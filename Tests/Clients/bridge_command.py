@@ -295,6 +295,15 @@ class Deployment(Networks):
         self.refused("frozen", "deploy", "--child", "shop")
 
 
+class InvalidBlocks(Networks):
+    def test_status_reports_an_invalid_block_on_the_parent(self):
+        self.add_child()
+        self.bridge("deploy")
+        self.assertIsNone(self.bridge("status")["problem"])
+        self.firetower("inject", "wrong-state-root", "--wait", "30s")
+        self.assertIn("invalid block", self.bridge("status")["problem"])
+
+
 class Rollbacks(Networks):
     def setUp(self):
         self.add_child()

@@ -73,8 +73,8 @@ package struct BridgeClient: Sendable {
                 + "exit: see `\(Invocation.alone("leave --help"))` for KLAY, and docs/bridge.md for tokens"
         }
         let recreate =
-            "Create the child chain again: \(child.network.command("reset --now")), then "
-            + child.network.command("up")
+            "Tokens that were sent to the child chain cannot be withdrawn any more. To give them up and create the "
+            + "chain again: \(child.network.command("reset --force")), then \(child.network.command("up"))"
         let root = ancestors[0]
         let identity = try await root.sealers(of: root.genesis().identity).identity
         guard try await child.chain.genesis().rules.parent?.identity == identity else {
@@ -97,6 +97,11 @@ package struct BridgeClient: Sendable {
 
     func requireWorkingLink() async throws(TestnetError) {
         if let reason = try await brokenLink() { throw .operation("the bridge cannot be used", reason: reason) }
+        try await requireSoundChains()
+    }
+
+    /// - Throws: If either chain has sealed an invalid block.
+    func requireSoundChains() async throws(TestnetError) {
         for side in [parent, child] {
             try await ChainEnd.requireSoundChain(at: side.network.runningNodes.map { RPCAddress($0.rpc) })
         }

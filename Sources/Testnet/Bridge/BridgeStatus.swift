@@ -31,8 +31,7 @@ package struct BridgeStatus: Sendable {
 
 extension BridgeClient {
     package func status() async throws(TestnetError) -> BridgeStatus {
-        let problem = if let reason = try await brokenLink() { reason } else { await relayerProblem() }
-        var status = BridgeStatus(stage: try await stage(), problem: problem)
+        var status = BridgeStatus(stage: try await stage(), problem: try await problem())
         for (source, target) in [(parent, child), (child, parent)] {
             let received = try await target.chain.letters(to: source.chainID).received
             let sent = try await source.chain.letters(to: target.chainID).sent
@@ -51,6 +50,16 @@ extension BridgeClient {
             }
         }
         return status
+    }
+
+    private func problem() async throws(TestnetError) -> String? {
+        if let reason = try await brokenLink() { return reason }
+        do throws(TestnetError) {
+            try await requireSoundChains()
+        } catch {
+            return error.description
+        }
+        return await relayerProblem()
     }
 
     private func transfers(from source: BridgeSide) async throws(TestnetError) -> [BridgeTransfer] {

@@ -299,7 +299,7 @@ struct ResetCommand: AsyncParsableCommand {
                 if case .waitGivenUp = error { throw error }
                 throw TestnetError.operation(
                     "the child chain was not deleted, because its users' funds could not be withdrawn",
-                    reason: "\(error). To delete it anyway: \(Invocation.testnet("reset --now", in: folder.path))")
+                    reason: "\(error). To delete it anyway: \(Invocation.testnet("reset --force", in: folder.path))")
             }
         }
         try await options.folder.reset { say($0) }

@@ -89,8 +89,9 @@ extension LocalNetwork {
         guard let terms = try genesis().rules.parent, terms.identity != identity else { return }
         throw .operation(
             "chain \(record.chainID) is no longer a child chain of chain \(parent.id)",
-            reason: "chain \(top.id) was rolled back or recreated after this chain was created. Recreate this chain: "
-                + "\(command("reset --now")), then \(command("up"))")
+            reason:
+                "chain \(top.id) was rolled back or recreated after this chain was created. To give up its funds and recreate it: "
+                + "\(command("reset --force")), then \(command("up"))")
     }
 
     /// Whether the parent has registered this chain.
