@@ -85,7 +85,7 @@ struct `A sabotaged block` {
         let sabotage = Sabotage.overspend(try chain.transfer(from: 2, to: recipient, value: value))
         let built = try sabotage.build(chain.request(), reading: chain.ledger, on: chain.spec)
         let fault = chain.fault(of: built.block)
-        #expect(fault?.found == "1000 KLAY")
+        #expect(fault?.found == "1,000 KLAY")
         try chain.append(built)
         #expect(try chain.balance(chain.accountKeys[2].address) == 0)
         #expect(try chain.balance(recipient) == value)
