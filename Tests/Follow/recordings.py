@@ -106,6 +106,25 @@ class RecordingTests(unittest.TestCase):
         self.assertEqual(0, run.returncode, run.stdout + run.stderr)
         self.assertIn("config.turboMode", run.stderr)
 
+    def test_an_incomplete_audit_fails_the_check_of_status(self):
+        # The recordings have no balances to compare.
+        self.assertEqual(2, self.follow("goquorum-private", "--compare", "all").returncode)
+        self.assertEqual(2, self.status("--check").returncode)
+
+    def test_a_finding_from_a_wrong_genesis_is_kept_once_and_withdrawn_with_the_right_one(self):
+        def add_reward(config):
+            config["transitions"] = [{"block": 5, "blockReward": "7"}]
+
+        for _ in range(2):
+            self.assertEqual(1, self.follow("goquorum-qbft-slow-links", config=add_reward).returncode)
+        (finding,) = json.loads(self.status("--json").stdout)["findings"]
+        self.assertEqual(0, self.run_program("verify-fault", finding["bundle"], "--genesis", self.folder / "genesis.json").returncode)
+        genesis = NETWORKS / "goquorum-qbft-slow-links/genesis.json"
+        self.assertEqual(1, self.run_program("verify-fault", finding["bundle"], "--genesis", genesis).returncode)
+        self.assertEqual(0, self.follow("goquorum-qbft-slow-links").returncode)
+        self.assertEqual(0, self.status("--check").returncode)
+        self.assertFalse(pathlib.Path(finding["bundle"]).exists())
+
     def test_a_finding_sets_the_exit_code_of_status_on_request(self):
         def alter(answers):
             answers['["eth_getBlockByNumber", ["0x5", true]]']["result"]["gasUsed"] = "0x1"

@@ -70,6 +70,18 @@ struct DoubtTests {
         #expect({ if case .doubtful = rejection { true } else { false } }())
     }
 
+    @Test(
+        arguments: [
+            ("'qbft': {'blockperiodseconds': 5}", 1), ("'qbft': {'blockreward': 5}", 1),
+            ("'qbft': {}, 'londonBlock': 3", 3),
+        ] as [(String, Height)])
+    func `a setting that the chain has never had is not held against the validators`(setting: String, height: Height)
+        async throws
+    {
+        let end = try await audit(try profiled("'berlinBlock': 0, " + setting))
+        #expect(end.findings.isEmpty && end.doubt?.height == height, "\(end)")
+    }
+
     @Test func `a genesis that lacks a fork is not held against the validators`() async throws {
         let end = try await audit(try profiled("'istanbulBlock': 0, 'qbft': {}"))
         #expect(end.findings.isEmpty && end.doubt?.height == 1 && end.doubt?.cause.contains("Berlin") == true, "\(end)")

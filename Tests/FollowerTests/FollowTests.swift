@@ -2,7 +2,10 @@ import Chain
 import Crypto
 import EthereumChain
 import Fixtures
+import NIOCore
+import NIOPosix
 import Primitives
+import RPC
 import SealMaker
 import Seals
 import Testing
@@ -171,6 +174,39 @@ struct FollowTests {
         let bundle = try BlockBundle(rlp: try #require(finding.bundle))
         let verdict = try bundle.verify(of: chain.ethereum)
         #expect(verdict.hash == wrong.hash && verdict.known.count == 4 && verdict.fault.rule == .stateRoot)
+    }
+
+    @Test(arguments: ["gasUsed", "from", "to", "contractAddress", "transactionHash"])
+    func `a receipt's fields that no root covers are compared too`(field: String) async throws {
+        let chain = try Landscape.chain(blocks: 2)
+        let node = try NearbyNode(chain)
+        node.change { method, _, result in
+            guard method == "eth_getBlockReceipts", let value = result.array?.first?[field] else { return nil }
+            return result.text.replacing("\"\(field)\":\(value.text)", with: "\"\(field)\":\"0x11\"")
+        }
+        let folder = try TemporaryFolder()
+        defer { withExtendedLifetime(folder) {} }
+        let end = try await follow(chain.network, [node], in: folder, until: 2)
+        #expect(
+            end.findings.map(\.found) == ["0x11", "0x11"] && end.findings.allSatisfy { $0.kind == .answer }, "\(end)")
+    }
+
+    @Test func `after the network has discarded an invalid block, the audit resumes and blames no node`() async throws {
+        let (chain, recovered) = (try Landscape.chain(blocks: 5), try Landscape.chain(blocks: 9))
+        var sealed = chain.sealed
+        let wrong = try sealed.seal([], altering: { $0.stateRoot = Hash32(1, 2, 3, 4) })
+        let node = try NearbyNode(chain)
+        node.show(wrong)
+        let folder = try TemporaryFolder()
+        defer { withExtendedLifetime(folder) {} }
+        var options = FollowOptions()
+        (options.last, options.pause) = (9, .milliseconds(1))
+        let served = try recovered.served()
+        let end = try await Follower(
+            chain.network, from: [node], keeping: "\(folder.path)/chain.sqlite", options,
+            on: MultiThreadedEventLoopGroup.singleton.next().executor
+        ) { if case .found = $0 { node.replace(with: served) } }.run()
+        #expect(end.isComplete && end.executed == 9 && end.findings.map(\.block) == [wrong.hash], "\(end)")
     }
 
     @Test func `too few seals are found, and nobody is accused of them`() async throws {

@@ -151,10 +151,9 @@ final class NearbyNode: RemoteNode {
         self.init(serving: try chain.served(), name: name)
     }
 
-    func turn(to chain: MadeChain) throws {
-        let served = try chain.served()
-        state.withLock { $0.chain = served }
-    }
+    func turn(to chain: MadeChain) throws { replace(with: try chain.served()) }
+
+    func replace(with served: LocalRPC) { state.withLock { $0 = State(chain: served) } }
 
     func change(_ change: @escaping Change) { state.withLock { $0.change = change } }
 

@@ -64,7 +64,8 @@ struct AnswerComparison {
         guard !block.transactions.isEmpty else { return nil }
         guard let answers = try await receipts() else { throw RemoteFailure(.absent, "it returns no receipts") }
         var gasBefore: (ours: Gas, theirs: Gas) = (0, 0)
-        for (index, (ours, theirs)) in zip(result.receipts, answers).enumerated() {
+        let receipts = try Self.reading { () throws(AnswerFault) in try Receipt.all(json: .array(answers)) }
+        for (index, (ours, theirs)) in zip(result.receipts, receipts).enumerated() {
             let hash = block.transactions[index].hash
             func difference(_ subject: String, _ expected: String, _ found: String) -> Difference {
                 Difference(subject: subject, expected: expected, found: found, transaction: hash)
@@ -79,6 +80,13 @@ struct AnswerComparison {
                 let (expected, found) = Self.firstDifference(ours.logs, theirs.logs)
                 return difference("the logs", expected, found)
             }
+            for (name, expected) in isPrivate ? [] : derivedFields(at: index, gasUsed: gas.0) {
+                // As numbers, because nodes differ in letter case and leading zeros. A field may be left out.
+                guard let found = answers[index][name]?.string,
+                    (try? UInt256(hex: found)) != (try? UInt256(hex: expected ?? "0x0"))
+                else { continue }
+                return difference("the receipt's \(name)", expected ?? "null", found)
+            }
             gasBefore = (ours.cumulativeGasUsed, theirs.cumulativeGasUsed)
         }
         guard answers.count == result.receipts.count else {
@@ -86,6 +94,20 @@ struct AnswerComparison {
                 subject: "the number of receipts", expected: "\(result.receipts.count)", found: "\(answers.count)")
         }
         return nil
+    }
+
+    /// The fields of a receipt in JSON that the receipts root does not cover, with their values in hex.
+    private func derivedFields(at index: Int, gasUsed: Gas) -> [(name: String, value: String?)] {
+        let transaction = block.transactions[index]
+        var fields: [(String, String?)] = [("gasUsed", gasUsed.quantity), ("transactionHash", transaction.hash.hex)]
+        // Ethereum's view of a Klaytn transaction fills in the addresses that its type does not have.
+        guard transaction.klaytn == nil, index < result.senders.count else { return fields }
+        let sender = result.senders[index]
+        let created = transaction.to == nil ? createAddress(sender: sender, nonce: transaction.nonce) : nil
+        fields += [("from", sender.hex), ("to", transaction.to?.hex)]
+        // Some clients report the zero address or null after a failed creation.
+        if created == nil || result.receipts[index].succeeded { fields.append(("contractAddress", created?.hex)) }
+        return fields
     }
 
     private static func text(_ succeeded: Bool) -> String { succeeded ? "success" : "failure" }
@@ -101,20 +123,23 @@ struct AnswerComparison {
     }
 
     /// Nil where the node has no way to tell them.
-    private func receipts() async throws(RemoteFailure) -> [Receipt]? {
+    private func receipts() async throws(RemoteFailure) -> [JSONValue]? {
         let calls = block.transactions.map { RemoteCall("eth_getTransactionReceipt", "\"\($0.hash)\"") }
         do throws(RemoteFailure) {
             let whole = try await node.ask(RemoteCall("eth_getBlockReceipts", block.header.number.quoted))
             // A node that is still writing them has none of a block that it gives.
             guard whole.array?.isEmpty != true else { return nil }
-            if !whole.isNull { return try Self.reading { () throws(AnswerFault) in try Receipt.all(json: whole) } }
+            if let receipts = whole.array { return receipts }
+            guard whole.isNull else {
+                throw RemoteFailure(.malformed, "expected a list of receipts, found \(whole.kind)")
+            }
         } catch {
             guard error.kind == .unknownMethod || error.kind == .absent else { throw error }
         }
-        var receipts: [Receipt] = []
+        var receipts: [JSONValue] = []
         for answer in try await answers(to: calls) {
             guard let answer, !answer.isNull else { return nil }
-            receipts.append(try Self.reading { () throws(AnswerFault) in try Receipt(json: answer) })
+            receipts.append(answer)
         }
         return receipts
     }

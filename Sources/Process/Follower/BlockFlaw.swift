@@ -47,7 +47,7 @@ extension BlockFlaw {
 
 extension BlockConsequences {
     init(_ result: EthereumBlockResult, of block: EthereumBlock, under rules: PermissionedRules?) {
-        self.init(receipts: result.receipts, changes: result.changes)
+        self.init(receipts: result.receipts, changes: result.changes, senders: result.senders)
         guard let rules, rules.hasPrivateTransactions else { return }
         privateReceipts = Set(block.transactions.indices.filter { rules.hides(block.transactions[$0]) })
     }

@@ -31,7 +31,7 @@ extension BlockSource {
         do throws(AnswerFault) {
             block = try EthereumBlock(json: value, ommers: ommers)
         } catch {
-            throw RemoteFailure(.malformed, "block \(height): \(error)")
+            throw RemoteFailure(.malformed, "\(error)")
         }
         let whole = value["mixHash"] == nil ? network.seals.map { block.filled(in: $0.format[height]) } : nil
         let prepared = try Self.prepared(whole ?? block, at: height, of: network, named: block.hash)

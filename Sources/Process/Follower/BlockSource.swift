@@ -46,8 +46,8 @@ final class BlockSource: Sendable {
         return hash
     }
 
-    /// Which block the one at `height` follows; nil where there is none yet.
-    func parent(ofBlockAt height: Height) async throws(RemoteFailure) -> Hash32? {
+    /// Which block the one at `height` follows, and when it came; nil where there is none yet.
+    func link(ofBlockAt height: Height) async throws(RemoteFailure) -> (parent: Hash32, timestamp: UInt64?)? {
         let answer: JSONValue
         do throws(RemoteFailure) {
             answer = try await node.ask(RemoteCall("eth_getBlockByNumber", height.quoted, "false"))
@@ -56,7 +56,8 @@ final class BlockSource: Sendable {
             guard error.kind == .absent else { throw error }
             return nil
         }
-        return answer["parentHash"]?.string.flatMap { try? Hash32(hex: $0) }
+        guard let parent = answer["parentHash"]?.string.flatMap({ try? Hash32(hex: $0) }) else { return nil }
+        return (parent, answer["timestamp"]?.string.flatMap { try? UInt256(hex: $0) }?.asUInt64)
     }
 
     /// The blocks at `heights`, each checked against its own hash. If one cannot be decoded, those before it are

@@ -30,7 +30,9 @@ protocol ChainAudit {
     func bundle(_ prepared: PreparedBlock, against flaw: BlockFlaw) throws(StorageError) -> Bytes?
 
     /// The likely cause, if `flaw` of the next block may be the auditor's mistake; nil if it is certain.
-    func doubt(about prepared: PreparedBlock, _ flaw: BlockFlaw) throws(StorageError) -> String?
+    ///
+    /// - Parameter following: The timestamp of the block after it, if the node has one.
+    func doubt(about prepared: PreparedBlock, _ flaw: BlockFlaw, following: UInt64?) throws(StorageError) -> String?
 
     /// The same for a next block that cannot be decoded.
     var doubtAboutEncoding: String? { get }
@@ -60,6 +62,8 @@ struct BlockConsequences {
     /// One a transaction.
     let receipts: [Receipt]
     let changes: StateChanges
+    /// One a transaction; empty if they are not known.
+    var senders: [Address] = []
     /// Positions of transactions whose receipts differ from node to node: a party gets its private receipt.
     var privateReceipts: Set<Int> = []
 }

@@ -44,7 +44,7 @@ struct CouncilAudit: ChainAudit {
     var depth: Height { 0 }
     /// There is one implementation of these rules, and it is this one.
     var doubtAboutEncoding: String? { nil }
-    func doubt(about prepared: PreparedBlock, _ flaw: BlockFlaw) -> String? { nil }
+    func doubt(about prepared: PreparedBlock, _ flaw: BlockFlaw, following: UInt64?) -> String? { nil }
 
     /// What the next block is checked against.
     private var ancestry: Ancestry {
@@ -132,7 +132,7 @@ struct CouncilAudit: ChainAudit {
         } catch {
             throw .unreadable(error)
         }
-        return BlockConsequences(receipts: valid.receipts, changes: valid.changes)
+        return BlockConsequences(receipts: valid.receipts, changes: valid.changes, senders: valid.senders)
     }
 
     /// What a wrong block leads to; nil where it cannot run.

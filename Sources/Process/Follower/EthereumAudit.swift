@@ -142,7 +142,14 @@ struct EthereumAudit: ChainAudit {
 
     var doubtAboutEncoding: String? { network.caveats.first { $0.covers(undecodableAt: next) }?.reason }
 
-    func doubt(about prepared: PreparedBlock, _ flaw: BlockFlaw) throws(StorageError) -> String? {
+    func doubt(about prepared: PreparedBlock, _ flaw: BlockFlaw, following: UInt64?) throws(StorageError) -> String? {
+        // Block 1 may come long after the genesis, so block 2 can be the first that shows the period.
+        let header = prepared.block.header
+        if flaw.rule == SealRule.period.rawValue, header.number <= 2, let following, following >= header.timestamp,
+            let period = network.seals?.blockPeriod[header], following - header.timestamp < period
+        {
+            return "the chain has had a shorter block period than the genesis configures from its start"
+        }
         for variant in network.variants(for: prepared.block) where flaw.kind == .result || !variant.isContradicted {
             if try accepts(prepared, under: variant) { return variant.cause }
         }

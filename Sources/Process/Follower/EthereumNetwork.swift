@@ -35,17 +35,28 @@ extension EthereumNetwork {
         caveats.first { $0.covers(block, breaking: rule) }?.reason
     }
 
-    /// The rules to try before `block` is called wrong: other profiles, forks that the genesis may lack, and the chain id
-    /// that its transactions were signed for.
+    /// The rules to try before `block` is called wrong: other profiles, other forks, no reward from the start,
+    /// and the chain id that its transactions were signed for.
     func variants(for block: EthereumBlock) -> [RuleVariant] {
         let header = block.header
         var variants = alternatives
-        for fork in Fork.allCases where fork > rules.phase(of: header).fork {
+        let configured = rules.phase(of: header).fork
+        // An earlier fork is an explanation only for a header that does not have the fields of the configured one.
+        for fork in Fork.allCases where fork > configured || (fork < configured && !header.hasFields(of: configured)) {
             variants.append(
                 RuleVariant(
-                    cause: "the block is valid under \(fork.rawValue), which the genesis does not activate at this "
+                    cause:
+                        "the block is valid under \(fork.rawValue), but the genesis has \(configured.rawValue) at this "
                         + "block; use the genesis that the nodes run with today",
                     rules: rules.running(fork), seals: seals))
+        }
+        if header.number == 1, var unpaid = rules.permissioned?[header], !unpaid.blockReward.isZero {
+            var rules = rules
+            unpaid.blockReward = 0
+            rules.permissioned = Schedule(unpaid)
+            variants.append(
+                RuleVariant(
+                    cause: "the chain does not pay the block reward that the genesis has", rules: rules, seals: seals))
         }
         if !isChainIDConfirmed,
             let other = block.transactions.compactMap(\.chainID).first(where: { $0 != rules.chainID })

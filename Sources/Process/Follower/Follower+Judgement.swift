@@ -1,6 +1,7 @@
 import EthereumChain
 import Primitives
 import RPC
+import Seals
 import Storage
 
 // Who is to blame for what does not agree: a network that built on it, or the node that told it.
@@ -9,14 +10,20 @@ extension Follower {
     func judge(_ block: PreparedBlock, _ flaw: BlockFlaw, _ source: BlockSource) async throws(Setback) {
         if flaw.kind == .history {
             // A node whose history is the same contradicts itself.
-            guard try await !compareHistory(with: source) else { return }
+            guard try await !compareHistory(with: source), try await !resumeAfterRecovery(source) else { return }
             return report(Discrepancy(flaw, of: block, toldBy: source.node.name))
         }
         let sealers = audit.quorum(of: block)
-        guard try await isTheNetworks(block, isSealed: sealers != nil, source) else {
+        let following =
+            try await asking(source) { source throws(RemoteFailure) in
+                // A quorum's seals need no confirmation, so the next block matters only as a second sample of the period.
+                guard sealers == nil || flaw.rule == SealRule.period.rawValue else { return nil }
+                return try await source.link(ofBlockAt: block.height + 1)
+            } as (parent: Hash32, timestamp: UInt64?)?
+        guard try await isTheNetworks(block, isSealed: sealers != nil, namedBy: following?.parent, source) else {
             return report(Discrepancy(flaw, of: block, toldBy: source.node.name))
         }
-        if let cause = try doubt(about: block, flaw) {
+        if let cause = try doubt(about: block, flaw, following: following?.timestamp) {
             return doubt = Doubt(at: block.height, flaw.reason, cause: cause)
         }
         // The seals are no part of what was sealed: each node may have others.
@@ -29,7 +36,7 @@ extension Follower {
         }
         if !guilty.isEmpty { finding.bundle = try bundle(block, against: flaw) }
         report(finding)
-        if flaw.kind != .seals, flaw.isEnforced { try stop() }
+        if flaw.kind != .seals, flaw.isEnforced { try stop(at: block) }
         do throws(AuditFailure) {
             _ = try audit.follow(block, conceding: true)
         } catch {
@@ -42,9 +49,9 @@ extension Follower {
         }
     }
 
-    private func doubt(about block: PreparedBlock, _ flaw: BlockFlaw) throws(Setback) -> String? {
+    private func doubt(about block: PreparedBlock, _ flaw: BlockFlaw, following: UInt64?) throws(Setback) -> String? {
         do throws(StorageError) {
-            return try audit.doubt(about: block, flaw)
+            return try audit.doubt(about: block, flaw, following: following)
         } catch {
             throw .disk(error)
         }
@@ -58,7 +65,8 @@ extension Follower {
         }
     }
 
-    private func stop() throws(Setback) {
+    private func stop(at block: PreparedBlock) throws(Setback) {
+        if !audit.isStopped { invalid = (block.height, block.block.hash) }
         do throws(StorageError) {
             try audit.stop()
         } catch {
@@ -66,14 +74,27 @@ extension Follower {
         }
     }
 
+    /// Returns to the last valid block if the node has replaced the invalid one after it, as a recovery does.
+    private func resumeAfterRecovery(_ source: BlockSource) async throws(Setback) -> Bool {
+        guard let (height, hash) = invalid else { return false }
+        let current = try await asking(source) { source throws(RemoteFailure) in try await source.hash(at: height) }
+        guard current != hash else { return false }
+        do throws(StorageError) {
+            (audit, invalid) = (try network.audit(keeping: store), nil)
+        } catch {
+            throw .disk(error)
+        }
+        return true
+    }
+
     /// Whether it is the node's network that has this block: a quorum sealed it, or the next one names it.
     private func isTheNetworks(
-        _ block: PreparedBlock, isSealed: Bool, _ source: BlockSource
+        _ block: PreparedBlock, isSealed: Bool, namedBy parent: Hash32?, _ source: BlockSource
     ) async throws(Setback) -> Bool {
         if isSealed { return true }
+        if let parent { return parent == block.block.hash }
         return try await asking(source) { source throws(RemoteFailure) in
-            if let parent = try await source.parent(ofBlockAt: block.height + 1) { return parent == block.block.hash }
-            return try await source.hash(at: block.height) == block.block.hash
+            try await source.hash(at: block.height) == block.block.hash
         }
     }
 

@@ -1,6 +1,6 @@
 import Chain
 import EthereumChain
-import Primitives
+public import Primitives
 public import Storage
 
 /// Follows the chain of another network: fetches its blocks, goes over each, and says what does not agree.
@@ -11,6 +11,7 @@ public actor Follower {
     private nonisolated let executor: any SerialExecutor
     public nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe executor.asUnownedSerialExecutor() }
 
+    let network: FollowedNetwork
     let sources: [BlockSource]
     let store: ForeignStore
     let options: FollowOptions
@@ -24,6 +25,8 @@ public actor Follower {
     private var known: Set<Discrepancy> = []
     /// Set when a block cannot be verified, which ends the audit.
     var doubt: Doubt?
+    /// The invalid block at which execution has stopped.
+    var invalid: (height: Height, hash: Hash32)?
     private var troubles: Set<String> = []
     /// By node, what kept us waiting for it last.
     private var reasons: [String: String] = [:]
@@ -48,7 +51,7 @@ public actor Follower {
         on executor: any SerialExecutor, tell: @escaping @Sendable (FollowEvent) -> Void
     ) throws(StorageError) {
         precondition(!nodes.isEmpty, "there is a node to ask")
-        self.executor = executor
+        (self.executor, self.network) = (executor, network)
         sources = nodes.map { BlockSource($0, of: network) }
         store = try network.store(at: path)
         audit = try network.audit(keeping: store)
@@ -62,6 +65,11 @@ public actor Follower {
     /// Reads the chain as far as it is written, from another thread.
     public func reader() throws(StorageError) -> StoreReader { try store.reader() }
 
+    /// Whether the block with this hash has passed the audit.
+    public func hasVerified(_ hash: Hash32, at height: Height) throws(StorageError) -> Bool {
+        try store.hash(at: height) == hash
+    }
+
     var source: BlockSource { sources[current] }
 
     // MARK: The loop
@@ -74,7 +82,7 @@ public actor Follower {
     ///
     /// - Throws: Where our own disk fails.
     public func run() async throws(StorageError) -> FollowEnd {
-        var isFirst = true
+        var isCaughtUp = false
         var silence = ContinuousClock.now
         // Nodes in turn that brought nothing.
         var tried = 0
@@ -82,8 +90,8 @@ public actor Follower {
             do throws(Setback) { try await compareHistories() } catch { try await settle(error) }
         }
         while !Task.isCancelled, !isComplete, doubt == nil, findings.count < Self.findingsMax {
-            if !isFirst { try? await Task.sleep(for: options.pause) }
-            isFirst = false
+            if isCaughtUp { try? await Task.sleep(for: options.pause) }
+            isCaughtUp = true
             let before = audit.next
             let usual = current
             resting = []
@@ -97,10 +105,13 @@ public actor Follower {
                     unreliable.insert(current)
                     current = usual
                 }
+                let interrupted = audit.next
                 try await settle(error)
+                // A block with a finding was passed, and the next ones are there already.
+                isCaughtUp = audit.next == interrupted
             }
             try flush()
-            if audit.next > before {
+            if audit.next != before {
                 (silence, tried) = (.now, 0)
                 // If it fails again, that is news.
                 troubles = troubles.filter { !$0.hasPrefix("\(source.node.name) ") }

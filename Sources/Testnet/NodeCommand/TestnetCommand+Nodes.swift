@@ -11,8 +11,8 @@ struct StatusCommand: AsyncParsableCommand {
     var json = false
     @Flag(
         help: ArgumentHelp(
-            "Exit with 1 if the chain has a problem or `follow` has a finding, and with 2 if `follow` could not verify a "
-                + "block."))
+            "Exit with 1 if the chain has a problem or `follow` has a finding, and with 2 if `follow` is blocked or "
+                + "could not verify everything."))
     var check = false
     @OptionGroup var options: FolderOptions
 

@@ -17,9 +17,15 @@ struct AuditReport {
     let earlierCount: Int
 
     /// Whether everything that was asked for was checked.
-    var isWhole: Bool {
+    private var isWhole: Bool {
         guard end.doubt == nil else { return false }
         return last == nil || (end.isComplete && end.firstState != nil && end.silent.isEmpty && !isMissingAnswers)
+    }
+
+    /// Why the audit is not whole; nil if it is.
+    var unverified: String? {
+        guard !isWhole else { return nil }
+        return end.doubt?.description ?? "the last audit did not verify everything that was asked for; see its report"
     }
 
     private var isMissingAnswers: Bool { compares == .all && !end.untold.isEmpty }

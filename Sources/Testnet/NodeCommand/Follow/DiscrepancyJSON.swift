@@ -12,7 +12,20 @@ extension JSONTree {
 
     /// What makes two findings the same one, however each is worded.
     var findingKey: [JSONTree?] {
-        ["kind", "height", "block", "rule", "transaction", "account", "slot", "node"].map { self[$0] }
+        // A block is wrong whichever node has served it; an answer or a history belongs to its node.
+        let isAboutNode = [.answer, .history].contains(findingKind)
+        return (["kind", "height", "block", "rule"] + (isAboutNode ? ["transaction", "account", "slot", "node"] : []))
+            .map { self[$0] }
+    }
+
+    private var findingKind: Discrepancy.Kind? { self["kind"]?.text.flatMap(Discrepancy.Kind.init) }
+
+    /// The block that a finding calls invalid, if that has kept the block out of the verified chain.
+    var rejectedBlock: (height: Height, hash: Hash32)? {
+        guard findingKind == .result || (findingKind == .rules && self["guilty"]?.items?.isEmpty == false),
+            let height = self["height"]?.unsigned, let hash = self["block"]?.text.flatMap({ try? Hash32(hex: $0) })
+        else { return nil }
+        return (height, hash)
     }
 
     /// A finding as users' programs get it.

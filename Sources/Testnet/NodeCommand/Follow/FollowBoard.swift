@@ -37,6 +37,8 @@ final class FollowBoard: Sendable {
 
     func tell(_ finding: Bytes) { state.withLock { $0.told.append(finding) } }
 
+    func withdraw(_ finding: Bytes) { state.withLock { $0.told.removeAll { $0 == finding } } }
+
     func take(_ event: FollowEvent) {
         let before = written
         defer { if written > before { events.publish(.head(written)) } }

@@ -136,7 +136,7 @@ struct FollowCommand: AsyncParsableCommand {
         }
         for line in report.lines { say(line) }
         guard report.findings.isEmpty else { throw ExitCode(1) }
-        guard report.isWhole else { throw ExitCode(2) }
+        guard report.unverified == nil else { throw ExitCode(2) }
     }
 
     private func audit(_ nodes: [RemoteEndpoint], _ log: Logger) async throws -> AuditReport {
@@ -154,6 +154,6 @@ struct FollowCommand: AsyncParsableCommand {
         if rpc != "none" { try await run.serve(at: try Endpoint(parsing: rpc)) }
         let end = try await run.follow()
         await run.stop()
-        return await run.report(end, options)
+        return try await run.report(end, options)
     }
 }

@@ -28,7 +28,9 @@ actor FollowRun {
     /// The keys of the findings that were reported before, also by an earlier run.
     private var told: Set<[JSONTree?]>
     /// How many of them are of earlier runs.
-    private let earlierCount: Int
+    private var earlierCount: Int
+    /// The blocks that earlier runs rejected, perhaps under a wrong genesis or profile, until this run has passed them.
+    private var rejected: [(line: Bytes, height: Height, hash: Hash32)]
     /// Those that the user's programs have not been told.
     private var untold = 0
     private var lastLine = ContinuousClock.now
@@ -57,7 +59,10 @@ actor FollowRun {
         let earlier = try findings.lines()
         earlierCount = earlier.count
         let name = findings.path
-        told = Set(try earlier.map { try JSONTree(parsing: $0, file: name).findingKey })
+        let trees = try earlier.map { try JSONTree(parsing: $0, file: name) }
+        told = Set(trees.map(\.findingKey))
+        rejected = zip(earlier, trees).compactMap { line, tree in tree.rejectedBlock.map { (line, $0.height, $0.hash) }
+        }
         board = FollowBoard(told: earlier)
         let (events, sink) = AsyncStream.makeStream(of: FollowEvent.self)
         (self.events, self.sink) = (events, sink)
@@ -120,7 +125,6 @@ actor FollowRun {
         let end = try await follower.run()
         sink.finish()
         await telling.value
-        if let doubt = end.doubt { try FollowedFolder(folder).write(url: nil, doubt: doubt) }
         await waitForNotices()
         return end
     }
@@ -147,11 +151,14 @@ actor FollowRun {
 
     func stop() async { await server?.stop() }
 
-    func report(_ end: FollowEnd, _ options: FollowOptions) -> AuditReport {
+    /// Also leaves for `status` what was not verified.
+    func report(_ end: FollowEnd, _ options: FollowOptions) throws -> AuditReport {
         let sentences = board.told.compactMap { try? JSONTree(parsing: $0, file: findings.path).findingText }
-        return AuditReport(
+        let report = AuditReport(
             subject: subject, end: end, last: options.last, compares: options.compares, findings: sentences,
             earlierCount: earlierCount)
+        try FollowedFolder(folder).write(url: nil, unverified: report.unverified)
+        return report
     }
 
     // MARK: Telling
@@ -162,7 +169,9 @@ actor FollowRun {
     private func tell(_ notify: AsyncStream<Bytes>.Continuation) async {
         for await event in events {
             switch event {
-            case .reached(let progress): tell(progress)
+            case .reached(let progress):
+                tell(progress)
+                await withdrawFindings(upTo: progress.written)
             case .waiting(let node, let reason): log.warning("waiting for \(node): \(reason)")
             case .found(let finding):
                 guard let line = tell(finding) else { continue }
@@ -178,10 +187,30 @@ actor FollowRun {
         log.info("verified block \(progress.height) of \(progress.head)")
     }
 
+    /// Removes earlier findings, and their bundles, against blocks that have turned out to be valid.
+    private func withdrawFindings(upTo written: Height) async {
+        let passed = rejected.filter { $0.height <= written }
+        rejected.removeAll { $0.height <= written }
+        do {
+            for (line, height, hash) in passed where try await follower.hasVerified(hash, at: height) {
+                board.withdraw(line)
+                earlierCount -= 1
+                try SettingsFile.write(board.told.flatMap { $0 + [UInt8(ascii: "\n")] }, to: findings.path)
+                let bundle = bundlePath(at: height)
+                if FileManager.default.fileExists(atPath: bundle) { try FileManager.default.removeItem(atPath: bundle) }
+                log.warning("block \(height) is valid under this genesis and profile: the earlier finding is withdrawn")
+            }
+        } catch {
+            log.error("cannot withdraw an earlier finding: \(error.readableDescription)")
+        }
+    }
+
+    private func bundlePath(at height: Height) -> String { "\(folder)/block-\(height).bundle" }
+
     /// - Returns: What it is as JSON; nil where it was told before.
     private func tell(_ finding: Discrepancy) -> Bytes? {
         log.error("\(finding.sentence)")
-        let file = finding.bundle.map { _ in "\(folder)/block-\(finding.height).bundle" }
+        let file = finding.bundle.map { _ in bundlePath(at: finding.height) }
         let tree = JSONTree(finding, shownBy: file, under: subject.network)
         guard told.insert(tree.findingKey).inserted else { return nil }
         let line = tree.json()

@@ -1,6 +1,5 @@
 import Client
 import Configuration
-import Follower
 import FoundationEssentials
 import Primitives
 import Testnet
@@ -25,10 +24,10 @@ struct FollowedFolder {
 
     /// - Parameters:
     ///   - url: Where JSON-RPC is served; nil for nowhere.
-    ///   - doubt: What ended the audit, if a block could not be verified.
-    func write(url: String?, doubt: Doubt? = nil) throws(ConfigurationError) {
+    ///   - unverified: Why the audit that has just ended is not whole.
+    func write(url: String?, unverified: String? = nil) throws(ConfigurationError) {
         let settings: JSONTree = [
-            "rpcUrl": url.map { .string($0) } ?? .null, "unverified": doubt.map { .string($0.description) } ?? .null,
+            "rpcUrl": url.map { .string($0) } ?? .null, "unverified": unverified.map { .string($0) } ?? .null,
         ]
         try SettingsFile.write(settings.json(pretty: true), to: settingsPath)
     }
@@ -44,11 +43,11 @@ struct FollowedFolder {
         let hindrance: String?
         /// What does not agree, oldest first.
         let findings: [JSONTree]
-        /// Why the last run could not verify a block.
+        /// Why the last run is not whole.
         let unverified: String?
 
         /// For `status --check`.
-        var exitCode: Int32 { !findings.isEmpty ? 1 : unverified != nil ? 2 : 0 }
+        var exitCode: Int32 { !findings.isEmpty ? 1 : unverified != nil || hindrance != nil ? 2 : 0 }
 
         var lines: [String] {
             let progress =
