@@ -89,7 +89,7 @@ struct CouncilFollowTests {
     @Test func `a change of one byte of a sealed block is found, and no validator accused`() async throws {
         let network = try Network(blocks: 6)
         let node = try network.node()
-        for seed in 0..<100 as Range<UInt64> {
+        for seed in 0..<SearchSize.of(100) as Range<UInt64> {
             var numbers = SeededNumbers(seed: seed)
             let height = Height.random(in: 1...6, using: &numbers)
             let place = Double.random(in: 0..<1, using: &numbers)

@@ -22,10 +22,10 @@ struct MeddlingTests {
 
     private static let height: Height = 8
 
-    @Test func `every one of a thousand changes is found and explained`() async throws {
+    @Test func `every random change is found and explained`() async throws {
         let chain = try Landscape.chain(blocks: Self.height)
         let node = try NearbyNode(chain)
-        for seed in 0..<1_000 as Range<UInt64> {
+        for seed in 0..<SearchSize.of(1_000) as Range<UInt64> {
             var numbers = SeededNumbers(seed: seed)
             let target = Target.allCases[Int(seed) % Target.allCases.count]
             let height = Height.random(in: 2...Self.height, using: &numbers)
@@ -49,7 +49,7 @@ struct MeddlingTests {
     @Test func `so is every one in a block of a node that has JSON alone`() async throws {
         let chain = try Landscape.chain(blocks: Self.height)
         let node = try NearbyNode(chain)
-        for seed in 0..<200 as Range<UInt64> {
+        for seed in 0..<SearchSize.of(200) as Range<UInt64> {
             var numbers = SeededNumbers(seed: seed)
             let height = Height.random(in: 2...Self.height, using: &numbers)
             let place = Double.random(in: 0..<1, using: &numbers)

@@ -74,8 +74,8 @@ struct RecordingTests {
         case field, seal, transaction, balance
     }
 
-    /// With the 22 recordings, more than 1,000 in all.
-    private static let alterationsEach = 46
+    /// With the 22 recordings, more than 1,000 in the full search.
+    private static let alterationsEach = SearchSize.of(46)
 
     @Test(arguments: Array(Recording.real.enumerated()))
     func `each random alteration is found and accuses nobody, and without one everything agrees`(

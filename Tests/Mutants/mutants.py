@@ -124,7 +124,7 @@ def build(*options):
 
 def run(command, bug):
     """The output and the exit code of a command with one bug in force; no code where it did not end."""
-    environment = os.environ | {VARIABLE: str(bug.number if bug else 0)}
+    environment = os.environ | {VARIABLE: str(bug.number if bug else 0), "FIRETOWER_FULL_SEARCH": "1"}
     try:
         done = subprocess.run(
             list(map(str, command)), env=environment, cwd=COPY, capture_output=True, text=True, timeout=PATIENCE,

@@ -5,11 +5,13 @@ import Primitives
 import Testing
 import Testnet
 
-/// The program `node` as users run it: the one that was built together with these tests.
+/// The program `node` as users run it.
 enum NodeProgram {
-    /// Where it lies: beside the test bundle, in the folder of the package's products.
+    /// `$FIRETOWER_NODE` if it is set, otherwise the debug build next to the test bundle.
     static func path() throws -> String {
-        let file = try products().appending(path: "node").path(percentEncoded: false)
+        let file =
+            try ProcessInfo.processInfo.environment["FIRETOWER_NODE"]
+            ?? products().appending(path: "node").path(percentEncoded: false)
         try #require(FileManager.default.isExecutableFile(atPath: file), "the program node was not built: \(file)")
         return file
     }

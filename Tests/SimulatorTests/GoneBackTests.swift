@@ -1,6 +1,7 @@
 import Chain
 import Crypto
 import EVM
+import Fixtures
 import Node
 import Primitives
 import Testing
@@ -10,7 +11,7 @@ import Validation
 
 /// The chain goes on from a block of its past while messages get lost and machines lag behind.
 @Suite struct GoneBackTests {
-    @Test(arguments: 1...40)
+    @Test(arguments: 1...SearchSize.of(40 as UInt64))
     func `where several decide at once all agree in the end, and nobody is taken for a liar`(seed: UInt64) {
         var scenario = SimulatedScenario(seed: Seed(seed))
         (scenario.loss, scenario.duplication, scenario.delay) = (20, 10, 1...200)

@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import Fixtures
 import Node
 import Primitives
 import Simulator
@@ -23,7 +24,7 @@ import Testing
         #expect(silent.isEmpty, "\(scenario)")
     }
 
-    @Test(arguments: 0..<60 as Range<UInt64>)
+    @Test(arguments: 0..<SearchSize.of(60) as Range<UInt64>)
     func `a validator that is synced anew votes again and is not accused`(seed: UInt64) {
         // At any moment, the very first ones too, and twice the same machine.
         let first = Duration.milliseconds(100 + Int(seed) * 40)
@@ -37,7 +38,7 @@ import Testing
                 ]))
     }
 
-    @Test(arguments: 0..<60 as Range<UInt64>)
+    @Test(arguments: 0..<SearchSize.of(60) as Range<UInt64>)
     func `two of four validators lose their vote logs and the chain goes on`(seed: UInt64) {
         let time = Duration.milliseconds(300 + Int(seed) * 37)
         expectPeace(

@@ -1,3 +1,4 @@
+import Fixtures
 import Misconduct
 import Node
 import Simulator
@@ -6,7 +7,7 @@ import Testing
 /// Whole networks, drawn from numbers: bad weather, then calm, every oracle throughout.
 @Suite struct SeedTests {
     static let seedsPerBlock: UInt64 = 10
-    static let blocks: UInt64 = 30
+    static let blocks: UInt64 = SearchSize.of(30)
 
     @Test(arguments: 0..<blocks)
     func `the oracles hold whatever is drawn`(block: UInt64) {
