@@ -34,6 +34,8 @@ INSTALLED = ("install.md", "tutorial-bapp.md")
 METHODS = [REPOSITORY / "docs" / name for name in ("json-rpc.md", "network-methods.md")]
 # Klaytn's families have a method for each of Ethereum's, which the manual does not repeat.
 TWINS = ("klay", "kaia")
+# Methods of other clients, by the page that names them.
+FOREIGN = {"follow.md": {"debug_dumpBlock"}}
 
 
 def blocks(page, language):
@@ -97,7 +99,8 @@ def check_names(page, names):
     families = {name.partition("_")[0] for name in names if "_" in name}
     for code in re.findall(r"`([^`\n]+)`", page.read_text(encoding="utf-8")):
         for name in re.findall(rf"\b(?:{'|'.join(sorted(families))})_\w+", code):
-            expect(name in names or name.endswith("_x"), f"{page.name}: no method {name}")
+            is_known = name in names or name in FOREIGN.get(page.name, ()) or name.endswith("_x")
+            expect(is_known, f"{page.name}: no method {name}")
 
 
 def run(nodes, network, options):
