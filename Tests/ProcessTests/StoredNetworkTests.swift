@@ -157,9 +157,16 @@ extension Processes {
                 for (index, (found, expected)) in zip(found, expected).enumerated() {
                     expect(found, "\(what), \(index)", has: expected)
                 }
+            case (.string(let found), .string(let expected)) where what.hasSuffix(", summary"):
+                // Text for people may be reworded, but must name the same validators and heights.
+                #expect(numbers(in: found) == numbers(in: expected), "\(what)")
             default:
                 #expect(found == expected, "\(what)")
             }
+        }
+
+        private static func numbers(in text: String) -> [Substring] {
+            text.matches(of: #/0x[0-9a-f]+|[0-9]+/#).map(\.output)
         }
 
         // MARK: Making room for it
