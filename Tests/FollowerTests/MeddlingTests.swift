@@ -74,7 +74,9 @@ struct MeddlingTests {
         _ json: String, at place: Double, by change: UInt8, in isWanted: (Bytes, Int) -> Bool
     ) -> (json: String, place: String) {
         var bytes = Bytes(json.utf8)
-        let digits = bytes.indices.filter { hexValue(bytes[$0]) != nil && isInHex(bytes, $0) && isWanted(bytes, $0) }
+        let digits = bytes.split(separator: UInt8(ascii: "\""))
+            .filter { $0.starts(with: "0x".utf8) && isWanted(bytes, $0.startIndex - 1) }
+            .flatMap { $0.indices.dropFirst(2) }
         let index = digits[Int(place * Double(digits.count))]
         let digit = (hexValue(bytes[index]) ?? 0) ^ change
         bytes[index] = Bytes("0123456789abcdef".utf8)[Int(digit)]
@@ -82,24 +84,15 @@ struct MeddlingTests {
         return (String(decoding: bytes, as: UTF8.self), String(decoding: around, as: UTF8.self))
     }
 
-    private static func start(ofText json: Bytes, _ index: Int) -> Int {
-        json[...index].lastIndex(of: UInt8(ascii: "\"")) ?? 0
-    }
-
-    private static func isInHex(_ json: Bytes, _ index: Int) -> Bool {
-        let start = start(ofText: json, index)
-        return index >= start + 3 && json[start + 1] == UInt8(ascii: "0") && json[start + 2] == UInt8(ascii: "x")
-    }
-
     /// What names the block and the transaction is not looked at: it was asked for.
-    private static func isValue(_ json: Bytes, _ index: Int) -> Bool {
-        let name = String(decoding: json[..<start(ofText: json, index)].suffix(24), as: UTF8.self)
+    private static func isValue(_ json: Bytes, _ quote: Int) -> Bool {
+        let name = String(decoding: json[..<quote].suffix(24), as: UTF8.self)
         return !name.contains(":") || ["\"data\":", "\"topics\":[", "\"address\":"].contains { name.hasSuffix($0) }
     }
 
     /// What follows from the rest of the block: its size and the time of each transaction's block.
-    private static func isNeeded(_ json: Bytes, _ index: Int) -> Bool {
-        let name = String(decoding: json[..<start(ofText: json, index)].suffix(24), as: UTF8.self)
+    private static func isNeeded(_ json: Bytes, _ quote: Int) -> Bool {
+        let name = String(decoding: json[..<quote].suffix(24), as: UTF8.self)
         return !["\"size\":", "\"blockTimestamp\":"].contains { name.hasSuffix($0) }
     }
 }
