@@ -90,7 +90,7 @@ public actor Follower {
             do throws(Setback) { try await compareHistories() } catch { try await settle(error) }
         }
         while !Task.isCancelled, !isComplete, doubt == nil, findings.count < Self.findingsMax {
-            if isCaughtUp { try? await Task.sleep(for: options.pause) }
+            if isCaughtUp { try? await Task.sleep(for: options.pause) }  // Throws only on cancellation.
             isCaughtUp = true
             let before = audit.next
             let usual = current
