@@ -43,8 +43,15 @@ let contracts: [Target] = [
     pure("FaultProofs", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation"]),
     // A machine for WebAssembly, any stretch of whose run can be shown to a judge.
     pure("Wasm", uses: ["Primitives", "Crypto"]),
+]
+
+// The deterministic part of each feature: its native contracts and its agents.
+let featureRules: [Target] = []
+
+// The contracts of rules versions 2 to 10, and the assembly of a chain from its genesis.
+let assembly: [Target] = [
     pure(
-        "SystemContracts", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "FaultProofs", "Wasm"]),
+        "SystemContracts", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "FaultProofs", "Wasm"])
 ]
 
 // How nodes agree on blocks and watch each other: one whole node as a value.
@@ -58,6 +65,10 @@ let node: [Target] = [
         uses: ["Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts"]),
     // What solvers and challengers do before the court.
     pure("Advocacy", uses: ["Primitives", "Crypto", "Wasm", "SystemContracts"]),
+    // Nodes that break the rules on purpose.
+    pure(
+        "Misconduct",
+        uses: ["Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "Consensus", "Ranger", "Node"]),
 ]
 
 // Where a node meets the world: sockets, disk, clients.
@@ -79,23 +90,28 @@ let process: [Target] = [
             "Primitives", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs",
             "Storage", "RPC",
         ]),
+    shell("Configuration", uses: ["Primitives", "Crypto", "Chain"], plugins: ["EmbedFiles"]),
+    // Asks nodes by JSON-RPC: one call, or thousands a second.
+    shell(
+        "ChainClient",
+        uses: ["Primitives", "Compression", "Network", "RPC", "Configuration", .nio, .nioPosix, .nioHTTP1]),
 ]
 
+// What features add to a running node: JSON-RPC methods and background agents.
+let featureServices: [Target] = []
+
 // Many nodes, simulated or as processes, what befalls them, and the program that people start.
-let testnet: [Target] = [
+let tools: [Target] = [
     // What is done to a network on purpose, and what must be seen then.
     pure("Lab", uses: ["Primitives"]),
-    // Nodes that break the rules on purpose.
-    pure(
-        "Misconduct",
-        uses: ["Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "Consensus", "Ranger", "Node"]),
     pure(
         "Simulator",
         uses: [
             "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts",
-            "Consensus", "Ranger", "Node", "Stewardship", "Lab", "Misconduct",
+            "Consensus", "Ranger", "Node", "Stewardship", "Misconduct", "Lab",
         ]),
-    shell("Configuration", uses: ["Primitives", "Crypto", "Chain", "FaultProofs", "Lab"], plugins: ["EmbedFiles"]),
+    // Reads the scenario files of the lab.
+    shell("Scenarios", uses: ["Primitives", "FaultProofs", "Configuration", "Lab"]),
     // What Besu, GoQuorum and geth each mean by a genesis file, and the state dumps that they write.
     shell(
         "ClientProfiles",
@@ -103,32 +119,34 @@ let testnet: [Target] = [
             "Primitives", "Compression", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Follower",
             "Configuration",
         ]),
-    // Asks nodes by JSON-RPC: one call, or thousands a second.
     shell(
-        "Client", uses: ["Primitives", "Compression", "Network", "RPC", "Configuration", .nio, .nioPosix, .nioHTTP1]),
-    shell(
-        "Testnet",
+        "Launcher",
         uses: [
-            "Primitives", "Crypto", "Chain", "FaultProofs", "Wasm", "SystemContracts", "Advocacy",
-            "Network", "Lab", "Configuration", "Client", .nioPosix,
+            "Primitives", "Crypto", "Chain", "FaultProofs", "Wasm", "SystemContracts", "Advocacy", "Network",
+            "Configuration", "ChainClient", "Lab", .nioPosix,
         ]),
     // Deploys the token bridge between a chain and its child, and moves tokens over it.
     shell(
         "Bridge",
-        uses: ["Primitives", "Crypto", "EVM", "Chain", "SystemContracts", "Configuration", "Client", "Testnet"]),
+        uses: ["Primitives", "Crypto", "EVM", "Chain", "SystemContracts", "Configuration", "ChainClient", "Launcher"]),
     // The sample programs and contracts that `firetower example` gives.
     shell("Examples", uses: [], plugins: ["EmbedFiles"]),
-    program(
-        "NodeCommand",
+    shell(
+        "Commands",
         uses: [
-            "CMachine", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation",
-            "EthereumChain", "Seals", "Calls", "FaultProofs", "Wasm", "SystemContracts", "Consensus", "Ranger", "Node",
-            "Stewardship",
-            "Network", "Storage", "RPC", "Follower", "Lab", "Misconduct",
-            "Simulator", "Configuration", "ClientProfiles", "Client", "Testnet", "Bridge", "Examples", .nio, .nioPosix,
-            .logging,
-            .arguments,
+            "CMachine", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain",
+            "Seals", "Calls", "FaultProofs", "Wasm", "SystemContracts", "Consensus", "Ranger", "Node", "Stewardship",
+            "Misconduct", "Network", "Storage", "RPC", "Follower", "Configuration", "ChainClient", "Lab", "Simulator",
+            "Scenarios", "ClientProfiles", "Launcher", "Bridge", "Examples", .nio, .nioPosix, .logging, .arguments,
         ]),
+]
+
+// The commands of each feature.
+let featureCommands: [Target] = []
+
+// The executable, with the list of its features.
+let executable: [Target] = [
+    program("NodeCommand", in: "Sources/NodeCommand", uses: ["Commands"])
 ]
 
 // What several tests share.
@@ -166,7 +184,7 @@ let trials: [Target] = [
         uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain", "Fixtures", .arguments]),
     program(
         "conversations", in: "Tests/Conversations",
-        uses: ["Primitives", "RPC", "Configuration", "Client", "Testnet", "Fixtures", .arguments]),
+        uses: ["Primitives", "RPC", "Configuration", "ChainClient", "Launcher", "Fixtures", .arguments]),
     program(
         "fuzz", in: "Tests/Fuzz",
         uses: ["Primitives", "EVM", "FuzzCases", "CourtCases", "ProofCases", "RPCCases", .arguments],
@@ -179,7 +197,7 @@ let trials: [Target] = [
         "benchmarks", in: "Tests/Benchmarks/Benchmarks",
         uses: [
             "Primitives", "Crypto", "Curves", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "FaultProofs",
-            "SystemContracts", "Node", "Storage", "Misconduct", "Testnet", "SampleChain", "SealMaker",
+            "SystemContracts", "Node", "Misconduct", "Storage", "Launcher", "SampleChain", "SealMaker",
             "CAllocationCount", .arguments,
         ]),
 ]
@@ -203,7 +221,7 @@ let tests: [Target] = [
     tests("CallsTests", uses: ["Primitives", "EVM", "Chain", "Validation", "EthereumChain", "Calls", "SampleChain"]),
     tests(
         "ConformanceTests",
-        uses: ["Primitives", "Crypto", "EVM", "Chain", "EthereumChain", "Testnet", "conformance"]),
+        uses: ["Primitives", "Crypto", "EVM", "Chain", "EthereumChain", "Launcher", "conformance"]),
     tests(
         "FaultProofsTests",
         uses: [
@@ -245,11 +263,10 @@ let tests: [Target] = [
         "FollowerTests",
         uses: [
             "Primitives", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs",
-            "SystemContracts", "Storage", "RPC", "Follower", "Misconduct", "ClientProfiles", "NodeCommand",
-            "SampleChain", "SealMaker",
-            .nio, .nioPosix,
+            "SystemContracts", "Misconduct", "Storage", "RPC", "Follower", "ClientProfiles", "Commands", "SampleChain",
+            "SealMaker", .nio, .nioPosix,
         ]),
-    tests("LabTests", uses: ["Primitives", "Lab", "Configuration"]),
+    tests("LabTests", uses: ["Primitives", "Configuration", "Lab", "Scenarios"]),
     tests(
         "MisconductTests",
         uses: [
@@ -260,24 +277,20 @@ let tests: [Target] = [
         "SimulatorTests",
         uses: [
             "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts", "Consensus",
-            "Ranger", "Node", "Lab", "Misconduct", "Simulator",
+            "Ranger", "Node", "Misconduct", "Lab", "Simulator",
         ]),
     tests(
-        "TestnetTests",
+        "LauncherTests",
         uses: [
-            "COpenSSL", "Primitives", "Crypto", "Chain", "Node", "Network", "RPC", "Lab", "Configuration", "Client",
-            "Testnet",
-            .nio,
-            .nioPosix, .nioHTTP1,
+            "COpenSSL", "Primitives", "Crypto", "Chain", "Node", "Network", "RPC", "Configuration", "ChainClient",
+            "Lab", "Launcher", .nio, .nioPosix, .nioHTTP1,
         ]),
     tests(
         "ProcessTests",
         uses: [
             "Primitives", "Compression", "Crypto", "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs",
-            "SystemContracts",
-            "Node", "Storage", "RPC", "Misconduct", "Configuration", "ClientProfiles", "Client", "Testnet",
-            "NodeCommand", "SampleChain",
-            "RPCCases", .nio, .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
+            "SystemContracts", "Node", "Misconduct", "Storage", "RPC", "Configuration", "ChainClient", "ClientProfiles",
+            "Launcher", "Commands", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
         ]),
     tests("TidyTests", uses: []),
 ]
@@ -293,8 +306,10 @@ let package = Package(
     ],
     targets: [
         folder("Sources/Basics", basics), folder("Sources/Blocks", blocks), folder("Sources/Contracts", contracts),
-        folder("Sources/Node", node), folder("Sources/Process", process), folder("Sources/Testnet", testnet),
-        folder("Tests", samples), trials, tests, [.plugin(name: "EmbedFiles", capability: .buildTool())],
+        features(featureRules), folder("Sources/Contracts", assembly), folder("Sources/Node", node),
+        folder("Sources/Process", process), features(featureServices), folder("Sources/Tools", tools),
+        features(featureCommands), executable, folder("Tests", samples), trials, tests,
+        [.plugin(name: "EmbedFiles", capability: .buildTool())],
     ].flatMap { $0 },
     swiftLanguageModes: [.v6]
 )
@@ -348,6 +363,15 @@ func folder(_ path: String, _ modules: [Target]) -> [Target] {
     return modules
 }
 
+/// Places each module in the folder of its feature: `CourtAgents` is in Sources/Features/Court.
+func features(_ modules: [Target]) -> [Target] {
+    for module in modules {
+        let layer = ["Contracts", "Agents", "Service", "Commands"].first(where: module.name.hasSuffix) ?? ""
+        module.path = "Sources/Features/\(module.name.dropLast(layer.count))/\(module.name)"
+    }
+    return modules
+}
+
 extension [SwiftSetting] {
     /// What a module is compiled with for the sake of speed, its own or the build's.
     static func tuning(of module: String) -> Self {
@@ -365,9 +389,9 @@ extension [SwiftSetting] {
         if ["Primitives", "Accelerated", "EVM"].contains(module) { release += ["-Xllvm", "-align-all-functions=6"] }
         if module == "EVM" { release += ["-Xllvm", "-combiner-store-merging=false"] }
         // These wait for others, and optimizing would make their build four times as long.
-        if ["Lab", "Testnet"].contains(module) { release += ["-Onone"] }
+        if ["Lab", "Launcher"].contains(module) { release += ["-Onone"] }
         // Little time is spent in these, and less code is compiled sooner.
-        if ["ClientProfiles", "Configuration", "Follower", "Misconduct", "NodeCommand"].contains(module) {
+        if ["ClientProfiles", "Configuration", "Follower", "Misconduct", "Commands"].contains(module) {
             release += ["-Osize"]
         }
         #if arch(x86_64)

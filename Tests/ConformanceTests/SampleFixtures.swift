@@ -1,6 +1,6 @@
 import Foundation
+import Launcher
 import Testing
-import Testnet
 
 @testable import conformance
 

@@ -1,9 +1,9 @@
-import Client
+import ChainClient
 import Configuration
 import Foundation
+import Launcher
 import Primitives
 import RPC
-import Testnet
 
 /// `node import` as a child process that serves one chain.
 final class ServedChain {

@@ -11,8 +11,8 @@ import SystemContracts
 import Testing
 import Validation
 
+@testable import Commands
 @testable import Follower
-@testable import NodeCommand
 
 /// Networks of this project's own, followed from outside.
 struct CouncilFollowTests {

@@ -14,8 +14,8 @@ import Seals
 import Synchronization
 import Testing
 
+@testable import Commands
 @testable import Follower
-@testable import NodeCommand
 
 /// A small network of known keys, with transfers and a contract that counts and leaves events.
 enum Landscape {

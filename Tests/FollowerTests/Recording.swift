@@ -6,8 +6,8 @@ import Primitives
 import RPC
 import Testing
 
+@testable import Commands
 @testable import Follower
-@testable import NodeCommand
 
 /// A network that was recorded from a running client. It is read in place, from `clients/networks` beside the fixtures.
 struct Recording: Sendable {

@@ -6,8 +6,8 @@ import Primitives
 import RPC
 import Testing
 
+@testable import Commands
 @testable import Follower
-@testable import NodeCommand
 
 /// Chains recorded from geth and GoQuorum, and public genesis files. All of these networks are honest.
 @Suite(.enabled(if: Fixtures.arePresent))

@@ -2,6 +2,7 @@ import Configuration
 import Foundation
 import Lab
 import Primitives
+import Scenarios
 import Testing
 
 struct ScenarioFileTests {

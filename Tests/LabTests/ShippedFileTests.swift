@@ -1,6 +1,7 @@
 import Configuration
 import Foundation
 import Lab
+import Scenarios
 import Testing
 
 /// What the program has inside, so that it needs no folder beside it.

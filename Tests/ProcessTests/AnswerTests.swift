@@ -1,8 +1,8 @@
 import Configuration
 import Foundation
+import Launcher
 import Primitives
 import Testing
-import Testnet
 
 extension Processes {
     /// `inject --wait` and `faults --expect`: the exit code is the answer.

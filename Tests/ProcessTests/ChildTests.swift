@@ -1,5 +1,5 @@
 import Chain
-import Client
+import ChainClient
 import Configuration
 import Crypto
 import Foundation
@@ -7,7 +7,7 @@ import Primitives
 import SystemContracts
 import Testing
 
-@testable import Testnet
+@testable import Launcher
 
 extension Processes {
     @Suite(.serialized, .timeLimit(.minutes(2)))

@@ -4,7 +4,7 @@ import Foundation
 import Primitives
 import Testing
 
-@testable import Testnet
+@testable import Launcher
 
 extension Processes {
     /// Errors that users will make. Each says what is wrong, and the exit code is honest.

@@ -4,7 +4,7 @@ import Crypto
 import Primitives
 import Testing
 
-@testable import Testnet
+@testable import Launcher
 
 /// The token of loads, deployed by the first account of a network, which then owns all of it.
 struct TestToken {

@@ -4,8 +4,8 @@ import Crypto
 import Primitives
 import Testing
 
+@testable import Launcher
 @testable import SystemContracts
-@testable import Testnet
 
 extension Processes {
     /// Members of the council vote on who comes and who goes, while the chain goes on.

@@ -1,10 +1,10 @@
 import Chain
-import Client
+import ChainClient
 import Configuration
 import Primitives
 import Testing
 
-@testable import Testnet
+@testable import Launcher
 
 extension Processes {
     /// What hardhat and anvil can do, done by a whole network.

@@ -5,7 +5,7 @@ import NIOPosix
 import Primitives
 import Testing
 
-@testable import Testnet
+@testable import Launcher
 
 extension Processes {
     /// Whatever happens to a disk and to a start, as people meet it.

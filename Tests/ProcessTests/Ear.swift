@@ -1,4 +1,5 @@
 import Configuration
+import Launcher
 import NIOCore
 import NIOHTTP1
 import NIOPosix
@@ -6,7 +7,6 @@ import NIOWebSocket
 import Primitives
 import Synchronization
 import Testing
-import Testnet
 
 /// A WebSocket to a node, made of SwiftNIO's own parts, and everything that came over it, in order.
 final class Ear: Sendable {

@@ -2,9 +2,9 @@ import Chain
 import Configuration
 import Fixtures
 import Foundation
+import Launcher
 import Primitives
 import Testing
-import Testnet
 
 extension Processes {
     /// faults.md on real processes: at least one fault of each level.

@@ -1,8 +1,8 @@
 import Configuration
 import Fixtures
+import Launcher
 import Primitives
 import Testing
-import Testnet
 
 extension Processes {
     /// `node follow` on a running network of this project's own.

@@ -1,10 +1,10 @@
-import Client
+import ChainClient
 import Configuration
 import Fixtures
 import Foundation
+import Launcher
 import Primitives
 import Testing
-import Testnet
 
 /// `node follow`, on chains that others have made and `node import` serves.
 @Suite(.enabled(if: Fixtures.arePresent))

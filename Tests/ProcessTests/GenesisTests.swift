@@ -5,7 +5,7 @@ import Foundation
 import Primitives
 import Testing
 
-@testable import Testnet
+@testable import Launcher
 
 extension Processes {
     @Suite(.serialized, .timeLimit(.minutes(2)))

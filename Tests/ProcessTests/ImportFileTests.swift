@@ -6,7 +6,7 @@ import Foundation
 import Primitives
 import Testing
 
-@testable import NodeCommand
+@testable import Commands
 
 /// What people have as the files of a chain and its genesis.
 @Suite(.enabled(if: Fixtures.arePresent))

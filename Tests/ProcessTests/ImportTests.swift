@@ -1,13 +1,13 @@
 import Chain
-import Client
+import ChainClient
 import Configuration
 import EthereumChain
 import Fixtures
 import Foundation
+import Launcher
 import Primitives
 import RPC
 import Testing
-import Testnet
 
 /// `node import`, on chains that others have made. What it answers is compared in `scripts/test conversations`.
 @Suite(.enabled(if: Fixtures.arePresent))

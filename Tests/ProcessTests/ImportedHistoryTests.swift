@@ -7,7 +7,7 @@ import RPC
 import RPCCases
 import Testing
 
-@testable import NodeCommand
+@testable import Commands
 
 /// What Otterscan is told of chains that others have made.
 @Suite(.enabled(if: Fixtures.arePresent), .timeLimit(.minutes(5)))

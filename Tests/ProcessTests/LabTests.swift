@@ -4,7 +4,7 @@ import Foundation
 import Primitives
 import Testing
 
-@testable import Testnet
+@testable import Launcher
 
 extension Processes {
     /// `testnet run-scenario`: the verdict, the exit code, and that nothing is left behind.

@@ -5,7 +5,7 @@ import Primitives
 import RPC
 import Testing
 
-@testable import NodeCommand
+@testable import Commands
 
 extension Processes {
     /// What a configuration's limits do to a node.

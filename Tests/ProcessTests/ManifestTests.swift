@@ -1,12 +1,12 @@
 import Chain
-import Client
+import ChainClient
 import Configuration
 import Crypto
 import Fixtures
 import Primitives
 import Testing
 
-@testable import Testnet
+@testable import Launcher
 
 extension Processes {
     @Suite(.serialized, .timeLimit(.minutes(2)))

@@ -1,9 +1,9 @@
 import Configuration
 import Fixtures
 import Foundation
+import Launcher
 import Primitives
 import Testing
-import Testnet
 
 /// The program `node` as users run it.
 enum NodeProgram {

@@ -13,7 +13,7 @@ import SystemContracts
 import Testing
 import Validation
 
-@testable import NodeCommand
+@testable import Commands
 
 extension Processes {
     /// What a node makes of its disk before it takes part.

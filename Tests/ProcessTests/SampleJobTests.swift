@@ -1,7 +1,7 @@
 import Fixtures
 import Foundation
+import Launcher
 import Testing
-import Testnet
 
 extension Processes {
     /// The job for a CI service in docs/ci.md.

@@ -1,10 +1,10 @@
-import Client
+import ChainClient
 import Configuration
 import Foundation
 import Primitives
 import Testing
 
-@testable import Testnet
+@testable import Launcher
 
 extension Processes {
     /// `snapshot save` and `snapshot restore`.

@@ -4,7 +4,7 @@ import Foundation
 import Primitives
 import Testing
 
-@testable import Testnet
+@testable import Launcher
 
 extension Processes {
     /// What happens to networks between two commands, and what a user then types.

@@ -1,4 +1,4 @@
-import Client
+import ChainClient
 import Compression
 import Configuration
 import Fixtures
@@ -6,7 +6,7 @@ import Foundation
 import Primitives
 import Testing
 
-@testable import Testnet
+@testable import Launcher
 
 extension Processes {
     /// What users stored with an earlier release.

@@ -1,5 +1,5 @@
 import Chain
-import Client
+import ChainClient
 import Configuration
 import Crypto
 import Fixtures
@@ -7,7 +7,7 @@ import Foundation
 import Primitives
 import Testing
 
-@testable import Testnet
+@testable import Launcher
 
 /// A council and rangers in processes of their own, for one test. Torn down however the test ends.
 struct TestNetwork: Sendable {

@@ -1,9 +1,9 @@
 import Chain
 import Configuration
 import Crypto
+import Launcher
 import Primitives
 import Testing
-import Testnet
 
 /// The funded accounts of a network, with keys from its mnemonic.
 struct TestAccounts {

@@ -4,7 +4,7 @@ import Crypto
 import Primitives
 import Testing
 
-@testable import Testnet
+@testable import Launcher
 
 extension Processes {
     /// All nodes of a network go on from a block of its past.

@@ -3,7 +3,7 @@ import Configuration
 import Primitives
 import Testing
 
-@testable import Testnet
+@testable import Launcher
 
 extension Processes {
     @Suite(.serialized, .timeLimit(.minutes(2)))

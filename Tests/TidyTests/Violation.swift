@@ -21,7 +21,8 @@ struct SourceFile {
     /// `Trie` for `Sources/Basics/Trie/TriePath.swift`.
     var module: String {
         let parts = path.split(separator: "/")
-        let place = parts.first == "Sources" ? 2 : 1
+        let place =
+            if parts.starts(with: ["Sources", "Features"]) { 3 } else if parts.first == "Sources" { 2 } else { 1 }
         return parts.count > place + 1 ? String(parts[place]) : ""
     }
 

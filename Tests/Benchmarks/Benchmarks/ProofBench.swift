@@ -3,11 +3,11 @@ import Crypto
 import EVM
 import FaultProofs
 import Foundation
+import Launcher
 import Misconduct
 import Primitives
 import SampleChain
 import SystemContracts
-import Testnet
 import Validation
 
 /// A chain with a deep state, and blocks of it with one fault each.

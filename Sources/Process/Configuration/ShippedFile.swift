@@ -1,0 +1,34 @@
+public import Primitives
+
+/// A file of the repository's `configs` as it is inside the program: a manifest, or a scenario of the lab.
+public struct ShippedFile: Sendable {
+    /// Without its folder and `.json`: "default", "overspend".
+    public let name: String
+    public let isScenario: Bool
+    /// What stands in it.
+    public let text: String
+
+    /// The manifests first, each kind by name.
+    public static let all: [ShippedFile] = embeddedFiles.filter { !isCompiled($0.path) }.map { path, text in
+        let parts = path.split(separator: "/")
+        return ShippedFile(
+            name: String(parts.last?.dropLast(".json".count) ?? ""), isScenario: parts.first == "scenarios", text: text)
+    }
+
+    private static func isCompiled(_ path: String) -> Bool { path.hasPrefix("court/") || path.hasPrefix("bridge/") }
+
+    /// The bytes under `key` in a file of `configs/court` or `configs/bridge`, where compiled contracts and programs are.
+    public static func compiled(
+        _ name: String, _ key: String, in directory: String = "court"
+    ) throws(ConfigurationError) -> Bytes {
+        let path = "\(directory)/\(name).json"
+        guard let file = embeddedFiles.first(where: { $0.path == path }) else {
+            throw .senseless(file: path, reason: "this file was not embedded when the program was built")
+        }
+        return try JSONField(JSONTree(parsing: Bytes(file.text.utf8), file: path), file: path)[key].data()
+    }
+
+    func document() throws(ConfigurationError) -> JSONTree {
+        try JSONTree(parsing: Bytes(text.utf8), file: "\(name).json")
+    }
+}

@@ -1,0 +1,119 @@
+import ArgumentParser
+import Chain
+import Configuration
+import Crypto
+import Launcher
+import Logging
+import Node
+import Primitives
+import Storage
+import SystemContracts
+import Validation
+
+/// `node continue --decision FILE`: a chain goes on from a block of its past where no launcher commands all its nodes.
+struct ContinueCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "continue",
+        abstract: "Roll back one stopped node to an earlier block, using a signed recovery record.",
+        discussion: """
+            Use this instead of `recover` if the nodes run on separate machines. One operator creates the recovery \
+            record with --from. The other operators review it and add their signatures with --sign. Each operator then \
+            applies it, by running this command with neither option, and starts the node.
+
+            Running nodes adopt the record from their peers if it is signed by a quorum of the council or by a key \
+            that they trust. Otherwise each operator must apply it with this command, which accepts it regardless of \
+            its signatures.
+            """, aliases: ["apply-recovery"])
+
+    @OptionGroup var configuration: ConfigurationOption
+    @Option(
+        name: [.long, .customLong("record")],
+        help: ArgumentHelp("The recovery record, a JSON file created by --from.", valueName: "file"))
+    var decision: String
+    @Option(help: ArgumentHelp("Create a recovery record that keeps the chain up to this block.", valueName: "height"))
+    var from: UInt64?
+    @Option(
+        name: [.long, .customLong("exclude")],
+        help: ArgumentHelp("With --from: a validator to remove from the council.", valueName: "address"))
+    var without: [String] = []
+    @Flag(help: "Sign the recovery record with this node's key.")
+    var sign = false
+
+    private var leaving: [Address] { without.compactMap { try? Address(hex: $0) } }
+
+    func validate() throws {
+        guard from == nil || !sign else { throw ValidationError("--from already signs the record: omit --sign") }
+        guard from != nil || without.isEmpty else { throw ValidationError("--without requires --from") }
+        guard leaving.count == without.count else {
+            throw ValidationError("--without: expected an address (0x followed by 40 hex digits)")
+        }
+    }
+
+    func run() async throws {
+        let settings = try configuration.settings()
+        let key = try NodeKeyFile.read(settings.keyPath)
+        let genesis = try GenesisFile(file: settings.genesisPath).genesis
+        let file = DecisionFile(path: decision)
+        if sign {
+            let signed = try file.read().signed(by: key, of: genesis.identity)
+            try file.write(signed)
+            return say(
+                "signed as \(key.publicKey.address); the record now has \(signed.seals.count.counted("signature"))")
+        }
+        let log = Logger(label: "continue") { _ in SwiftLogNoOpLogHandler() }
+        let disk = try NodeDisk.open(settings, chain: genesis.spec, key: key, log: log)
+        defer { try? disk.store.close() }
+        if let from {
+            let made = Decision(try continuation(from: from, on: disk), of: genesis.identity, by: [key])
+            try file.write(made)
+            let validators = made.continuation.council.members.count.counted("validator")
+            return say("wrote \(decision): the chain continues from block \(from) with \(validators)")
+        }
+        try take(try file.read(), on: disk, of: genesis)
+    }
+
+    private func continuation(from height: Height, on disk: NodeDisk) throws -> Continuation {
+        guard let header = try disk.store.view.header(at: height) else {
+            throw ValidationError(
+                "--from: this node has no block \(height); its head is block \(disk.store.head.height)")
+        }
+        let council = disk.memory.councils?.council(at: height + 1) ?? disk.chain.genesis.council
+        let staying = council.members.filter { !leaving.contains($0.address) }
+        guard let next = try? Council(staying, committeeSize: council.committeeSize) else {
+            throw ValidationError("--without: no validator would be left in the council")
+        }
+        return disk.chain.eras.next(
+            from: height, header.hash, next, decidedAt: WallClock.milliseconds, keepsTransactions: true)
+    }
+
+    private func take(_ decision: Decision, on disk: NodeDisk, of genesis: Genesis) throws {
+        let continuation = decision.continuation
+        var eras = disk.chain.eras
+        guard eras.latest != continuation else { return say("this node has already applied the recovery record") }
+        guard eras.isOutdated(by: continuation), continuation.previous == eras.identity.genesis else {
+            throw ValidationError("--decision: the record does not follow the last one that this node applied")
+        }
+        guard try disk.store.view.header(at: continuation.height)?.hash == continuation.block else {
+            throw ValidationError(
+                "--decision: this node does not have the block that the record names: block \(continuation.height), "
+                    + "\(continuation.block)")
+        }
+        eras.begin(decision)
+        try disk.goOn(by: eras)
+        let council = disk.memory.councils?.council(at: continuation.height + 1) ?? genesis.council
+        let isSigned = decision.isSigned(byOneOf: [], orBy: council, of: genesis.identity, scheme: P256())
+        say(
+            "rolled back to block \(continuation.height); now start the node. "
+                + (isSigned
+                    ? "A quorum of the council has signed the record, so running nodes will adopt it."
+                    : "The record is not signed by a quorum of the council, so it must be applied to each node."))
+    }
+}
+
+extension Decision {
+    /// With the signature of `key`, once.
+    fileprivate func signed(by key: NodeKey, of chain: ChainIdentity) -> Decision {
+        let own = Decision(continuation, of: chain, by: [key]).seals
+        return Decision(continuation, seals: seals.filter { $0.validator != key.publicKey.address } + own)
+    }
+}

@@ -1,0 +1,157 @@
+import ArgumentParser
+import Chain
+import ChainClient
+import Configuration
+import Crypto
+import Launcher
+import Primitives
+import SystemContracts
+import Wasm
+
+/// Which chain: that of a network's folder, or of any node.
+struct CourtPlaceOptions: ParsableArguments {
+    @OptionGroup var folder: FolderOptions
+    @Option(
+        help: ArgumentHelp(
+            "The JSON-RPC URL of a node, instead of --dir. Repeat it to add fallback nodes.", valueName: "url"))
+    var rpc: [String] = []
+
+    func validate() throws {
+        guard rpc.isEmpty || (folder.directory == Invocation.usualDirectory && folder.child == nil) else {
+            throw ValidationError("--rpc cannot be combined with --dir or --child")
+        }
+    }
+
+    func nodes() throws -> [RPCAddress] {
+        guard rpc.isEmpty else { return try rpc.map { try RPCAddress(option: "rpc", $0) } }
+        let network = try folder.network()
+        guard network.record.nodes.contains(where: network.isRunning) else { throw network.isDown }
+        return network.record.nodes.map { RPCAddress($0.rpc) }
+    }
+
+    /// A command line for the same chain.
+    func command(_ arguments: String) -> String {
+        guard let url = rpc.first else { return Invocation.testnet(arguments, in: folder.folder.path) }
+        return Invocation.alone("\(arguments) --rpc \(url)")
+    }
+
+    /// The same, unless the chain is proven to be at fault.
+    @discardableResult
+    func soundNodes() async throws -> [RPCAddress] {
+        let nodes = try nodes()
+        try await ChainEnd.requireSoundChain(at: nodes)
+        return nodes
+    }
+}
+
+/// Which chain, and who pays there.
+struct CourtAccountOptions: ParsableArguments {
+    /// Each has a development account of its own, so that they do not take each other's nonces.
+    enum UsualAccount: UInt16 {
+        case giver, solver, challenger, liar
+    }
+
+    @OptionGroup var place: CourtPlaceOptions
+    @Option(
+        help: ArgumentHelp(
+            "The development account that pays (default: 0 for a task owner, 1 for a solver, 2 for a challenger, "
+                + "3 for a cheating solver).",
+            valueName: "number"))
+    var account: UInt16?
+    @Option(
+        help: ArgumentHelp(
+            "A file with the private key of the paying account: 0x and 64 hex digits.", valueName: "file"))
+    var key: String?
+
+    func validate() throws {
+        guard account == nil || key == nil else { throw ValidationError("expected --account or --key, found both") }
+    }
+
+    func payer(_ usual: UsualAccount) throws -> AccountKey {
+        if let key {
+            do throws(ConfigurationError) { return try NodeKeyFile.readAccount(key) } catch {
+                throw TestnetError.configuration(error)
+            }
+        }
+        return try wallet().account(UInt32(account ?? usual.rawValue))
+    }
+
+    /// The source of the development accounts.
+    func wallet() throws -> HDWallet {
+        HDWallet(mnemonic: place.rpc.isEmpty ? try place.folder.network().record.mnemonic : TestnetManifest().mnemonic)
+    }
+
+    func market() async throws -> TaskMarket { try await TaskMarket(place.soundNodes(), key: payer(.giver)) }
+}
+
+struct StepLimitOptions: ParsableArguments {
+    @Option(
+        name: [.long, .customLong("max-steps")],
+        help: ArgumentHelp("The maximum number of steps to execute.", valueName: "steps"))
+    var stepsMax: UInt64 = CourtParty.stepsMaxUsual
+
+    func validate() throws { try require(stepsMax, of: "steps-max", in: 1...CourtMove.stepsMax) }
+}
+
+/// A program and its input.
+struct QuestionOptions: ParsableArguments {
+    @Argument(help: "The program, as a WebAssembly module.")
+    var file: String
+    @Option(help: ArgumentHelp("The input as hex, starting with 0x (default: empty).", valueName: "hex"))
+    var input: String?
+    @Option(help: ArgumentHelp("The input as UTF-8 text.", valueName: "text"))
+    var inputText: String?
+    @Option(help: ArgumentHelp("A file that contains the input.", valueName: "file"))
+    var inputFile: String?
+    @OptionGroup var limit: StepLimitOptions
+
+    func validate() throws {
+        let given = [("--input", input), ("--input-text", inputText), ("--input-file", inputFile)].filter {
+            $0.1 != nil
+        }
+        guard given.count <= 1 else {
+            throw ValidationError("expected one input option, found \(given.map(\.0).joined(separator: " and "))")
+        }
+        do { _ = try Bytes(hex: input ?? "0x") } catch { throw ValidationError("--input: \(error)") }
+    }
+
+    func question() throws -> TaskQuestion {
+        do {
+            let bytes =
+                try inputFile.map { try SettingsFile.read($0, bytesMax: WasmLimits.inputBytes) }
+                ?? inputText.map { Bytes($0.utf8) } ?? Bytes(hex: input ?? "0x")
+            return try TaskQuestion(module: SettingsFile.read(file), named: file, input: bytes)
+        } catch let error as ConfigurationError {
+            throw TestnetError.configuration(error)
+        }
+    }
+}
+
+struct ResultFormatOptions: ParsableArguments {
+    @Flag(help: "Print results as quoted text instead of hex, with control characters escaped. JSON always has hex.")
+    var text = false
+
+    var format: ResultFormat { text ? .text : .hex }
+}
+
+/// An amount on the command line: "500", "0.25".
+struct KLAYArgument: ExpressibleByArgument {
+    let peb: UInt256
+
+    init(_ peb: UInt256) { self.peb = peb }
+
+    init?(argument: String) {
+        guard let peb = UInt256(typedKLAY: argument) else { return nil }
+        self.peb = peb
+    }
+
+    var defaultValueDescription: String { peb.formattedKLAY }
+}
+
+extension ParsableArguments {
+    func require(_ found: UInt64?, of option: String, in range: ClosedRange<UInt64>) throws {
+        guard let found, !range.contains(found) else { return }
+        throw ValidationError(
+            "--\(option): expected \(range.lowerBound.grouped) to \(range.upperBound.grouped), found \(found.grouped)")
+    }
+}

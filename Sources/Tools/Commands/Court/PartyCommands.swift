@@ -1,0 +1,83 @@
+import ArgumentParser
+import Launcher
+import Primitives
+import SystemContracts
+
+struct SolverCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "solver",
+        abstract: "Solve tasks from the task market, defend the claims and collect the rewards.",
+        discussion: """
+            It can be killed at any time, and resumes from the state of the chain when restarted. It loses its deposit \
+            if a challenge is not answered within the task's challenge period.
+            """)
+
+    /// A step's number, or "middle".
+    struct LieArgument: ExpressibleByArgument, CustomStringConvertible {
+        private var step: UInt64?
+
+        init() {}
+
+        init?(argument: String) {
+            step = UInt64(argument)
+            guard argument == "middle" || step ?? 0 > 0 else { return nil }
+        }
+
+        var description: String { step?.description ?? "middle" }
+        var choice: @Sendable (UInt64) -> UInt64 { { [step] steps in step ?? steps / 2 } }
+    }
+
+    @Option(
+        name: [.long, .customLong("cheat")], defaultAsFlag: LieArgument(),
+        help: ArgumentHelp(
+            "Submit one false result for each task, with wrong machine states starting at this step.", valueName: "step"
+        ))
+    var lie: LieArgument?
+    @Option(
+        name: [.long, .customLong("min-reward")],
+        help: ArgumentHelp("Skip tasks with a lower reward.", valueName: "KLAY"))
+    var rewardMin = KLAYArgument(0)
+    @OptionGroup var options: PartyOptions
+
+    func run() async throws {
+        try await options.work(
+            as: lie == nil ? .solver : .liar, solving: CourtParty.Solving(rewardMin: rewardMin.peb, lieAt: lie?.choice))
+    }
+}
+
+struct ChallengerCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "challenger", abstract: "Check every claim submitted to the court, and refute the false ones.",
+        discussion: """
+            It receives half of the deposit of each move that it defeats. It also defends correct claims whose solvers \
+            are offline. It can be killed at any time, and resumes from the state of the chain when restarted.
+            """)
+
+    @Option(
+        name: [.long, .customLong("bisect")],
+        help: ArgumentHelp(
+            "Play the full bisection game down to one step, splitting into this many parts per round (2 to 64).",
+            valueName: "parts"))
+    var game: UInt64?
+    @OptionGroup var options: PartyOptions
+
+    func validate() throws { try require(game, of: "game", in: CourtMove.partsAllowed) }
+
+    func run() async throws { try await options.work(as: .challenger, parts: game) }
+}
+
+/// What solver and challenger have in common.
+struct PartyOptions: ParsableArguments {
+    @OptionGroup var limit: StepLimitOptions
+    @OptionGroup var chain: CourtAccountOptions
+
+    func work(as usual: CourtAccountOptions.UsualAccount, solving: CourtParty.Solving? = nil, parts: UInt64? = nil)
+        async throws
+    {
+        var party = CourtParty(
+            try chain.place.nodes(), key: try chain.payer(usual), tell: { say($0) },
+            complain: { Console.complain("\($0)\n") })
+        (party.solving, party.parts, party.stepsMax) = (solving, parts, limit.stepsMax)
+        try await interruptible { [party] () throws(TestnetError) in try await party.run() }
+    }
+}

@@ -1,0 +1,213 @@
+import ArgumentParser
+import Configuration
+import Crypto
+import Launcher
+import Primitives
+import SystemContracts
+import Wasm
+
+struct TaskCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "task", abstract: "Run, post and list tasks: computations that are too large for a block.",
+        subcommands: [
+            TaskRunCommand.self, TaskPostCommand.self, TaskListCommand.self, TaskCloseCommand.self,
+            TaskMarketCommand.self,
+        ])
+}
+
+struct TaskRunCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "run", abstract: "Run a program locally, without a chain, and print its result and step count.",
+        discussion:
+            """
+            Exits with 0 if the program finishes, with 1 if it traps or exceeds the step limit, and with 2 if it \
+            cannot be run.
+            """)
+
+    @OptionGroup var program: QuestionOptions
+    @OptionGroup var output: ResultFormatOptions
+    @Flag(help: "Print JSON.")
+    var json = false
+
+    func run() async throws {
+        let question = try await answering { try program.question() }
+        guard let (ending, steps) = question.answer(stepsMax: program.limit.stepsMax) else {
+            throw TestnetError.operation(
+                "\(program.file) did not finish within \(program.limit.stepsMax.counted("step"))",
+                reason: "raise the limit with --max-steps")
+        }
+        var members = ending.members
+        members["steps"] = .integer(Int64(steps))
+        if json {
+            sayJSON(.object(members))
+        } else {
+            say("\(output.format.string(for: ending))\n\(steps.counted("step"))")
+        }
+        guard ending.status == 0 else { throw ExitCode.failure }
+    }
+}
+
+struct TaskPostCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "post", abstract: "Post a task: offer a reward for the result of a program.",
+        discussion: """
+            Deploys the task market and the program first if necessary. With --wait or --solve, it exits with 0 if the \
+            program finishes, and with 1 if the program traps or there is no result in time. It exits with 2 if the \
+            task could not be posted or monitored.
+            """)
+
+    /// How long --solve waits without --wait, in addition to the challenge period.
+    private static let solveTimeout = Duration.seconds(600)
+
+    @OptionGroup var program: QuestionOptions
+    @Option(help: ArgumentHelp("The reward for the solver.", valueName: "KLAY"))
+    var reward = KLAYArgument(TaskTerms().reward)
+    @Option(
+        help: ArgumentHelp(
+            "The deposit for a claim and for each move of a dispute (default: twice the court's minimum).",
+            valueName: "KLAY"))
+    var deposit: KLAYArgument?
+    @Option(
+        name: [.long, .customLong("challenge-period")],
+        help: ArgumentHelp(
+            "A claim or move can be challenged for this many blocks, and for at least this many seconds.",
+            valueName: "number"))
+    var window: UInt64 = TaskTerms().window
+    @Option(help: ArgumentHelp("Accept solutions for this many blocks from now.", valueName: "blocks"))
+    var deadline: UInt64 = TaskTerms().deadline
+    @Option(
+        name: [.long, .customLong("checkpoint-interval")],
+        help: ArgumentHelp("The number of steps between the checkpoints of a claim.", valueName: "steps"))
+    var stride: UInt64 = TaskTerms().stride
+    @Option(help: ArgumentHelp("Wait for the result, with this timeout (for example 60s).", valueName: "time"))
+    var wait: DurationArgument?
+    @Flag(help: "Run a solver and a challenger for this task, on spare development accounts, and wait for the result.")
+    var solve = false
+    @OptionGroup var output: ResultFormatOptions
+    @Flag(help: "Print the task as JSON.")
+    var json = false
+    @OptionGroup var chain: CourtAccountOptions
+
+    func validate() throws {
+        try require(window, of: "window", in: CourtMove.windows)
+        try require(stride, of: "stride", in: 1...CourtMove.stepsMax)
+        if let wait, wait.duration <= .seconds(window) {
+            throw ValidationError(
+                "--wait: expected more than the challenge period of \(window.counted("second")), found "
+                    + "\(wait.duration.text)"
+            )
+        }
+    }
+
+    /// Nil if the command returns as soon as the task is posted.
+    private var timeout: Duration? { wait?.duration ?? (solve ? Self.solveTimeout + .seconds(window) : nil) }
+
+    func run() async throws {
+        let (task, problem) = try await answering { try await post() }
+        if json { sayJSON(task.json) }
+        guard let timeout, task.result?.status != 0 else { return }
+        if task.result == nil {
+            Console.complain("\(problem ?? "no result within \(timeout.text)"): \(task.summary())\n")
+        }
+        throw ExitCode.failure
+    }
+
+    /// - Returns: The latest state of the task, and the reason if the wait ended early without a result.
+    private func post() async throws -> (task: MarketTask, problem: String?) {
+        var terms = TaskTerms()
+        (terms.reward, terms.deposit, terms.window, terms.deadline) = (reward.peb, deposit?.peb, window, deadline)
+        (terms.stepsMax, terms.stride) = (program.limit.stepsMax, stride)
+        let (question, market) = (try program.question(), try await chain.market())
+        let workers = solve ? try await workers(for: terms, on: market) : nil
+        let task = try await market.post(question, terms)
+        report(task)
+        guard let timeout else { return (task, nil) }
+        let result: (task: MarketTask, problem: String?)
+        if let workers {
+            result = try await run(workers, on: task, timeout: timeout)
+        } else {
+            result = (try await market.follow(task, within: timeout, orAt: chain.place.nodes(), tell: report), nil)
+        }
+        try await chain.place.soundNodes()
+        return result
+    }
+
+    private var report: @Sendable (MarketTask) -> Void {
+        { [json, format = output.format] task in if !json { say(task.summary(format: format)) } }
+    }
+
+    private func workers(for terms: TaskTerms, on market: TaskMarket) async throws -> TaskWorkers {
+        let wallet = try chain.wallet()
+        let accounts = try (0..<TaskWorkers.accountCount).map { try wallet.account($0) }
+        return try await TaskWorkers(for: terms, on: market, nodes: chain.place.nodes(), accounts: accounts)
+    }
+
+    private func run(_ workers: TaskWorkers, on task: MarketTask, timeout: Duration) async throws -> (
+        task: MarketTask, problem: String?
+    ) {
+        let (format, report) = (output.format, report)
+        // Standard output stays what it is without --solve, for scripts that read it.
+        let log: @Sendable (String) -> Void = { Console.complain("\($0)\n") }
+        let (outcome, isInterrupted) = try await interruptible { () throws(TestnetError) in
+            (
+                try await workers.work(on: task, timeout: timeout, format: format, report: report, log: log),
+                Task.isCancelled
+            )
+        }
+        if let refusal = outcome.refusal { return (outcome.task, "the solver skipped the task (\(refusal))") }
+        if !outcome.isSettled {
+            log(
+                "The solver and the challenger were stopped early, so a deposit may still be in the court. If a claim "
+                    + "was submitted, run `\(chain.place.command("task close \(task.id)"))` after its challenge "
+                    + "period to return the deposit and pay the reward.")
+        }
+        // 128 plus the number of SIGINT.
+        if isInterrupted { throw ExitCode(130) }
+        return (outcome.task, nil)
+    }
+}
+
+struct TaskListCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(commandName: "list", abstract: "List the latest tasks.")
+
+    @Option(help: ArgumentHelp("The number of tasks to list.", valueName: "number"))
+    var last: UInt64 = 20
+    @OptionGroup var output: ResultFormatOptions
+    @Flag(help: "Print JSON.")
+    var json = false
+    @OptionGroup var place: CourtPlaceOptions
+
+    func run() async throws {
+        let tasks = try await TaskMarket(place.soundNodes()).latest(last)
+        guard !json else { return sayJSON(.array(tasks.map(\.json))) }
+        for line in tasks.isEmpty ? ["no tasks"] : MarketTask.table(of: tasks, format: output.format).lines {
+            say(line)
+        }
+    }
+}
+
+struct TaskCloseCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "close", abstract: "Pay the solver of a solved task, or refund the reward of an expired task."
+    )
+
+    @Argument(help: "The task number.")
+    var task: UInt64
+    @OptionGroup var output: ResultFormatOptions
+    @OptionGroup var chain: CourtAccountOptions
+
+    func run() async throws { say(try await chain.market().close(task).summary(format: output.format)) }
+}
+
+struct TaskMarketCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "market", abstract: "Print the address of the task market, deploying it first if necessary.")
+
+    @OptionGroup var chain: CourtAccountOptions
+
+    func run() async throws {
+        let market = try await chain.market()
+        try await market.open()
+        say(market.address.hex)
+    }
+}

@@ -1,0 +1,142 @@
+import ArgumentParser
+import Configuration
+import Launcher
+import Misconduct
+import Primitives
+
+struct FaultListCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "list", abstract: "List the faults that rangers have proven, and the guilty validators.",
+        discussion: """
+            With --expect, the exit code reports the result: 0 if exactly the expected faults are known, 1 if one is \
+            missing or there are others, and 2 if the check is not possible, for example because no ranger is running. \
+            The command first waits for the rangers to validate the latest block.
+            """)
+
+    @Option(
+        parsing: .upToNextOption,
+        help: ArgumentHelp(
+            "Fail unless exactly these faults are known: `none`, or names from `inject --list`.", valueName: "fault"))
+    var expect: [String] = []
+    @Option(
+        help: ArgumentHelp("With --expect: how long to wait for the expected faults, such as 10s.", valueName: "time"))
+    var wait: DurationArgument?
+    @Option(help: ArgumentHelp("List only faults at this height or above.", valueName: "height"))
+    var since: UInt64 = 0
+    @Flag(help: "Print a JSON array with one object per fault and ranger. The field \"ranger\" names the ranger.")
+    var json = false
+    @OptionGroup var options: FolderOptions
+
+    /// What a test says that must be known.
+    private var wanted: [Injection.Fault] {
+        get throws {
+            guard expect != ["none"] else { return [] }
+            return try expect.map { name in
+                guard let fault = Injection.Fault(rawValue: name) else {
+                    let hint = nearest(to: name, among: Injection.Fault.allCases.map(\.rawValue))
+                    throw ValidationError(
+                        "--expect: expected `none` or fault names, found \(name)"
+                            + (hint.map { "; did you mean \($0)?" } ?? ""))
+                }
+                guard fault.isProvable else {
+                    throw ValidationError(
+                        "--expect: \(name) produces no fault proof; use `inject \(name) --wait 10s` to see which "
+                            + "nodes detect it")
+                }
+                return fault
+            }
+        }
+    }
+
+    func validate() throws {
+        let wanted = try self.wanted
+        guard wait == nil || !wanted.isEmpty else {
+            throw ValidationError("--wait requires --expect with at least one fault name")
+        }
+    }
+
+    func run() async throws {
+        guard !expect.isEmpty else { return try await show(flags(of: FaultLab(options.network()))) }
+        let (verdict, flags) = try await answering { try await judge() }
+        try show(flags)
+        // Beside a document, not in it.
+        if json { Console.complain(verdict.text + "\n") } else { say(verdict.text) }
+        guard verdict.isMet else { throw ExitCode.failure }
+    }
+
+    private func show(_ flags: [FaultLab.Flag]) throws {
+        let network = try options.network()
+        if json {
+            sayJSON(.array(flags.map { $0.json(network.record.name(of:)) }))
+        } else {
+            for line in Reports.flags(flags, network) { say(line) }
+        }
+    }
+
+    private func flags(of lab: FaultLab) async throws -> [FaultLab.Flag] {
+        try await (expect.isEmpty ? lab.flags() : lab.survey()).filter { $0.height >= since }
+    }
+
+    /// Asks until the answer is as expected, or the time is over.
+    private func judge() async throws -> (FaultVerdict, [FaultLab.Flag]) {
+        let (lab, wanted) = (FaultLab(try options.network()), try self.wanted)
+        let begin = ContinuousClock.now
+        while true {
+            let flags = try await flags(of: lab)
+            let verdict = FaultVerdict(wanted, flags)
+            if verdict.isFinal || ContinuousClock.now - begin >= wait?.duration ?? .zero { return (verdict, flags) }
+            try await Task.sleep(for: .milliseconds(100))
+        }
+    }
+}
+
+/// Whether the faults that are known are those that a test expects.
+struct FaultVerdict {
+    /// Faults without a proof.
+    let missing: [String]
+    /// Proofs that belong to none of the faults, each once.
+    let surplus: [String]
+    private let expected: [String]
+
+    init(_ wanted: [Injection.Fault], _ flags: [FaultLab.Flag]) {
+        expected = wanted.map(\.rawValue)
+        missing = wanted.filter { fault in !flags.contains { fault.fits($0) } }.map(\.rawValue)
+        var surplus: [String] = []
+        for flag in flags where !wanted.contains(where: { $0.fits(flag) }) {
+            let name = "\(flag.kind) \(flag.rule) at height \(flag.height)"
+            if !surplus.contains(name) { surplus.append(name) }
+        }
+        self.surplus = surplus
+    }
+
+    var isMet: Bool { missing.isEmpty && surplus.isEmpty }
+
+    /// Whether time changes nothing any more: faults come, and never go.
+    var isFinal: Bool { missing.isEmpty || !surplus.isEmpty }
+
+    var text: String {
+        guard !isMet else {
+            return "As expected: \(expected.isEmpty ? "no fault" : expected.joined(separator: ", "))."
+        }
+        let parts = [("missing", missing), ("not expected", surplus)].filter { !$0.1.isEmpty }
+        return "Not as expected: " + parts.map { "\($0.0): \($0.1.joined(separator: ", "))" }.joined(separator: "; ")
+            + "."
+    }
+}
+
+extension Injection.Fault {
+    /// Whether the flag may come of this fault.
+    fileprivate func fits(_ flag: FaultLab.Flag) -> Bool {
+        proofs.contains { $0.fits(kind: flag.kind, rule: flag.rule) }
+    }
+}
+
+/// Does what a test asks for. Where that cannot be done the program exits with 2, so that it is no answer.
+func answering<Value>(_ work: () async throws -> Value) async throws -> Value {
+    do {
+        return try await work()
+    } catch let error as TestnetError {
+        Console.complain("Error: \(error)\n")
+        throw ExitCode(2)
+    }
+}

@@ -1,0 +1,91 @@
+import FaultProofs
+import Lab
+import Launcher
+import Misconduct
+
+/// Who can notice a fault, and by what.
+struct FaultLookout {
+    private let fault: Injection.Fault
+    private let level: String
+    private let network: LocalNetwork
+    private let hasRangers: Bool
+    /// By name, those who can notice it.
+    let observers: [String]
+    /// Who will not notice the fault; nil where every ranger can.
+    let caution: String?
+
+    /// - Throws: Where there are rangers and none of them looks at such faults any more.
+    init(for fault: Injection.Fault, at level: String, in network: LocalNetwork) async throws(TestnetError) {
+        (self.fault, self.level, self.network) = (fault, level, network)
+        let lab = FaultLab(network)
+        let watchmen = try await lab.watchmen()
+        hasRangers = !(watchmen.watching.isEmpty && watchmen.standing.isEmpty)
+        guard hasRangers else {
+            observers = lab.observers.map(\.name)
+            caution =
+                "no ranger is running, so only validators can detect the fault; \(network.command("logs")) shows "
+                + "what they reject"
+            return
+        }
+        // Whoever has stopped executes no block any more, but still sees who votes twice.
+        let isInBlock = [Injection.Level.sealed, .proposal].map(\.rawValue).contains(level)
+        guard let first = watchmen.standing.first, isInBlock || watchmen.isForked else {
+            (observers, caution) = (watchmen.watching + watchmen.standing.map(\.name), nil)
+            return
+        }
+        let names = watchmen.standing.map(\.name).joined(separator: ", ")
+        guard !watchmen.watching.isEmpty else {
+            throw TestnetError.operation(
+                "no node would detect \(fault.rawValue)",
+                reason:
+                    "\(names) stopped validating new blocks because \(first.reason). To roll back to the last good "
+                    + "block, run \(network.command("recover --keep"))")
+        }
+        observers = watchmen.watching
+        caution = "\(names) stopped validating new blocks and will not detect the fault, because \(first.reason)"
+    }
+
+    /// What can be seen where it is noticed; any of these is enough.
+    ///
+    /// - Throws: Where nobody who runs can see any of it.
+    var signs: [Expectation.What] {
+        get throws(TestnetError) {
+            switch fault {
+            case .tooFewSeals:
+                guard hasRangers else {
+                    throw .operation(
+                        "no node would detect \(fault.rawValue)",
+                        reason:
+                            "such a block is sent only to rangers, and none is running; start them with "
+                            + network.command("up"))
+                }
+                return [.notice(.tooFewSeals, by: .everyRanger, about: .anybody)]
+            case .silentValidator: return [.score(.unheard, of: .culprits, atLeast: 1)]
+            case .silentProposer: return [.score(.missedProposals, of: .culprits, atLeast: 1)]
+            case .lyingRanger: return [.reportRejected(by: .everyHonestNode)]
+            default:
+                let refusal = Expectation.What.notice(.proposalRefused, by: .someone, about: .culprits)
+                return hasRangers ? [.flagged(flagging)] : [.flagged(flagging), refusal]
+            }
+        }
+    }
+
+    /// The gravest proof that can come of it: of the two sealed blocks before their votes, and against all who sealed a
+    /// wrong block before who proposed it.
+    private var flagging: Expectation.Flagging {
+        let proofs = level == Injection.Level.fork.rawValue ? Array(fault.proofs.prefix(1)) : fault.proofs
+        return Expectation.Flagging(
+            kinds: proofs.map(\.kind.name), rules: proofs.flatMap(\.rules),
+            guilty: level == Injection.Level.sealed.rawValue ? .sealers : .atLeast(1))
+    }
+
+    /// A fault needs new blocks.
+    func checkThatChainGoesOn() async throws(TestnetError) {
+        let reader = StatusReader(network)
+        let condition = ChainCondition(await reader.read(), in: ChainSurroundings(network))
+        reader.close()
+        guard condition.goesOn else {
+            throw .operation("cannot inject \(fault.rawValue)", reason: condition.text)
+        }
+    }
+}

@@ -1,0 +1,226 @@
+import Calls
+import ChainClient
+import Configuration
+import EthereumChain
+import Follower
+import FoundationEssentials
+import Launcher
+import Logging
+import NIOCore
+import NIOPosix
+import Primitives
+import RPC
+import Storage
+
+/// A network that is being followed: its chain on disk, what does not agree, and whoever reads both.
+actor FollowRun {
+    private let subject: AuditSubject
+    private let folder: String
+    private let follower: Follower
+    private let board: FollowBoard
+    private let log: Logger
+    private var server: RPCServer?
+    private var notice: DiscrepancyNotice?
+    private let events: AsyncStream<FollowEvent>
+    private let sink: AsyncStream<FollowEvent>.Continuation
+    /// One JSON object a line.
+    private let findings: LineFile
+    /// The keys of the findings that were reported before, also by an earlier run.
+    private var told: Set<[JSONTree?]>
+    /// How many of them are of earlier runs.
+    private var earlierCount: Int
+    /// The blocks that earlier runs rejected, perhaps under a wrong genesis or profile, until this run has passed them.
+    private var rejected: [(line: Bytes, height: Height, hash: Hash32)]
+    /// Those that the user's programs have not been told.
+    private var untold = 0
+    private var lastLine = ContinuousClock.now
+
+    /// - Parameter state: A file with all accounts after some block, from which on blocks are executed.
+    init(
+        _ subject: AuditSubject, startingFrom state: String?, from nodes: [RemoteEndpoint], in folder: String?,
+        _ options: FollowOptions, _ log: Logger
+    ) throws {
+        self.folder = folder ?? "follow-\(subject.network.chainID)"
+        guard !FollowedFolder(self.folder).isTaken else {
+            throw TestnetError.operation(
+                "cannot store the chain in \(self.folder)", reason: "it contains a network; choose another --dir")
+        }
+        self.log = log
+        let path = "\(self.folder)/chain.sqlite"
+        var subject = subject
+        if let state, FileManager.default.fileExists(atPath: path) {
+            log.info("resuming from \(path); \(state) is only read at the first start")
+        } else if let state {
+            try subject.start(fromStateIn: state)
+        }
+        self.subject = subject
+        findings = try LineFile(FollowedFolder.findingsName, in: self.folder)
+        try FollowedFolder(self.folder).write(url: nil)
+        let earlier = try findings.lines()
+        earlierCount = earlier.count
+        let name = findings.path
+        let trees = try earlier.map { try JSONTree(parsing: $0, file: name) }
+        told = Set(trees.map(\.findingKey))
+        rejected = zip(earlier, trees).compactMap { line, tree in tree.rejectedBlock.map { (line, $0.height, $0.hash) }
+        }
+        board = FollowBoard(told: earlier)
+        let (events, sink) = AsyncStream.makeStream(of: FollowEvent.self)
+        (self.events, self.sink) = (events, sink)
+        let board = board
+        let thread = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
+        follower = try Follower(
+            subject.network, from: nodes, keeping: path, options, on: thread.executor
+        ) { event in
+            board.take(event)
+            sink.yield(event)
+        }
+    }
+
+    func notify(webhook: String?, command: String?) throws {
+        notice = try DiscrepancyNotice(webhook: webhook, command: command, log: "\(folder)/command.log")
+    }
+
+    /// Serves what was checked.
+    func serve(at endpoint: Endpoint) async throws {
+        var readers: [StoreReader] = []
+        for _ in 0..<Crew.threadCount { readers.append(try await follower.reader()) }
+        var configuration = RPCConfiguration(
+            port: endpoint.port, clientVersion: "Firetower/\(RunningNode.version)/follow",
+            profile: profile)
+        (configuration.host, configuration.checksOthers) = (endpoint.host, true)
+        let chain = chain(StoreReaderPool(readers: readers) { [log] in log.error("cannot read the chain: \($0)") })
+        let server = try await RPCServer.start(
+            configuration, chain: chain, node: FollowedNode(board: board), events: board.events)
+        self.server = server
+        let url = "http://\(Endpoint(host: endpoint.host, port: server.port))"
+        try FollowedFolder(folder).write(url: url)
+        log.info("serving JSON-RPC at \(url)")
+    }
+
+    private var profile: ChainProfile {
+        switch subject.network {
+        case .ethereum(let network): ChainProfile(network.rules)
+        case .council(let chain): ChainProfile(chain)
+        }
+    }
+
+    private func chain(_ readers: StoreReaderPool) -> any ChainReader {
+        let board = board
+        return switch subject.network {
+        case .ethereum(let network): FollowedChain(network: network, board: board, readers: readers)
+        case .council(let chain): StoredChain(chain: chain, readers: readers) { board.written }
+        }
+    }
+
+    /// Follows the network until its end is reached or the task is cancelled.
+    func follow() async throws -> FollowEnd {
+        let (notices, notify) = AsyncStream.makeStream(of: Bytes.self)
+        let notifying = Task { for await line in notices { await send(line) } }
+        let telling = Task { await tell(notify) }
+        defer {
+            sink.finish()
+            notify.finish()
+            notifying.cancel()
+        }
+        let end = try await follower.run()
+        sink.finish()
+        await telling.value
+        await waitForNotices()
+        return end
+    }
+
+    /// At the end the user's programs have so long to hear of everything.
+    private static let noticeDeadline = Duration.seconds(60)
+
+    private func waitForNotices() async {
+        let end = ContinuousClock.now + Self.noticeDeadline
+        while untold > 0, ContinuousClock.now < end, !Task.isCancelled {
+            // It fails only where this task is cancelled, which ends the loop.
+            try? await Task.sleep(for: .milliseconds(10))
+        }
+        guard untold > 0 else { return }
+        log.error(
+            "timed out before the webhook or command received \(untold.counted("finding")); see \(findings.path)"
+        )
+    }
+
+    private func send(_ line: Bytes) async {
+        for trouble in await notice?.send(line) ?? [] { log.error("\(trouble)") }
+        untold -= 1
+    }
+
+    func stop() async { await server?.stop() }
+
+    /// Also leaves for `status` what was not verified.
+    func report(_ end: FollowEnd, _ options: FollowOptions) throws -> AuditReport {
+        let sentences = board.told.compactMap { try? JSONTree(parsing: $0, file: findings.path).findingText }
+        let report = AuditReport(
+            subject: subject, end: end, last: options.last, compares: options.compares, findings: sentences,
+            earlierCount: earlierCount)
+        try FollowedFolder(folder).write(url: nil, unverified: report.unverified)
+        return report
+    }
+
+    // MARK: Telling
+
+    /// Between two lines about progress.
+    private static let linePause = Duration.seconds(5)
+
+    private func tell(_ notify: AsyncStream<Bytes>.Continuation) async {
+        for await event in events {
+            switch event {
+            case .reached(let progress):
+                tell(progress)
+                await withdrawFindings(upTo: progress.written)
+            case .waiting(let node, let reason): log.warning("waiting for \(node): \(reason)")
+            case .found(let finding):
+                guard let line = tell(finding) else { continue }
+                untold += 1
+                notify.yield(line)
+            }
+        }
+    }
+
+    private func tell(_ progress: FollowProgress) {
+        guard progress.height < progress.head, ContinuousClock.now - lastLine > Self.linePause else { return }
+        lastLine = .now
+        log.info("verified block \(progress.height) of \(progress.head)")
+    }
+
+    /// Removes earlier findings, and their bundles, against blocks that have turned out to be valid.
+    private func withdrawFindings(upTo written: Height) async {
+        let passed = rejected.filter { $0.height <= written }
+        rejected.removeAll { $0.height <= written }
+        do {
+            for (line, height, hash) in passed where try await follower.hasVerified(hash, at: height) {
+                board.withdraw(line)
+                earlierCount -= 1
+                try SettingsFile.write(board.told.flatMap { $0 + [UInt8(ascii: "\n")] }, to: findings.path)
+                let bundle = bundlePath(at: height)
+                if FileManager.default.fileExists(atPath: bundle) { try FileManager.default.removeItem(atPath: bundle) }
+                log.warning("block \(height) is valid under this genesis and profile: the earlier finding is withdrawn")
+            }
+        } catch {
+            log.error("cannot withdraw an earlier finding: \(error.readableDescription)")
+        }
+    }
+
+    private func bundlePath(at height: Height) -> String { "\(folder)/block-\(height).bundle" }
+
+    /// - Returns: What it is as JSON; nil where it was told before.
+    private func tell(_ finding: Discrepancy) -> Bytes? {
+        log.error("\(finding.sentence)")
+        let file = finding.bundle.map { _ in bundlePath(at: finding.height) }
+        let tree = JSONTree(finding, shownBy: file, under: subject.network)
+        guard told.insert(tree.findingKey).inserted else { return nil }
+        let line = tree.json()
+        board.tell(line)
+        do {
+            if let file, let bundle = finding.bundle { try SettingsFile.write(bundle, to: file) }
+            try findings.append(line)
+        } catch {
+            log.error("cannot save the finding: \(error.readableDescription)")
+        }
+        return line
+    }
+}

@@ -1,0 +1,206 @@
+import Chain
+import ChainClient
+import Crypto
+import EVM
+import FaultProofs
+import NIOCore
+import Node
+import Primitives
+import RPC
+import Storage
+import Synchronization
+import Validation
+
+/// Execution and SQLite on one thread of their own, in the order in which the node asked (architecture.md D10).
+///
+/// Every answer comes back through a closure, from this thread. Where the disk refuses for now the store waits for it
+/// (`DiskPatience`), and with it everything that was asked for later: the node sees answers that come late.
+actor LedgerWorker {
+    nonisolated let loop: any EventLoop
+    nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe loop.executor.asUnownedSerialExecutor() }
+
+    private let store: ChainStore
+    private let board: Board
+    /// Evidence that waits for the disk: what a ranger stores beside the chain.
+    private let votes = Backlog<SignedVote>(countMax: 1 << 15)
+    private let followed = Backlog<CertifiedBlock>(countMax: 256)
+    /// Blocks to build that wait. One is asked for in each round, and rounds go by while the disk refuses.
+    private let builds = Atomic<Int>(0)
+    private static let buildsMax = 8
+    /// While the store holds blocks back: when they are written at the latest, and who hears if that fails.
+    private var holding: (timer: Scheduled<Void>, fail: @Sendable (String) -> Void)?
+    private static let holdingMax: TimeAmount = .milliseconds(50)
+    private let appends: AppendWatch = AppendWatch()
+    /// The number of the last append that the store was given.
+    private var appended: Int = 0
+
+    init(store: sending ChainStore, board: Board, loop: any EventLoop) {
+        self.store = store
+        self.board = board
+        self.loop = loop
+    }
+
+    /// - Parameter isOfSync: All other work finds the blocks before it on disk.
+    private nonisolated func enqueue(
+        isOfSync: Bool = false, _ work: @escaping @Sendable (isolated LedgerWorker) -> Void
+    ) {
+        loop.execute {
+            self.assumeIsolated { worker in
+                if !isOfSync { worker.writeHeld() }
+                work(worker)
+            }
+        }
+    }
+
+    nonisolated func validate(
+        _ request: ValidationRequest, then answer: @escaping @Sendable (ValidationOutcome) -> Void
+    ) {
+        let isSealed = if case .sealed = request.purpose { true } else { false }
+        enqueue(isOfSync: isSealed) { answer($0.outcome(of: request)) }
+    }
+
+    nonisolated func build(
+        _ request: BuildRequest, by executor: any BlockExecutor,
+        then answer: @escaping @Sendable (Result<ValidatedBlock, BuildFailure>) -> Void
+    ) {
+        guard builds.add(1, ordering: .relaxed).newValue <= Self.buildsMax else {
+            builds.subtract(1, ordering: .relaxed)
+            return answer(.failure(BuildFailure("\(Self.buildsMax) other blocks are waiting for the disk")))
+        }
+        enqueue { worker in
+            answer(worker.built(request, by: executor))
+            worker.builds.subtract(1, ordering: .relaxed)
+        }
+    }
+
+    /// Makes the block the head; `fail` gets the reason if the disk refuses.
+    ///
+    /// - Parameter isMoreComing: Whether it may be written together with those that follow.
+    nonisolated func append(_ block: SealedBlock, isMoreComing: Bool, orElse fail: @escaping @Sendable (String) -> Void)
+    {
+        let number = appends.order()
+        enqueue(isOfSync: true) { worker in
+            worker.appended = number
+            worker.write(orElse: fail) { store in
+                if isMoreComing { try store.hold(block) } else { try store.append(block) }
+                if worker.unrepeatable.contains(block.hash) { try store.flush() }
+                if !isMoreComing { worker.board.keepAtHand(block.validated) }
+            }
+            // Behind everything that waits already: state is written while nobody needs the answer.
+            worker.enqueue(isOfSync: true) { $0.write(orElse: fail) { try $0.flushIfDue() } }
+        }
+    }
+
+    /// Changes the store, and shows clients the blocks that are on disk then.
+    private func write(orElse fail: @escaping @Sendable (String) -> Void, _ work: (ChainStore) throws -> Void) {
+        let failure = attempt { try work(store) }
+        if let failure { fail(failure) }
+        board.moved(to: store.writtenHeight)
+        if store.writtenHeight == store.head.height || failure != nil {
+            holding.take()?.timer.cancel()
+            appends.settle(through: appended)
+        } else if holding == nil {
+            holding = (loop.scheduleTask(in: Self.holdingMax) { self.assumeIsolated { $0.writeHeld() } }, fail)
+        }
+    }
+
+    private func writeHeld() {
+        if let holding { write(orElse: holding.fail) { try $0.writeHeld() } }
+    }
+
+    /// Goes back to the last block that the chain shares with `eras`.
+    nonisolated func goOn(
+        by eras: Eras, then answer: @escaping @Sendable (Result<RewoundChain, StorageError>) -> Void
+    ) {
+        enqueue { answer($0.rewound(by: eras)) }
+    }
+
+    private func rewound(by eras: Eras) -> Result<RewoundChain, StorageError> {
+        do throws(StorageError) {
+            let left = try board.goingBack { () throws(StorageError) in
+                let left = try store.goOn(by: eras)
+                board.wentBack(to: store.head.height, by: eras)
+                return left
+            }
+            unrepeatable = []
+            return .success(
+                RewoundChain(
+                    head: store.head, councils: try store.councils(since: board.chain.genesis),
+                    transactions: eras.latest?.keepsTransactions == true ? left.transactions : []))
+        } catch {
+            return .failure(error)
+        }
+    }
+
+    /// Runs `work` once every block that was appended before is on disk. It must only hand something on.
+    nonisolated func afterAppends(_ work: @escaping @Sendable () -> Void) { appends.whenSettled(work) }
+
+    nonisolated func follow(_ block: CertifiedBlock, orElse fail: @escaping @Sendable (String) -> Void) {
+        guard followed.add([block]) else { return }
+        enqueue { worker in
+            for block in worker.followed.take() {
+                if let reason = worker.attempt({ try worker.store.follow(block) }) { return fail(reason) }
+            }
+        }
+    }
+
+    nonisolated func record(_ record: FaultRecord, orElse fail: @escaping @Sendable (String) -> Void) {
+        enqueue { worker in
+            let reason = worker.attempt { _ = try worker.store.store(StoredFault(record), proof: record.proof) }
+            if let reason { fail(reason) }
+        }
+    }
+
+    /// Builds the proof against whoever sealed a wrong block, or nil where nobody can be convicted.
+    nonisolated func prove(_ request: ProofRequest, then answer: @escaping @Sendable (FaultProof?) -> Void) {
+        enqueue { answer($0.hosted.proof(for: request)) }
+    }
+
+    nonisolated func archive(_ votes: [SignedVote], orElse fail: @escaping @Sendable (String) -> Void) {
+        guard self.votes.add(votes) else { return }
+        enqueue { worker in
+            if let reason = worker.attempt({ try worker.store.archive(worker.votes.take()) }) { fail(reason) }
+        }
+    }
+
+    /// Writes what waits in memory.
+    func close() throws {
+        writeHeld()
+        try store.close()
+    }
+
+    private func attempt(_ work: () throws -> Void) -> String? {
+        do {
+            try work()
+            return nil
+        } catch {
+            return "\(error.readableDescription)"
+        }
+    }
+
+    /// The chain as it is now, for whatever the node asks.
+    private var hosted: HostedChain<StoredLedger> {
+        HostedChain(board.chain, head: store.head.hash, ledger: store.ledger)
+    }
+
+    /// Blocks that cannot be executed again from the chain alone: their state is written at once.
+    private var unrepeatable: [Hash32] = []
+
+    private func outcome(of request: ValidationRequest) -> ValidationOutcome {
+        if !request.executor.isRepeatable { unrepeatable.append(request.block.hash) }
+        // What a member has proposed to us, or a quorum has sealed. Suspects get no such work before their header is checked.
+        if request.accusation == nil { request.recoverSenders(knowing: board.signers) }
+        let outcome = hosted.outcome(of: request)
+        if case .invalid = outcome { writeHeld() }
+        return outcome
+    }
+
+    private func built(
+        _ request: BuildRequest, by executor: any BlockExecutor
+    ) -> Result<ValidatedBlock, BuildFailure> {
+        let begin = ContinuousClock.now
+        let result = hosted.block(for: request, by: executor) { _ in ContinuousClock.now - begin }
+        if !executor.isRepeatable, case .success(let block) = result { unrepeatable.append(block.hash) }
+        return result
+    }
+}

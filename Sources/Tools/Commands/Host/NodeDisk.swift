@@ -1,0 +1,153 @@
+import Chain
+import ChainClient
+import Configuration
+import Consensus
+import Crypto
+import FaultProofs
+import FoundationEssentials
+import Journals
+import Logging
+import Node
+import Primitives
+import RPC
+import Ranger
+import Storage
+import Validation
+
+/// What a node finds in its data folder.
+struct NodeDisk {
+    let store: ChainStore
+    /// The chain, by the decisions on how it goes on.
+    let chain: ChainSpec
+    let voteLog: VoteLog?
+    let memory: NodeMemory
+    let faults: [FaultRecord]
+    /// nil where the disk refuses one.
+    let journal: TransactionJournal?
+    /// What the journal holds.
+    let recalled: [Bytes]
+
+    let patience: DiskPatiences
+
+    /// Opens chain and vote log, executes again the blocks whose state was not written before a crash.
+    ///
+    /// - Throws: Also `CancellationError`, where the task ends before the disk is ready.
+    static func open(
+        _ settings: NodeConfiguration, chain: ChainSpec, key: NodeKey, log: Logger
+    ) throws -> NodeDisk {
+        let patience = DiskPatiences(log)
+        let store = try ChainStore.open(
+            path: settings.dataDirectory + "/chain.sqlite", genesis: chain.genesis, patience: patience.chain)
+        if let conversion = store.conversion {
+            log.notice(
+                """
+                converted \(store.path) from version \(conversion.from) to \(conversion.to) in \
+                \(conversion.duration.wholeMilliseconds.grouped) ms: \(conversion.changes.joined(separator: "; "))
+                """)
+        }
+        var chain = chain
+        chain.eras = try store.eras(of: chain.genesis.identity)
+        try Replay(store: store, chain: chain, log: log, directory: settings.dataDirectory).run()
+        let councils = try store.councils(since: chain.genesis)
+        let known = try KnownFaults(store.view, head: store.head.height, chain: chain, councils: councils)
+        var memory = NodeMemory(tail: store.head)
+        memory.councils = councils
+        (memory.faults, memory.proofs) = (known.records.map { ($0.id, $0.fault) }, known.proofs)
+        memory.frozen = frozenHead(store, memory, chain.eras)
+        memory.followed = try followed(store)
+        memory.seals = try recentSeals(store)
+        memory.archive = try store.view.archivedVotes()
+        var voteLog: VoteLog?
+        // Whoever may get a seat later needs one as much as whoever has a seat.
+        if settings.role == .council || chain.succession != nil {
+            voteLog = try openVoteLog(settings, store, chain, key, log, patience.votes, into: &memory)
+        }
+        let journal = openJournal(settings, log)
+        return NodeDisk(
+            store: store, chain: chain, voteLog: voteLog, memory: memory, faults: known.records,
+            journal: journal?.journal,
+            recalled: journal?.envelopes ?? [], patience: patience)
+    }
+
+    /// Takes the chain to the last of `eras`, while the node does not run.
+    func goOn(by eras: Eras) throws {
+        _ = try store.goOn(by: eras)
+        try voteLog?.begin(era: eras.identity.genesis)
+    }
+
+    /// The node goes without a journal rather than not at all.
+    private static func openJournal(_ settings: NodeConfiguration, _ log: Logger) -> TransactionJournal.Opening? {
+        do {
+            let opening = try TransactionJournal.open(path: settings.dataDirectory + "/transactions.log")
+            if opening.bytesCut > 0 {
+                log.warning(
+                    "the end of the transaction journal was damaged: \(opening.bytesCut.counted("byte")) discarded")
+            }
+            return opening
+        } catch {
+            log.warning("pending transactions will not survive a restart: \(error.readableDescription)")
+            return nil
+        }
+    }
+
+    /// A ranger is frozen by the proof about a sealed block right above its head.
+    private static func frozenHead(
+        _ store: ChainStore, _ memory: NodeMemory, _ eras: Eras
+    ) -> (height: Height, fault: Hash32)? {
+        let next = store.head.height + 1
+        let era = eras.continuation(at: next)?.era ?? 0
+        return memory.faults.first { $0.fault.height == next && $0.fault.isSealed && $0.fault.era == era }
+            .map { (next, $0.id) }
+    }
+
+    /// The latest sealed headers, followed ones included: what forks are noticed by and scores are counted from.
+    private static func recentSeals(_ store: ChainStore) throws -> [SealedHeader] {
+        let (view, head) = (store.view, store.head.height)
+        let reach = Height(RecentSeals.heightsMax)
+        var seals: [SealedHeader] = []
+        for height in stride(from: head > reach ? head - reach + 1 : 1, through: head, by: 1) {
+            guard let block = try view.head(at: height), let certificate = block.certificate else { continue }
+            seals.append(SealedHeader(block.header, hash: block.hash, certificate: certificate))
+        }
+        for height in stride(from: head + 1, through: try view.followedHeight() ?? head, by: 1) {
+            for followed in try view.followed(at: height).prefix(1) {
+                seals.append(
+                    SealedHeader(followed.block.header, hash: followed.block.hash, certificate: followed.certificate))
+            }
+        }
+        return seals
+    }
+
+    private static func followed(_ store: ChainStore) throws -> CertifiedBlock? {
+        guard let height = try store.view.followedHeight() else { return nil }
+        return try store.view.followed(at: height).first
+    }
+
+    private static func openVoteLog(
+        _ settings: NodeConfiguration, _ store: ChainStore, _ chain: ChainSpec, _ key: NodeKey, _ log: Logger,
+        _ patience: DiskPatience<VoteLogError>, into memory: inout NodeMemory
+    ) throws -> VoteLog {
+        let path = settings.dataDirectory + "/votes.log"
+        let opening = try VoteLog.open(
+            path: path, genesis: chain.eras.identity.genesis, validator: key.publicKey.address,
+            expectedAtHead: store.hasVoteLog ? store.head.height : nil, isContinued: chain.eras.latest != nil,
+            patience: patience)
+        try store.rememberVoteLog()
+        let mark = settings.dataDirectory + "/" + NodeConfiguration.neverVotedMark
+        if FileManager.default.fileExists(atPath: mark) {
+            if opening.presence == .fresh { try opening.log.restart(with: []) }
+            try FileManager.default.removeItem(atPath: mark)
+        }
+        if opening.bytesCut > 0 { log.warning("vote log tail repaired, \(opening.bytesCut.counted("byte"))") }
+        do {
+            memory.votes = try opening.records.map { try VoteRecord(rlp: $0.payload) }
+        } catch {
+            throw StartError.badRecord(path: path, reason: "\(error.readableDescription)")
+        }
+        if let height = opening.log.silentThrough, height > store.head.height {
+            memory.lacksVotes = true
+            memory.silentThrough = height == VoteLog.unknownHeight ? nil : height
+        }
+        return opening.log
+    }
+}

@@ -1,0 +1,321 @@
+import Chain
+import ChainClient
+import Configuration
+import Consensus
+import Crypto
+import FaultProofs
+import FoundationEssentials
+import Launcher
+import Logging
+import NIOCore
+import NIOPosix
+import Network
+import Node
+import Primitives
+import RPC
+import Stewardship
+import Storage
+import SystemContracts
+import Validation
+
+/// Why a node does not start: in words for the operator.
+enum StartError: Error, CustomStringConvertible {
+    case notInCouncil(name: String, address: Address)
+    case inCouncil(name: String, address: Address)
+    case badRecord(path: String, reason: String)
+    case replay(height: Height, reason: String)
+    case badParent(reason: String)
+
+    var description: String {
+        switch self {
+        case .notInCouncil(let name, let address):
+            "\(name) is configured as a validator, but its key (\(address)) is not in the genesis council"
+        case .inCouncil(let name, let address):
+            "\(name) is configured as a ranger, but its key (\(address)) is in the genesis council"
+        case .badRecord(let path, let reason):
+            "the vote log \(path) contains a record that this version cannot read: \(reason)"
+        case .badParent(let reason):
+            "\"parentNode\" in the configuration is not a valid URL of a parent chain node: \(reason)"
+        case .replay(let height, let reason): "stored block \(height) cannot be re-executed: \(reason)"
+        }
+    }
+}
+
+/// Everything that runs in one node's process, put together and taken apart in the right order.
+struct RunningNode {
+    static let version = "0.1.0"
+
+    private let group: MultiThreadedEventLoopGroup
+    private let host: Host
+    private let network: PeerNetwork
+    /// nil until clients are served.
+    private var server: RPCServer?
+    private let ledger: LedgerWorker
+    private let crew: Crew
+    private let patience: DiskPatiences
+    private let log: Logger
+    // The network holds it weakly.
+    private let events: HostNetwork
+    /// nil where there is no chain above.
+    private var parentLink: Task<Void, Never>?
+    /// nil unless this is a ranger that challenges.
+    private var challenger: Task<Void, Never>?
+
+    /// Opens the disk, catches up with it, listens, and begins.
+    ///
+    /// - Throws: Also `CancellationError`, where the task is cancelled before the disk is ready.
+    static func start(_ settings: NodeConfiguration, log: Logger) async throws -> RunningNode {
+        let genesis = try GenesisFile(file: settings.genesisPath).genesis.spec
+        let key = try NodeKeyFile.read(settings.keyPath)
+        try check(settings, key, genesis)
+        try FileManager.default.createDirectory(atPath: settings.dataDirectory, withIntermediateDirectories: true)
+
+        let disk = try NodeDisk.open(settings, chain: genesis, key: key, log: log)
+        let chain = disk.chain
+        let board = Board(chain: chain, head: disk.store.head.height, faults: disk.faults)
+        func pool() throws -> StoreReaderPool {
+            StoreReaderPool(
+                readers: try (0..<Crew.threadCount).map { _ in try disk.store.reader() }, rules: chain.rules,
+                signers: board.signers
+            ) { log.error("the chain cannot be read: \($0)") }
+        }
+        let (readers, rpcReaders) = (try pool(), try pool())
+        var process = assemble(settings, chain, key, disk, board, readers, log)
+        do {
+            try await process.begin(
+                settings, chain, key, recalling: disk.recalled, disk.memory.proofs, board, rpcReaders)
+            return process
+        } catch {
+            // A port is taken, say: whatever runs already ends in order.
+            await process.stop()
+            throw error
+        }
+    }
+
+    /// Puts the parts together. None of them does anything yet, but all have their threads: `stop` ends those.
+    private static func assemble(
+        _ settings: NodeConfiguration, _ chain: ChainSpec, _ key: NodeKey, _ disk: NodeDisk, _ board: Board,
+        _ readers: StoreReaderPool, _ log: Logger
+    ) -> RunningNode {
+        // One loop decides and talks, one executes and stores, one syncs votes, one keeps the journal
+        // (architecture.md D10).
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 4)
+        let (hostLoop, ledgerLoop, voteLoop) = (group.next(), group.next(), group.next())
+        let node = Node(
+            settings: nodeSettings(settings, chain: chain, key: key),
+            scheme: P256(remembering: Host.rememberedSignatures), memory: disk.memory)
+        // Opened on this thread; from here on each belongs to its worker alone.
+        nonisolated(unsafe) let (store, voteLog) = (disk.store, disk.voteLog)
+        let ledger = unsafe LedgerWorker(store: store, board: board, loop: ledgerLoop)
+        var votes: VoteLogWorker?
+        if let log = unsafe voteLog {
+            nonisolated(unsafe) let log = log
+            votes = unsafe VoteLogWorker(log: log, loop: voteLoop)
+        }
+        let crew = Crew(reader: readers)
+        let host = Host(
+            loop: hostLoop, node: node, key: key, sponsor: settings.developmentAccounts?.sponsor, ledger: ledger,
+            votes: votes,
+            journal: journal(of: disk, on: group.next(), log), crew: crew, patience: disk.patience, board: board,
+            log: log)
+
+        let events = HostNetwork(host: host)
+        var configuration = NetworkConfiguration(
+            key: key, genesisHash: chain.genesis.hash, listen: settings.listen)
+        // The network asks on the loop that is the host's.
+        configuration.isCouncilKey = { key in
+            host.assumeIsolated { $0.node.councils.council(at: $0.node.tail.height + 1).member(key.address) != nil }
+        }
+        let network = PeerNetwork(configuration: configuration, eventLoop: hostLoop, events: events)
+        return RunningNode(
+            group: group, host: host, network: network, server: nil, ledger: ledger, crew: crew,
+            patience: disk.patience, log: log, events: events)
+    }
+
+    private mutating func begin(
+        _ settings: NodeConfiguration, _ chain: ChainSpec, _ key: NodeKey, recalling envelopes: [Bytes],
+        _ knownProofs: [(proof: FaultProof, fault: ProvenFault)], _ board: Board, _ readers: StoreReaderPool
+    ) async throws {
+        let listening = try await network.start()
+        if let economy = chain.rules.economy, let secret = settings.account {
+            let steward = Steward(try AccountKey(secret), of: settings.role == .council ? key : nil, in: economy)
+            await host.employ(steward, known: knownProofs)
+        }
+        await host.start(on: network)
+        await host.recall(envelopes)
+        let link = try parentLink(settings, chain, board)
+        // Clients come last: whoever gets an answer talks to a node that has begun.
+        server = try await Self.serve(settings, chain, key, host, board, readers, below: link)
+        let neighbours = HostNeighbours(name: settings.name, keyPath: settings.keyPath)
+        if settings.recoverByItself, let eras = Self.eras(settings, host, board, neighbours) {
+            await host.recover(by: SelfRecovery(eras: eras, readers: readers, log: log))
+        }
+        if let link { parentLink = Task { await link.run() } }
+        if settings.role == .ranger, settings.rangersChallenge { challenger = challenge(at: settings.rpc, key) }
+        log.info(
+            "\(settings.role.rawValue) \(key.publicKey.address) listens on \(listening), JSON-RPC on \(settings.rpc)")
+    }
+
+    /// The challenger asks this node alone, so it acts only on blocks that the ranger has checked.
+    private func challenge(at rpc: Endpoint, _ key: NodeKey) -> Task<Void, Never> {
+        Task { [log] in
+            do throws(TestnetError) {
+                try await CourtParty(
+                    [RPCAddress(rpc)], key: CourtParty.account(ofRanger: key), tell: { log.info("challenger: \($0)") },
+                    complain: { log.warning("challenger: \($0)") }
+                ).run()
+            } catch {
+                log.error("challenger: cannot start: \(error.readableDescription)")
+            }
+        }
+    }
+
+    private func parentLink(
+        _ settings: NodeConfiguration, _ chain: ChainSpec, _ board: Board
+    ) throws -> ParentLink? {
+        guard let url = settings.parentNode else { return nil }
+        let parent: RPCAddress
+        do throws(RPCAddressError) {
+            parent = try RPCAddress(parsing: url)
+        } catch {
+            throw StartError.badParent(reason: "\(error.readableDescription)")
+        }
+        return ParentLink(
+            host: host, chain: chain.genesis.identity, parent: parent, child: RPCAddress(settings.rpc),
+            relayKey: try settings.relayKey.map { try AccountKey($0) }, decider: settings.decider,
+            board: board, log: log)
+    }
+
+    private static func journal(of disk: NodeDisk, on loop: any EventLoop, _ log: Logger) -> JournalWorker? {
+        guard let journal = disk.journal else { return nil }
+        // Opened on this thread; from here on it belongs to its worker alone.
+        nonisolated(unsafe) let owned = journal
+        return unsafe JournalWorker(journal: owned, log: log, loop: loop)
+    }
+
+    /// Where the council changes, the chain says who votes at which height, and anybody may start.
+    private static func check(_ settings: NodeConfiguration, _ key: NodeKey, _ chain: ChainSpec) throws(StartError) {
+        guard chain.succession == nil else { return }
+        let address = key.publicKey.address
+        let isMember = chain.genesis.council.member(address) != nil
+        if settings.role == .council, !isMember { throw .notInCouncil(name: settings.name, address: address) }
+        if settings.role == .ranger, isMember { throw .inCouncil(name: settings.name, address: address) }
+    }
+
+    private static func nodeSettings(_ settings: NodeConfiguration, chain: ChainSpec, key: NodeKey) -> NodeSettings {
+        NodeSettings(
+            name: settings.name, chain: chain, publicKey: key.publicKey, listen: settings.announced?.description ?? "",
+            bootstrap: settings.peers.map(\.description),
+            blockTime: .milliseconds(settings.blockTimeMilliseconds),
+            idlePeriod: .milliseconds(settings.idlePeriodMilliseconds), wallClockStart: WallClock.milliseconds,
+            pool: settings.poolLimits, rulesChange: settings.rulesChange,
+            deciders: settings.deciders + (settings.decider.map { [$0.publicKey] } ?? []))
+    }
+
+    /// What takes the whole network back; nil where this node may not.
+    private static func eras(
+        _ settings: NodeConfiguration, _ host: Host, _ board: Board, _ neighbours: HostNeighbours?
+    ) -> HostEras? {
+        // The parent of a chain would take no commitment any more.
+        guard settings.allowFaultInjection, settings.parentNode == nil, let key = settings.decider else { return nil }
+        return HostEras(host: host, board: board, key: key, neighbours: neighbours)
+    }
+
+    private static func serve(
+        _ settings: NodeConfiguration, _ chain: ChainSpec, _ key: NodeKey, _ host: Host, _ board: Board,
+        _ readers: StoreReaderPool, below parent: ParentLink?
+    ) async throws -> RPCServer {
+        var configuration = RPCConfiguration(
+            port: settings.rpc.port, clientVersion: "Firetower/\(version)/\(settings.name)", chain: chain)
+        configuration.host = settings.rpc.host
+        // Whoever finds the node by its name may also ask it there.
+        configuration.hostNames = settings.rpcHostNames + (settings.announce.map { [$0.host] } ?? [])
+        configuration.origins = settings.rpcOrigins
+        if let webSocket = settings.webSocket {
+            (configuration.webSocketHost, configuration.webSocketPort) = (webSocket.host, webSocket.port)
+        }
+        configuration.limits = settings.rpcLimits
+        configuration.signers = board.signers
+        configuration.rhythm = BlockRhythm(
+            blockTime: .milliseconds(settings.blockTimeMilliseconds),
+            idlePeriod: .milliseconds(settings.idlePeriodMilliseconds))
+        let neighbours = HostNeighbours(name: settings.name, keyPath: settings.keyPath)
+        configuration.network = neighbours
+        configuration.identity = NodeIdentity(
+            address: key.publicKey.address, protocolVersion: ChainProtocol.version)
+        configuration.parent = parent
+        configuration.eras = eras(settings, host, board, neighbours)
+        configuration.developmentAccounts = try settings.developmentAccounts?.keys ?? []
+        if let wallet = settings.developmentAccounts {
+            configuration.rewardKey = { wallet.rewardKey(of: $0) }
+        }
+        return try await RPCServer.start(
+            configuration,
+            chain: StoredChain(chain: chain, readers: readers, board: board) { board.head },
+            node: HostService(host: host, board: board, accounts: readers),
+            events: board.events, testnet: settings.allowFaultInjection ? HostTestnet(host: host) : nil)
+    }
+
+    /// Ends everything, outside first, so that nothing is lost: clients, peers, decisions, disk.
+    func stop() async {
+        parentLink?.cancel()
+        challenger?.cancel()
+        await parentLink?.value
+        await challenger?.value
+        await server?.stop()
+        await host.stop()
+        await network.shutdown()
+        // What the disk refuses now is lost as in a crash: such blocks are executed again, such votes were never sent.
+        patience.end()
+        do {
+            try await ledger.close()
+        } catch {
+            log.error(
+                "cannot save the state, so the next start will re-execute the latest blocks: \(error.readableDescription)"
+            )
+        }
+        do {
+            try await crew.stop()
+            try await finishWork()
+            try await group.shutdownGracefully()
+        } catch {
+            log.error("error during shutdown: \(error.readableDescription)")
+        }
+    }
+
+    /// Waits until each thread has done what it was given. The host's comes last: all others answer to it, and it gives
+    /// nobody work any more.
+    private func finishWork() async throws {
+        for loop in group.makeIterator() where loop !== host.loop { try await loop.submit {}.get() }
+        try await host.loop.submit {}.get()
+    }
+}
+
+extension NodeConfiguration {
+    /// Who may take the network back, where this node may.
+    var decider: NodeKey? { decisionKey.flatMap { try? NodeKey($0) } }
+}
+
+extension DevelopmentWallet {
+    /// The keys, derived anew.
+    fileprivate var keys: [AccountKey] {
+        get throws(KeyError) {
+            let wallet = HDWallet(mnemonic: mnemonic)
+            var keys: [AccountKey] = []
+            for index in 0..<UInt32(accounts) { keys.append(try wallet.account(index)) }
+            return keys
+        }
+    }
+
+    /// Pays where a fault on purpose takes a fee payer: the last one, whose key people are least likely to change.
+    fileprivate var sponsor: AccountKey? { try? HDWallet(mnemonic: mnemonic).account(UInt32(accounts - 1)) }
+
+    /// The key of an account that some member is paid to; nil where the mnemonic does not have it.
+    fileprivate func rewardKey(of address: Address) -> AccountKey? {
+        let wallet = HDWallet(mnemonic: mnemonic)
+        for index in Self.rewardAccounts {
+            if let key = try? wallet.account(index), key.address == address { return key }
+        }
+        return nil
+    }
+}

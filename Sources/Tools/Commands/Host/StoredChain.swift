@@ -1,0 +1,76 @@
+import Calls
+import Chain
+import ChainClient
+import EVM
+import EthereumChain
+import Primitives
+import RPC
+import Storage
+import Validation
+
+/// The sealed chain as JSON-RPC reads it, from the disk of this node.
+struct StoredChain: FiledChain {
+    let chain: ChainSpec
+    let readers: StoreReaderPool
+    /// Nil where no node of ours writes the chain.
+    var board: Board?
+    /// The newest block that this node shows.
+    let head: @Sendable () -> Height
+
+    var headHeight: Height { head() }
+    var rewinds: Rewinds { board?.rewinds ?? Rewinds() }
+    var atHand: [BlockAtHand] { board?.atHand ?? [] }
+
+    func block(at height: Height) throws(ChainReadError) -> EthereumBlock? {
+        if let known = atHand.first(where: { $0.block.number == height }) { return EthereumBlock(known.block) }
+        return try read { (view) throws(StorageError) in try view.block(at: height) }.map { EthereumBlock($0) }
+    }
+
+    func header(at height: Height) throws(ChainReadError) -> EthereumHeader? {
+        try read { (view) throws(StorageError) in try view.header(at: height) }.map { EthereumHeader($0) }
+    }
+
+    func amendments(above height: Height) throws(ChainReadError) -> Amendments {
+        try read { (view) throws(StorageError) in try view.extension(at: height)?.amendments ?? Amendments() }
+    }
+
+    func milliseconds(at height: Height) throws(ChainReadError) -> UInt64? {
+        try read { (view) throws(StorageError) in try view.extension(at: height)?.timestampMilliseconds }
+    }
+
+    func certificate(at height: Height) throws(ChainReadError) -> CommitCertificate? {
+        try read { (view) throws(StorageError) in try view.certificate(at: height) }
+    }
+
+    func encodedSealedBlock(at height: Height) throws(ChainReadError) -> Bytes? {
+        try read { (view) throws(StorageError) in try view.encodedCertifiedBlock(at: height) }
+    }
+
+    func witness(ofBlockAt height: Height) throws(ChainReadError) -> ExecutionWitness? {
+        guard height > 0 else { return nil }
+        var chain = chain.amended(by: try amendments(above: height - 1))
+        chain.eras = try read { [genesis = chain.genesis] (view) throws(StorageError) in
+            try view.eras(of: genesis.identity)
+        }
+        let spec = chain
+        let found = try readFarBack { (view) throws(StorageError) -> Result<ExecutionWitness, BlockFault>? in
+            guard let block = try view.block(at: height) else { return nil }
+            let recorder = WitnessRecorder(try view.ledger(at: height - 1))
+            let senders = try view.senders(at: height)
+            do throws(ValidationFailure<StorageError>) {
+                _ = try execute(block, from: senders, reading: recorder, on: spec)
+                return .success(recorder.witness)
+            } catch {
+                switch error {
+                case .invalid(let fault): return .failure(fault)
+                case .unreadable(let failure): throw failure
+                }
+            }
+        }
+        do throws(BlockFault) {
+            return try found?.get()
+        } catch {
+            throw .unreadable("sealed block \(height) cannot be executed: \(error.readableDescription)")
+        }
+    }
+}

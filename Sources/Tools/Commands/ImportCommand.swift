@@ -1,0 +1,98 @@
+import ArgumentParser
+import Calls
+import ChainClient
+import ClientProfiles
+import Configuration
+import Crypto
+import EthereumChain
+import Launcher
+import Logging
+import Primitives
+import RPC
+
+/// `node import --trust-seals CHAIN --genesis FILE`: serves an Ethereum chain that others have sealed.
+struct ImportCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "import", abstract: "Replay an Ethereum chain from a file and serve it over read-only JSON-RPC.",
+        discussion: """
+            The files contain concatenated RLP-encoded blocks, as exported by geth. They can be binary or hex text, \
+            and can be gzipped. They can be given in any order and can overlap. Every block is executed, starting at \
+            the genesis or at the state given with --state, and must produce the roots in its header. Seals are not \
+            verified, so --trust-seals is required. Hard forks from Homestead to Osaka are supported. The whole chain \
+            is kept in memory.
+            """)
+
+    @Flag(help: "Trust seals, proof of work and the beacon chain's decisions without verifying them.")
+    var trustSeals = false
+
+    @Argument(help: ArgumentHelp("One or more files of concatenated RLP-encoded blocks.", valueName: "chain"))
+    var chain: [String]
+
+    @Option(help: ArgumentHelp("The genesis file, in geth's JSON format.", valueName: "file"))
+    var genesis: String
+
+    @Option(
+        help: ArgumentHelp(
+            "A JSON dump of all accounts after some block. Earlier blocks are not executed, and their state "
+                + "is not served.",
+            valueName: "file"))
+    var state: String?
+
+    @Option(help: ArgumentHelp("The address to serve JSON-RPC on.", valueName: "host:port"))
+    var rpc = "127.0.0.1:8545"
+
+    @Option(
+        help: ArgumentHelp(
+            "An additional address for WebSocket. The --rpc address also accepts WebSocket.", valueName: "host:port"))
+    var ws: String?
+
+    @OptionGroup var client: ClientOption
+
+    func validate() throws {
+        guard trustSeals else {
+            throw ValidationError("the seals of an Ethereum chain cannot be verified; pass --trust-seals to trust them")
+        }
+        for text in [rpc, ws].compactMap(\.self) where (try? Endpoint(parsing: text)) == nil {
+            throw ValidationError("expected host:port, found \(text)")
+        }
+    }
+
+    func run() async throws {
+        LoggingSystem.bootstrap { StreamLogHandler(label: $0, stream: ErrorStream()) }
+        let log = Logger(label: "import")
+        let signals = StopSignals()
+        let server: RPCServer
+        do {
+            try requireDigests()
+            let imported = try replay(log)
+            let endpoint = try Endpoint(parsing: rpc)
+            var configuration = RPCConfiguration(
+                port: endpoint.port, clientVersion: "Firetower/\(RunningNode.version)/import",
+                profile: ChainProfile(imported.rules))
+            configuration.host = endpoint.host
+            if let webSocket = try ws.map({ try Endpoint(parsing: $0) }) {
+                (configuration.webSocketHost, configuration.webSocketPort) = (webSocket.host, webSocket.port)
+            }
+            server = try await RPCServer.start(configuration, chain: imported, node: ImportedNode(imported))
+        } catch {
+            log.critical("cannot import: \(error.readableDescription)")
+            throw ExitCode.failure
+        }
+        log.info("serving JSON-RPC on port \(server.port)")
+        let signal = await signals.first()
+        log.info("stopping: \(signal)")
+        await server.stop()
+    }
+
+    private func replay(_ log: Logger) throws(ImportProblem) -> ImportedChain {
+        let clock = ContinuousClock()
+        let start = clock.now
+        let genesisBlock = try EthereumGenesis(file: genesis, as: client.profile)
+        let accounts = try state.map { file throws(ImportProblem) in try StateDump.accounts(in: file) }
+        let files = try chain.map { file throws(ImportProblem) in try ChainFile(file) }
+        let imported = try ImportedChain(genesisBlock, files, state: accounts)
+        let time = (clock.now - start).formattedTime
+        log.info("replayed blocks \(imported.firstState + 1) to \(imported.headHeight) in \(time)")
+        return imported
+    }
+}

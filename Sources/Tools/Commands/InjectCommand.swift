@@ -1,0 +1,169 @@
+import ArgumentParser
+import Configuration
+import FaultProofs
+import Lab
+import Launcher
+import Misconduct
+import Primitives
+
+struct InjectCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "inject", abstract: "Inject a fault: make a node misbehave in an upcoming block.",
+        discussion: """
+            Fault levels:
+            \(Reports.levels.joined(separator: "\n"))
+
+            With --wait, the exit code reports the result: 0 if the fault was detected; 1 if it was not detected, did \
+            not occur, or an honest node was accused; 2 if it could not be injected.
+
+            To reach a round above 0, the proposers of the earlier rounds stay silent.
+
+            Example: `\(Invocation.testnet("inject wrong-state-root --level P --wait 10s"))`
+            """)
+
+    @Argument(help: "The name of the fault; see --list.")
+    var fault: String?
+    @Option(help: ArgumentHelp("The faulty node (default: the proposer of the block).", valueName: "name"))
+    var node: String?
+    @Option(help: "A block number, or +N for the Nth block from now.")
+    var height = HeightArgument(.ahead(2))
+    @Option(help: "The fault level, by name or by code (default: the first level that --list shows for the fault).")
+    var level: String?
+    @Option(help: "The consensus round, at most 4 (default: depends on the fault).")
+    var round: UInt64?
+    @Option(help: "Selects a variant of the fault. The same seed gives the same variant.")
+    var seed: UInt64 = 0
+    @Option(
+        help: ArgumentHelp(
+            "Wait up to this long after the fault occurs, such as 10s, and report which nodes detected it.",
+            valueName: "time"))
+    var wait: DurationArgument?
+    @Flag(help: "With --wait: print the result as a JSON object.")
+    var json = false
+    @Flag(help: "List the faults that can be injected.")
+    var list = false
+    @Flag(name: [.long, .customLong("cancel")], help: "Cancel all injected faults that have not started yet.")
+    var callOff = false
+    @OptionGroup var options: FolderOptions
+
+    func validate() throws {
+        guard [fault != nil, list, callOff].count(where: { $0 }) == 1 else {
+            throw ValidationError("expected exactly one of a fault name, --list and --cancel")
+        }
+        guard wait.map({ $0.duration > .zero }) ?? true else {
+            throw ValidationError("--wait: expected more than 0")
+        }
+        guard !json || wait != nil else { throw ValidationError("--json requires --wait") }
+        guard fault != nil || wait == nil else { throw ValidationError("--wait requires a fault name") }
+    }
+
+    func run() async throws {
+        if list {
+            for line in Reports.faultKinds(Injection.Fault.allCases.map(FaultLab.Kind.init)) { say(line) }
+        } else if callOff {
+            let count = try await FaultLab(try options.network()).callOff()
+            say(count == 0 ? "no pending fault to cancel" : "cancelled \(count.counted("fault"))")
+        } else if let name = fault {
+            guard let wait else { return try await order(name) }
+            try await ask(name, for: wait.duration)
+        }
+    }
+
+    // MARK: Without an answer
+
+    private func order(_ name: String) async throws {
+        let fault = try known(name)
+        let network = try options.network()
+        let lookout = try await FaultLookout(for: fault, at: level(of: fault), in: network)
+        let scheduled = try await FaultLab(network).inject(order(of: fault))
+        say(Self.announcement(fault, scheduled))
+        let proof =
+            fault.isProvable
+            ? "\(network.command("faults")) lists the fault proof"
+            : "\(network.command("logs")) shows what the nodes report (this fault produces no proof)"
+        say(lookout.caution ?? "\(network.command("watch")) shows when the fault is detected, and \(proof)")
+    }
+
+    private static func announcement(_ fault: Injection.Fault, _ scheduled: FaultLab.Scheduled) -> String {
+        let place = scheduled.isAtOnce ? "now" : "at block \(scheduled.height), round \(scheduled.round)"
+        return "\(fault.rawValue) \(place): \(fault.summary)"
+    }
+
+    private func known(_ name: String) throws(TestnetError) -> Injection.Fault {
+        if let fault = Injection.Fault(rawValue: name) { return fault }
+        let hint =
+            nearest(to: name, among: Injection.Fault.allCases.map(\.rawValue)).map { "did you mean \($0)? " } ?? ""
+        let list = Invocation.testnet("inject --list")
+        throw TestnetError.operation("unknown fault \(name)", reason: "\(hint)`\(list)` lists all faults")
+    }
+
+    private static let levelCodes = ["sealed": "S", "proposal": "P", "fork": "F", "gossip": "G", "conduct": "C"]
+
+    /// The code of the level that --level gives by name or by code.
+    private var levelCode: String? { level.map { Self.levelCodes[$0.lowercased()] ?? $0.uppercased() } }
+
+    private func level(of fault: Injection.Fault) -> String { levelCode ?? fault.levels[0].rawValue }
+
+    private func order(of fault: Injection.Fault) -> FaultOrder {
+        FaultOrder(fault: fault.rawValue, level: levelCode, node: node, height: height.wish, round: round, seed: seed)
+    }
+
+    // MARK: With an answer
+
+    private func ask(_ name: String, for patience: Duration) async throws {
+        let answer = try await answering { () async throws -> FaultAnswer in
+            let fault = try known(name)
+            let network = try options.network()
+            let lookout = try await FaultLookout(for: fault, at: level(of: fault), in: network)
+            try await lookout.checkThatChainGoesOn()
+            let trial = FaultTrial(
+                order(of: fault), observers: lookout.observers, signs: try lookout.signs, patience: patience)
+            let isQuiet = json
+            let result = await untilInterrupted { () async -> Result<FaultAnswer, TestnetError> in
+                do throws(TestnetError) {
+                    return .success(
+                        try await trial.run(in: network, check: LabProofs.check) { scheduled in
+                            guard !isQuiet else { return }
+                            say(Self.announcement(fault, scheduled))
+                            if let caution = lookout.caution { say(caution) }
+                        })
+                } catch {
+                    return .failure(error)
+                }
+            }
+            return try result.get()
+        }
+        if json { sayJSON(answer.json) } else { for line in answer.lines(in: try options.network()) { say(line) } }
+        // 128 and the number of SIGINT.
+        if answer.isInterrupted { throw ExitCode(130) }
+        guard answer.isNoticed else { throw ExitCode.failure }
+    }
+}
+
+extension FaultLab.Kind {
+    fileprivate init(_ fault: Injection.Fault) {
+        let proof = fault.proofs.first.map { $0.kind.name + ($0.rules.count == 1 ? " \($0.rules[0])" : "") }
+        self.init(name: fault.rawValue, levels: fault.levels.map(\.rawValue), proof: proof, summary: fault.summary)
+    }
+}
+
+/// "+2" or "120".
+struct HeightArgument: ExpressibleByArgument {
+    let wish: HeightWish
+
+    init?(argument: String) {
+        guard let wish = HeightWish(text: argument) else { return nil }
+        self.wish = wish
+    }
+
+    init(_ wish: HeightWish) {
+        self.wish = wish
+    }
+
+    var defaultValueDescription: String {
+        switch wish {
+        case .absolute(let height): "\(height)"
+        case .ahead(let count): "+\(count)"
+        }
+    }
+}

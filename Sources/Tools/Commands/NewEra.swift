@@ -1,0 +1,51 @@
+import Chain
+import Configuration
+import Crypto
+import Launcher
+import Logging
+import Node
+import Primitives
+import Storage
+import SystemContracts
+import Validation
+
+/// Lets the copy of a network go on by a decision of its own, while its nodes do not run: the network that it was copied
+/// from has signed the next blocks already.
+struct NewEra {
+    private let configurations: [NodeConfiguration]
+
+    init(of folder: NetworkFolder) throws {
+        configurations = try folder.record().nodes.map { try NodeConfiguration(file: folder.configPath(of: $0.name)) }
+    }
+
+    /// - Returns: The last block that all nodes have.
+    func begin() throws -> Height {
+        let log = Logger(label: "snapshot") { _ in SwiftLogNoOpLogHandler() }
+        var disks: [(disk: NodeDisk, key: NodeKey)] = []
+        for settings in configurations {
+            let genesis = try GenesisFile(file: settings.genesisPath).genesis.spec
+            let key = try NodeKeyFile.read(settings.keyPath)
+            disks.append((try NodeDisk.open(settings, chain: genesis, key: key, log: log), key))
+        }
+        guard let last = disks.min(by: { $0.disk.store.head.height < $1.disk.store.head.height })?.disk else {
+            return 0
+        }
+        // Somebody may have been a step behind when the chain went on by another decision.
+        let chain =
+            disks.map(\.disk.chain).max { ($0.eras.latest?.era ?? 0) < ($1.eras.latest?.era ?? 0) } ?? last.chain
+        let head = last.store.head
+        let council = last.memory.councils?.council(at: head.height + 1) ?? chain.genesis.council
+        let continuation = chain.eras.next(
+            from: head.height, head.hash, council, decidedAt: WallClock.milliseconds, keepsTransactions: false)
+        let members = disks.map(\.key).filter { council.member($0.publicKey.address) != nil }
+        // Whoever comes later knows the council of the genesis alone, but trusts the launcher.
+        let launcher = configurations.compactMap(\.decider).first.map { [$0] } ?? []
+        var eras = chain.eras
+        eras.begin(Decision(continuation, of: chain.genesis.identity, by: launcher + members))
+        for (disk, _) in disks {
+            try disk.goOn(by: eras)
+            try disk.store.close()
+        }
+        return head.height
+    }
+}

@@ -1,0 +1,70 @@
+import ArgumentParser
+import ChainClient
+import Launcher
+
+/// `firetower`, which is built as `node`: one binary for every process of a network and for every tool around it.
+
+package struct RootCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: Invocation.name,
+        abstract: "Firetower: a local blockchain test network with fault injection.",
+        discussion: """
+            To get started:
+              \(Invocation.testnet("up"))
+                Start four validators, and two rangers that verify their blocks.
+              \(Invocation.testnet("inject double-commit --wait 10s"))
+                Make a validator sign two blocks, and see which nodes detect it.
+              \(Invocation.testnet("reset"))
+                Stop the network and delete its data.
+            """,
+        version: RunningNode.version,
+        groupedSubcommands: [
+            CommandGroup(name: "Network", subcommands: TestnetCommand.forNetworks),
+            CommandGroup(name: "Node", subcommands: TestnetCommand.forNodes),
+            CommandGroup(name: "Fault", subcommands: TestnetCommand.forFaults + [VerifyFaultCommand.self]),
+            CommandGroup(name: "Lab", subcommands: TestnetCommand.forTheLab + [SimulateCommand.self]),
+            CommandGroup(name: "Bridge", subcommands: [BridgeCommand.self]),
+            CommandGroup(name: "Court", subcommands: [TaskCommand.self, SolverCommand.self, ChallengerCommand.self]),
+            CommandGroup(
+                name: "Other",
+                subcommands: [
+                    ExampleCommand.self, RunCommand.self, ContinueCommand.self, ReadyCommand.self, ImportCommand.self,
+                    FollowCommand.self, RegisterCommand.self, RelayCommand.self, LeaveCommand.self,
+                    BenchCommand.self, TestnetCommand.self,
+                ]),
+        ])
+
+    package init() {}
+
+    package static func main() async {
+        Invocation.begin(CommandLine.arguments.first)
+        OpenFiles.raiseLimit()
+        do {
+            let words = try CommandPath.resolve(Array(CommandLine.arguments.dropFirst()), from: Self.self)
+            try await run(try await asyncParseAsRoot(words))
+        } catch let unknown as UnknownCommand {
+            Console.complain("Error: \(unknown)\n")
+            exit(withError: ExitCode.validationFailure)
+        } catch {
+            let (text, code) = (fullMessage(for: error), exitCode(for: error))
+            // Help is what was asked for; all else is a complaint.
+            if !text.isEmpty { code.isSuccess ? Console.print(text) : Console.complain(text + "\n") }
+            exit(withError: code)
+        }
+    }
+
+    /// Runs `command`, and reports its failure here: the argument parser prints unknown errors as Swift values.
+    private static func run(_ command: sending any ParsableCommand) async throws {
+        do {
+            if var asynchronous = command as? any AsyncParsableCommand {
+                try await asynchronous.run()
+            } else {
+                var synchronous = command
+                try synchronous.run()
+            }
+        } catch let error where !(error is ExitCode) && exitCode(for: error) == .failure {
+            Console.complain("Error: \(error.readableDescription)\n")
+            throw ExitCode.failure
+        }
+    }
+}

@@ -1,0 +1,58 @@
+import ArgumentParser
+import ChainClient
+import Configuration
+import Crypto
+import Launcher
+import Logging
+
+/// `node run --config FILE`: one validator or ranger, in the foreground until it is told to stop.
+struct RunCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "run", abstract: "Run one node in the foreground until SIGINT or SIGTERM.",
+        discussion: """
+            The configuration file specifies the key, genesis, data directory and endpoints. \
+            `\(Invocation.testnet("prepare"))` creates it.
+
+            \(NodeLimit.help)
+            """)
+
+    @OptionGroup var configuration: ConfigurationOption
+
+    func run() async throws {
+        let settings = try configuration.settings()
+        Heap.keepBetweenBlocks()
+        LoggingSystem.bootstrap { StreamLogHandler(label: $0, stream: ErrorStream()) }
+        var log = Logger(label: settings.name)
+        log.logLevel = Logger.Level(rawValue: settings.logLevel.rawValue) ?? .info
+        // From here on a signal ends the node in order, also while it is still starting.
+        let signals = StopSignals()
+        let start = Task { [log] in
+            try requireDigests()
+            return try await RunningNode.start(settings, log: log)
+        }
+        let end = Task {
+            let signal = await signals.first()
+            start.cancel()
+            return signal
+        }
+        let process: RunningNode
+        do {
+            process = try await start.value
+        } catch is CancellationError {
+            let signal = await end.value
+            return log.info("stopped while starting: \(signal)")
+        } catch {
+            log.critical("cannot start: \(error.readableDescription)")
+            throw ExitCode.failure
+        }
+        let signal = await end.value
+        log.info("stopping: \(signal)")
+        await process.stop()
+        log.info("stopped")
+    }
+}
+
+/// Standard error for log lines.
+struct ErrorStream: TextOutputStream, Sendable {
+    mutating func write(_ text: String) { Console.complain(text) }
+}

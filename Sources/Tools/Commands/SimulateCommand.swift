@@ -1,0 +1,232 @@
+import ArgumentParser
+import Configuration
+import Dispatch
+import Lab
+import Launcher
+import Primitives
+import Scenarios
+import Simulator
+import Synchronization
+
+/// `node simulate --seed N`: runs of the whole network, each drawn from a number.
+struct SimulateCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "simulate", abstract: "Run a deterministic simulation of a network and print the result.",
+        discussion: """
+            The seed determines every event of a run, so the seed and the options are enough to reproduce a bug. \
+            If a run fails, the command shrinks it to the smallest scenario that still fails and prints that \
+            scenario; --shrink runs it. Exits with code 1 if an invariant is violated.
+            """)
+
+    @Option(
+        name: .customLong("seed"),
+        help: "Random seed of the run (default: 1, or the scenario's seed).")
+    var chosenSeed: UInt64?
+    var seed: UInt64 { chosenSeed ?? 1 }
+
+    @Option(help: "Number of consecutive seeds to run, starting at --seed.")
+    var count: UInt64 = 1
+
+    @Option(help: "Number of seeds to run in parallel, one per thread.")
+    var jobs: Int = 1
+
+    @Flag(
+        name: [.customLong("collusion"), .long],
+        help: "More Byzantine validators than the council tolerates collude to fork the chain.")
+    var conspiracy = false
+
+    @Flag(help: "Simulate honest nodes only.")
+    var honest = false
+
+    @Flag(
+        name: [.customLong("child-chains"), .long],
+        help: "Simulate a parent chain and a child chain, with transfers in both directions.")
+    var family = false
+
+    @Option(help: "With --honest: run seeds until this many blocks are sealed in total.")
+    var blocks: UInt64?
+
+    @Option(help: ArgumentHelp("Simulate this lab scenario and check its expectations.", valueName: "name or file"))
+    var scenario: String?
+
+    @Flag(help: "Print every event of the run.")
+    var trace = false
+
+    @Flag(
+        name: [.customLong("shrink"), .long],
+        help: "Shrink a failing run to the smallest scenario that still fails, and run that.")
+    var small = false
+
+    @Flag(name: [.customLong("fail-fast"), .long], help: "Stop at the first failure.")
+    var first = false
+
+    @Flag(
+        name: [.customLong("require-coverage"), .long],
+        help: "Also fail if some kind of event, such as a damaged vote log, occurred in no run.")
+    var reachAll = false
+
+    @Flag(help: "Print only failures, progress and the summary.")
+    var quiet = false
+
+    /// Blocks of one run with --honest.
+    static let blocksPerSeed: UInt64 = 250
+    static let jobsMax = 64
+    /// Failures of one command that are made small: each takes some hundred runs.
+    static let smallMax = 3
+    /// Seeds from one line of progress to the next.
+    static let seedsPerLine: UInt64 = 1_000
+
+    func validate() throws {
+        guard count >= 1, seed.addingReportingOverflow(count - 1).overflow == false else {
+            throw ValidationError("--count must be at least 1, and the last seed must be below 2^64")
+        }
+        guard (1...Self.jobsMax).contains(jobs) else {
+            throw ValidationError("--jobs must be between 1 and \(Self.jobsMax)")
+        }
+        guard [conspiracy, honest, family].count(where: \.self) <= 1 else {
+            throw ValidationError("use only one of --collusion, --honest and --child-chains")
+        }
+        guard !(family && (small || reachAll)) else {
+            throw ValidationError("--shrink and --require-coverage cannot be combined with --child-chains")
+        }
+        guard scenario == nil || (count == 1 && blocks == nil && !conspiracy && !honest && !family && !small) else {
+            throw ValidationError(
+                "--scenario can only be combined with --seed and --trace")
+        }
+        guard blocks == nil || honest else { throw ValidationError("--blocks requires --honest") }
+    }
+
+    func run() throws {
+        if let file = scenario { return try runLab(file) }
+        let series = Series(command: self)
+        let clock = ContinuousClock()
+        let start = clock.now
+        DispatchQueue.concurrentPerform(iterations: jobs) { _ in
+            while let seed = series.next() {
+                let report =
+                    family
+                    ? Simulation.runFamily(seed: seed, keepsTrace: trace)
+                    : Simulation.run(scenario(seed), keepsTrace: trace, keepsNotes: trace)
+                series.add(report, at: clock.now - start)
+            }
+        }
+        let tally = series.sum
+        let seconds = (clock.now - start) / .milliseconds(1) / 1_000
+        if count > 1 || blocks != nil {
+            say("\(tally)")
+            say("\(seconds.rounded(toPlaces: 1)) s, \((Double(tally.seeds) / seconds).rounded(toPlaces: 1)) seeds/s")
+        }
+        guard tally.failed.isEmpty else {
+            say("failed seeds: \(tally.failed.map { "\($0.seed)" }.joined(separator: " "))")
+            if !small, !first, !family { tally.failed.prefix(Self.smallMax).forEach { explain($0.seed) } }
+            throw ExitCode(1)
+        }
+        guard !reachAll || tally.unreached.isEmpty else { throw ExitCode(1) }
+    }
+
+    /// Says what a failure needs.
+    private func explain(_ seed: Seed) {
+        guard let smallest = Simulation.smallest(drawn(seed)) else { return }
+        say("smallest failing scenario for seed \(seed): \(smallest)")
+        say("  trace it with: \(replay(seed)) --shrink")
+    }
+
+    private func runLab(_ file: String) throws {
+        var scenario = try Scenario(at: file)
+        if let chosenSeed { scenario.seed = chosenSeed }
+        let (assessment, events) = try Simulation.run(scenario, keepsTrace: trace)
+        events.forEach { say($0) }
+        for finding in assessment.findings { say(finding.summary) }
+        for proof in assessment.proofs { say("proof \(proof.kind) \(proof.rule), \(proof.byteCount.counted("byte"))") }
+        assessment.reasons.forEach { say($0) }
+        say("\(assessment.scenario.name): \(assessment.isGreen ? "green" : "red")")
+        guard assessment.isGreen else { throw ExitCode(1) }
+    }
+
+    func scenario(_ seed: Seed) -> SimulatedScenario {
+        let drawn = drawn(seed)
+        return small ? Simulation.smallest(drawn) ?? drawn : drawn
+    }
+
+    private func drawn(_ seed: Seed) -> SimulatedScenario {
+        if conspiracy { return .drawnConspiracy(from: seed) }
+        return honest ? .drawnHonest(from: seed, blocks: Self.blocksPerSeed) : .drawn(from: seed)
+    }
+
+    private var kind: String { conspiracy ? " --collusion" : honest ? " --honest" : family ? " --child-chains" : "" }
+
+    /// How a failing seed is run again.
+    func replay(_ seed: Seed) -> String {
+        Invocation.alone("simulate --seed \(seed)\(kind) --trace")
+    }
+}
+
+/// The seeds of one command, handed out to threads, and what came of them.
+private final class Series: Sendable {
+    private struct State {
+        var next: UInt64
+        var left: UInt64
+        var tally = SimulationTally()
+    }
+
+    private let command: SimulateCommand
+    private let state: Mutex<State>
+
+    init(command: SimulateCommand) {
+        self.command = command
+        let left = command.blocks == nil ? command.count : .max
+        state = Mutex(State(next: command.seed, left: left))
+    }
+
+    var sum: SimulationTally { state.withLock { $0.tally } }
+
+    func next() -> Seed? {
+        state.withLock { state in
+            guard state.left > 0, !command.first || state.tally.failed.isEmpty,
+                state.tally.blocks < command.blocks ?? .max
+            else { return nil }
+            defer {
+                state.left -= 1
+                state.next &+= 1
+            }
+            return Seed(state.next)
+        }
+    }
+
+    func add(_ report: SimulationReport, at time: Duration) {
+        state.withLock { state in
+            state.tally.add(report)
+            report.trace.forEach { say($0) }
+            let seed = report.scenario.seed
+            if let violation = report.violation {
+                say("seed \(seed): FAILED: \(violation)")
+                say("  \(report.scenario)")
+                say("  replay with: \(command.replay(seed))")
+            } else if !command.quiet {
+                say("seed \(seed): \(Self.line(report))")
+            }
+            guard command.quiet, state.tally.seeds % SimulateCommand.seedsPerLine == 0 else { return }
+            let tally = state.tally
+            say(
+                "\(time.components.seconds.grouped) s: \(tally.seeds.counted("seed")), \(tally.blocks.counted("block")), "
+                    + "\(tally.forks.counted("fork")), \(tally.failed.count.grouped) failed")
+        }
+    }
+
+    private static func line(_ report: SimulationReport) -> String {
+        var parts = ["height \(report.height)", "digest \(String(report.digest, radix: 16))"]
+        if let finding = report.world.finding {
+            let sort = finding.fork.isSameRound ? "in round \(finding.fork.rounds[0])" : "across rounds"
+            parts.append("fork at height \(finding.fork.height) \(sort)")
+            parts.append("\(finding.convicted.count) convicted (at least \(finding.wanted) required)")
+        }
+        return (parts + ["no invariant violated"]).joined(separator: ", ")
+    }
+}
+
+extension Double {
+    fileprivate func rounded(toPlaces places: Int) -> Double {
+        let factor = (0..<places).reduce(1.0) { power, _ in power * 10 }
+        return (self * factor).rounded() / factor
+    }
+}

@@ -1,0 +1,85 @@
+import ArgumentParser
+import Configuration
+import Launcher
+
+struct SnapshotCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "snapshot", abstract: "Save, list and restore snapshots of a whole network.",
+        subcommands: [SaveSnapshotCommand.self, ListSnapshotsCommand.self, RestoreSnapshotCommand.self])
+}
+
+struct SaveSnapshotCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "save", abstract: "Copy the network to its snapshots directory, without stopping it.")
+
+    @Argument(help: "The name of the snapshot.")
+    var name: String
+    @OptionGroup var options: FolderOptions
+
+    func run() async throws {
+        try options.network().requireOwnProcesses(to: "copy the nodes' data")
+        say("saved \(name) at block \(try Snapshots(options.folder).save(name).height)")
+    }
+}
+
+struct ListSnapshotsCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(commandName: "list", abstract: "List the snapshots, oldest first.")
+
+    @OptionGroup var options: FolderOptions
+
+    func run() async throws {
+        _ = try options.network()
+        let entries = try Snapshots(options.folder).list()
+        for line in Reports.snapshots(entries.map { ($0.name, $0.height, $0.savedAt) }) { say(line) }
+    }
+}
+
+struct RestoreSnapshotCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "restore", abstract: "Restore a snapshot, replacing the network or as a second network.",
+        discussion: "All blocks after the snapshot are lost, unless --to names another directory.")
+
+    @Argument(help: "The name of the snapshot, or the path of a snapshot directory, such as ./before-upgrade.")
+    var name: String
+    @Option(help: ArgumentHelp("Restore as a second network in this directory.", valueName: "directory"))
+    var to: String?
+    @Option(
+        help: ArgumentHelp(
+            "The JSON-RPC port of the first node; 0 picks free ports (default with --to).", valueName: "port"))
+    var basePort: Int?
+    @OptionGroup var program: ExecutableOptions
+    @OptionGroup var options: FolderOptions
+
+    func validate() throws {
+        if let basePort, basePort != 0, !(1_024...TestnetManifest.basePortMax).contains(basePort) {
+            throw ValidationError("--base-port: expected 1024 to \(TestnetManifest.basePortMax), found \(basePort)")
+        }
+        guard to != "" else { throw ValidationError("--to: expected a directory, found an empty string") }
+        guard to.map({ NetworkFolder($0) }) != options.folder else {
+            throw ValidationError(
+                "--to: this is the network's own directory; omit --to to replace the network with the snapshot")
+        }
+    }
+
+    func run() async throws {
+        let target = to.map { NetworkFolder($0) } ?? options.folder
+        let height = try await Snapshots(options.folder).restore(name, to: target)
+        var wishes = Up.Wishes()
+        wishes.basePort = basePort ?? (to == nil ? nil : 0)
+        if wishes.basePort == 0 {
+            wishes.basePort = try Up.Wishes.freeBasePort(nodes: target.record().nodes.count)
+        }
+        let (up, wanted) = (Up(target, executable: try program.path()), wishes)
+        let network: LocalNetwork
+        do {
+            network = try await interruptible { () throws(TestnetError) in
+                try await up.run(wanted) { Console.complain("\($0)\n") }.network
+            }
+        } catch {
+            // Where no node has started there is nothing to look at: the next try finds room.
+            if to != nil { try Snapshots(options.folder).forgetUnstarted(target) }
+            throw error
+        }
+        say("restored \(name) at block \(height): \(network.record.nodes.first?.url ?? "")")
+    }
+}

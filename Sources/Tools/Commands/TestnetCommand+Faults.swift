@@ -1,0 +1,137 @@
+import ArgumentParser
+import Chain
+import ChainClient
+import Configuration
+import FaultProofs
+import Launcher
+import Misconduct
+import Primitives
+
+struct FaultsCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "faults", abstract: "List, explain and save the faults that rangers have proven.",
+        subcommands: [FaultListCommand.self, FaultShowCommand.self, FaultSaveCommand.self],
+        defaultSubcommand: FaultListCommand.self)
+}
+
+struct FaultShowCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "show", abstract: "Explain a fault: what happened, how it is proven, and what to do.")
+
+    @Argument(help: "The fault id or a prefix of it (default: the most severe fault).")
+    var id: String?
+    @Flag(help: "Print the ranger's JSON response unchanged.")
+    var json = false
+    @OptionGroup var options: FolderOptions
+
+    func run() async throws {
+        let network = try options.network()
+        let (id, answer) = try await FaultLab(network).explanation(id)
+        guard !json else { return sayJSON(answer) }
+        say("fault \(id)")
+        let text = (answer["text"]?.items ?? []).compactMap(\.text)
+        for line in Reports.explanation(text, network) { say(line) }
+        if let advice = await WayBack(network).recoveryAdvice() { say("\n\(advice)") }
+    }
+}
+
+struct FaultSaveCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "save",
+        abstract: "Save a fault proof to a file that `\(Invocation.name) verify-fault` can check on any machine.")
+
+    @Argument(help: "The fault id or a prefix of it.")
+    var id: String
+    @Argument(help: "The file to write.")
+    var file: String
+    @Flag(help: "Include the genesis, so that the proof can be verified without a genesis file.")
+    var bundle = false
+    @OptionGroup var options: FolderOptions
+
+    func run() async throws {
+        let network = try options.network()
+        let (id, evidence) = try await FaultLab(network).evidence(id)
+        guard bundle else {
+            try SettingsFile.write(evidence, to: file)
+            say("wrote proof \(id) to \(file) (\(evidence.count.counted("byte")))")
+            let genesis = Invocation.quoted(network.folder.genesisPath)
+            let check = Invocation.alone("verify-fault \(Invocation.quoted(file)) --genesis \(genesis)")
+            return say("to verify it offline: \(check)")
+        }
+        let genesis = try GenesisFile(file: network.folder.genesisPath).genesis
+        var whole = try FaultBundle(checking: evidence)
+        whole.genesis = genesis
+        let bytes = whole.rlp
+        // A genesis may be too large for a bundle: better to say so here than on the empty machine.
+        _ = try FaultBundle(checking: bytes)
+        try SettingsFile.write(bytes, to: file)
+        say(
+            "wrote proof \(id) and the genesis to \(file) (\(bytes.count.counted("byte")), \(evidence.count.grouped) "
+                + "of them for the proof)")
+        let check = "verify-fault \(Invocation.quoted(file)) --genesis-hash \(genesis.hash)"
+        say("to verify it on any machine: \(Invocation.alone(check))")
+    }
+}
+
+struct LoadCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "load", abstract: "Send transactions at a given rate and measure throughput and latency.")
+
+    @Option(help: "Transactions per second, spread over the validators; 0 sends as many as blocks can include.")
+    var tps = 500.0
+    @Option(help: "How long to send transactions.")
+    var duration = DurationArgument(.seconds(30))
+    @Option(
+        help:
+            """
+            The kind of transaction: transfer (KLAY), fee-delegated (KLAY, with a fee payer), erc20 (a token) or call \
+            (the contract given with --to).
+            """
+    )
+    var kind = "transfer"
+    @Option(help: ArgumentHelp("With --kind call: the contract to call.", valueName: "address"))
+    var to: String?
+    @Option(help: ArgumentHelp("With --kind call: the calldata, as 0x-prefixed hex.", valueName: "hex"))
+    var data: String?
+    @Option(help: "The number of sending accounts. They are funded first.")
+    var senders = 200
+    @OptionGroup var options: FolderOptions
+
+    func validate() throws {
+        guard tps >= 0, tps <= 1_000_000 else { throw ValidationError("--tps: expected 0 to 1,000,000, found \(tps)") }
+        guard duration.duration > .zero else { throw ValidationError("--duration: expected more than 0") }
+        guard (1...LoadOptions.sendersMax).contains(senders) else {
+            throw ValidationError("--senders: expected 1 to \(LoadOptions.sendersMax.grouped), found \(senders)")
+        }
+        guard LoadOptions.Kind(rawValue: kind) != nil else {
+            let known = LoadOptions.Kind.allCases.map(\.rawValue).joined(separator: ", ")
+            throw ValidationError("--kind: expected one of \(known), found \(kind)")
+        }
+        _ = try call()
+    }
+
+    private func call() throws -> LoadOptions.Call? {
+        guard kind == LoadOptions.Kind.call.rawValue else {
+            guard to == nil, data == nil else { throw ValidationError("--to and --data require --kind call") }
+            return nil
+        }
+        guard let to, let contract = try? Address(hex: to) else {
+            throw ValidationError("--to: expected the address of a contract, found \(to ?? "nothing")")
+        }
+        guard let input = try? Bytes(hex: data ?? "0x") else {
+            throw ValidationError("--data: expected 0x and hex digits, found \(data ?? "")")
+        }
+        return LoadOptions.Call(contract, input)
+    }
+
+    func run() async throws {
+        var load = LoadOptions(
+            transfersPerSecond: tps > 0 ? tps : nil, duration: duration.duration,
+            kind: LoadOptions.Kind(rawValue: kind) ?? .transfer, senders: senders)
+        load.call = try call()
+        let report = try await Load(try options.network(), load).run { say($0) }
+        for line in report.lines { say(line) }
+        // A transfer that was taken and never came is the network's failure, and the command's.
+        guard report.included == report.sent, report.failedCount == 0, report.sent > 0 else { throw ExitCode.failure }
+    }
+}

@@ -1,0 +1,133 @@
+import ArgumentParser
+import Chain
+import ChainClient
+import Configuration
+import Crypto
+import FaultProofs
+import FoundationEssentials
+import Lab
+import Launcher
+import Primitives
+import Scenarios
+import SystemContracts
+
+struct RunScenarioCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "run-scenario",
+        abstract: "Run one lab scenario and check its expectations.",
+        discussion: """
+            Starts a new network with its own directory and ports, runs the steps of the scenario, and observes every \
+            node. Exits with 0 if all expectations are met, with 130 if interrupted, and with 1 otherwise, including \
+            when a fault could not be injected. Stops every process that it started, even on Ctrl-C.
+            """)
+
+    @Argument(help: "A scenario file (NAME.json), or the name of a built-in scenario.")
+    var file: String
+    @Flag(help: "Print only a JSON object with the verdict, reasons, timings and proofs.")
+    var json = false
+    @Flag(help: "Keep the network's directory, to inspect its logs and databases.")
+    var keep = false
+    @OptionGroup var program: ExecutableOptions
+
+    func run() async throws {
+        let scenario = try Scenario(at: file)
+        if !json { say("\(scenario.name): \(scenario.summary)") }
+        let session = LabSession(
+            [scenario], executable: try program.path(), keeps: keep, check: LabProofs.check)
+        let isQuiet = json
+        let report = await session.run { if !isQuiet { say($0) } }
+        if json {
+            for row in report.rows { sayJSON(LabReport.json(row)) }
+        } else {
+            for line in report.lines { say(line) }
+        }
+        try report.requireEnd()
+        guard report.isGreen else { throw ExitCode.failure }
+    }
+}
+
+struct LabCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "lab",
+        abstract: "Inject every known fault, each into a new network, and report which nodes detect it.",
+        discussion: """
+            Runs all scenarios in a directory, one at a time. FIRST and ALL are the times from the fault to its first \
+            and last detection, accurate to 10 ms. VERIFY is the time to verify the slowest proof. Exits with 0 if \
+            every scenario passes (green), and with 1 otherwise.
+            """)
+
+    private static let usualFolder = "configs/scenarios"
+
+    @Flag(help: "Print only a JSON object with the results of all scenarios.")
+    var json = false
+    @Flag(help: "Print the table as Markdown.")
+    var markdown = false
+    @Option(
+        parsing: .upToNextOption,
+        help: "Run only these scenarios: scenario names, fault names, or fault ids such as B1.")
+    var only: [String] = []
+    @Option(
+        help: ArgumentHelp(
+            "A directory of scenario files (default: configs/scenarios if it exists, otherwise the "
+                + "built-in scenarios).",
+            valueName: "directory"))
+    var scenarios: String?
+    @Flag(help: "Keep the networks' directories.")
+    var keep = false
+    @OptionGroup var program: ExecutableOptions
+
+    func run() async throws {
+        let folder = scenarios ?? (FileManager.default.fileExists(atPath: Self.usualFolder) ? Self.usualFolder : nil)
+        let all = try folder.map { try Scenario.all(in: $0) } ?? Scenario.shipped()
+        let chosen = try choose(from: all)
+        let session = LabSession(chosen, executable: try program.path(), keeps: keep, check: LabProofs.check)
+        let isQuiet = json
+        let report = await session.run { if !isQuiet { say($0) } }
+        if json {
+            sayJSON(report.json)
+        } else {
+            say("")
+            for line in markdown ? report.markdown : report.lines { say(line) }
+            say("")
+            for line in report.summary { say(line) }
+        }
+        try report.requireEnd()
+        guard report.isGreen else { throw ExitCode.failure }
+    }
+
+    private func choose(from all: [Scenario]) throws -> [Scenario] {
+        guard !only.isEmpty else { return all }
+        func matches(_ scenario: Scenario, _ name: String) -> Bool {
+            scenario.name == name || scenario.fault == name
+                || Catalogue.fault(named: scenario.fault)?.id == name.uppercased()
+        }
+        if let stranger = only.first(where: { name in !all.contains { matches($0, name) } }) {
+            let known = all.map(\.name).joined(separator: ", ")
+            throw ValidationError("--only: unknown scenario \(stranger); the scenarios are \(known)")
+        }
+        return all.filter { scenario in only.contains { matches(scenario, $0) } }
+    }
+}
+
+extension LabReport {
+    /// An interrupted run is no verdict: it ends as interrupted commands do.
+    fileprivate func requireEnd() throws(ExitCode) {
+        // 128 and the number of SIGINT.
+        if isInterrupted { throw ExitCode(130) }
+    }
+}
+
+enum LabProofs {
+    /// Checks a proof as `node verify-fault` does, in this process.
+    static let check: ProofCheck = { evidence, genesisPath in
+        let begin = ContinuousClock.now
+        do {
+            let genesis = try GenesisFile(file: genesisPath).genesis
+            let start = ContinuousClock.now
+            _ = try verify(try FaultBundle(checking: evidence), genesis: genesis, spec: \.spec, scheme: P256())
+            return (ContinuousClock.now - start, nil)
+        } catch {
+            return (ContinuousClock.now - begin, error.readableDescription)
+        }
+    }
+}

@@ -1,0 +1,100 @@
+import ArgumentParser
+import Launcher
+
+struct PartitionCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "partition", abstract: "Partition the network by cutting the links between groups of nodes.",
+        discussion: """
+            Example: partition cn1,cn2 / cn3,cn4
+
+            There can be more than two groups. A node that is in no group keeps all its links and can relay blocks, so \
+            include the rangers for a complete partition. The new partition replaces the previous one, and `heal` ends \
+            it. A restarted node has all its links until the next partition, delay or heal command.
+            """)
+
+    @Argument(parsing: .remaining, help: "Groups of comma-separated node names, with / between the groups.")
+    var sides: [String]
+    @OptionGroup var options: FolderOptions
+
+    private var parsed: [[String]] {
+        sides.joined(separator: " ").split(separator: "/").map { side in
+            side.split { $0 == "," || $0 == " " }.map(String.init)
+        }
+    }
+
+    func validate() throws {
+        guard parsed.count >= 2, parsed.allSatisfy({ !$0.isEmpty }) else {
+            throw ValidationError("expected at least two groups, such as cn1,cn2 / cn3,cn4")
+        }
+    }
+
+    func run() async throws {
+        let network = try options.network()
+        let cut = try await Links(network).partition(parsed)
+        say("cut: \(cut.map(\.description).joined(separator: " "))")
+        say(
+            "\(network.command("status")) shows which nodes can still seal blocks, and \(network.command("heal")) "
+                + "restores the links")
+    }
+}
+
+struct DelayCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "delay", abstract: "Add latency to the links between nodes.",
+        discussion: """
+            Example: delay cn1-cn2 200ms
+
+            A partition and delays on other links stay in effect. A delay of 0 removes the delay from the given links, \
+            and `\(Invocation.testnet("heal"))` removes all delays and partitions.
+            """)
+
+    @Argument(help: "One link (cn1-cn2), all links of one node (cn1), or all.")
+    var links: LinksArgument
+    @Argument(help: "The delay in each direction, such as 200ms or 1s; at most 60s.")
+    var delay: DurationArgument
+    @Option(help: "The maximum extra delay, chosen at random for each message.")
+    var jitter = DurationArgument(.zero)
+    @Option(help: "The seed for the jitter. The same seed gives the same delays.")
+    var seed: UInt64 = 0
+    @OptionGroup var options: FolderOptions
+
+    func validate() throws {
+        guard delay.duration + jitter.duration <= .seconds(60) else {
+            throw ValidationError("the delay plus the jitter must be at most 60s")
+        }
+    }
+
+    func run() async throws {
+        let network = try options.network()
+        let edges = try await Links(network).delay(
+            links.choice, by: delay.duration, jitter: jitter.duration, seed: seed)
+        let names = edges.map(\.description).joined(separator: " ")
+        guard delay.duration + jitter.duration > .zero else { return say("no delay on \(names)") }
+        let more = jitter.duration > .zero ? " plus up to \(jitter.defaultValueDescription) of jitter" : ""
+        say(
+            "messages on \(names) are delayed by \(delay.defaultValueDescription)\(more); \(network.command("heal")) "
+                + "removes the delay")
+    }
+}
+
+struct HealCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "heal", abstract: "Remove all partitions and delays.")
+
+    @OptionGroup var options: FolderOptions
+
+    func run() async throws {
+        try await Links(try options.network()).heal()
+        say("all links are restored")
+    }
+}
+
+/// "cn1-cn2", "cn1" or "all".
+struct LinksArgument: ExpressibleByArgument {
+    let choice: Links.Choice
+
+    init?(argument: String) {
+        guard let choice = Links.Choice(text: argument) else { return nil }
+        self.choice = choice
+    }
+}

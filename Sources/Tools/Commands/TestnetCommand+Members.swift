@@ -1,0 +1,117 @@
+import ArgumentParser
+import Chain
+import Configuration
+import Launcher
+import Primitives
+
+struct AddCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "add", abstract: "Add validators or rangers to a running network.",
+        discussion: """
+            A new validator first syncs the chain. The council then votes it in, and it seals blocks from the next \
+            block on. `add validator rn1` votes in an existing node.
+            """)
+
+    enum Role: String, ExpressibleByArgument, CaseIterable {
+        case council, validator, ranger
+    }
+
+    @Argument(help: "The role of the node; council and validator mean the same.")
+    var role: Role
+    @Argument(help: "An existing node to add to the council, such as a ranger.")
+    var node: String?
+    @Option(help: "The number of nodes to add.")
+    var count = 1
+    @OptionGroup var program: ExecutableOptions
+    @OptionGroup var options: FolderOptions
+
+    func validate() throws {
+        guard (1...TestnetManifest.councilMax).contains(count) else {
+            throw ValidationError("--count: expected 1 to \(TestnetManifest.councilMax), found \(count)")
+        }
+        guard node == nil || (role != .ranger && count == 1) else {
+            throw ValidationError(
+                "a node name is allowed only with `add validator` or `add council`, and without --count")
+        }
+    }
+
+    func run() async throws {
+        let membership = Membership(try options.network(), executable: try program.path()) { say($0) }
+        try await interruptible { () throws(TestnetError) in
+            var membership = membership
+            if let node { return say(try await membership.join(node).place) }
+            for _ in 0..<count { say(try await membership.add(NodeRole(role)).place) }
+        }
+    }
+}
+
+struct RemoveCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "remove",
+        abstract: "Remove nodes from a running network. Validators are voted out first.",
+        discussion: "The nodes are stopped, and their directories are deleted, including keys, data and logs.")
+
+    @Argument(help: "Node names, such as cn4 or rn2, or the address of a validator that runs outside this network.")
+    var nodes: [String]
+    @OptionGroup var program: ExecutableOptions
+    @OptionGroup var options: FolderOptions
+
+    func run() async throws {
+        let membership = Membership(try options.network(), executable: try program.path()) { say($0) }
+        try await interruptible { () throws(TestnetError) in
+            var membership = membership
+            // Before the first is gone.
+            try membership.check(nodes)
+            for node in nodes { try await membership.remove(node) }
+        }
+    }
+}
+
+struct VoteCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "vote", abstract: "Change a chain parameter by a council vote.",
+        discussion: ChainParameter.allCases.map { "\($0.name): \($0.meaning)." }.joined(separator: "\n\n")
+            + "\n\nExample: vote block.gaslimit 60000000 --height +10")
+
+    @Argument(help: "The name of the parameter, from the list above.")
+    var parameter: String
+    @Argument(help: "The new value. For a reward split, give all three shares, such as 34/54/12.")
+    var value: String
+    @Option(
+        help: ArgumentHelp(
+            "The first block that uses the new value: a block number, or +N for the Nth block from now.",
+            valueName: "height"))
+    var height: HeightArgument?
+    @OptionGroup var program: ExecutableOptions
+    @OptionGroup var options: FolderOptions
+
+    private var known: ChainParameter? { ChainParameter(name: parameter) }
+
+    func validate() throws {
+        guard let known else {
+            let names = ChainParameter.allCases.map(\.name).joined(separator: ", ")
+            throw ValidationError("unknown parameter \"\(parameter)\"; the parameters are \(names)")
+        }
+        guard known.values(named: value) != nil else {
+            throw ValidationError("\(known.name) is \(known.meaning); found \"\(value)\"")
+        }
+    }
+
+    func run() async throws {
+        guard let known, let values = known.values(named: value) else { return }
+        let membership = Membership(try options.network(), executable: try program.path()) { say($0) }
+        try await interruptible { () throws(TestnetError) in
+            try await membership.set(known, to: values, from: height?.wish)
+        }
+    }
+}
+
+extension NodeRole {
+    fileprivate init(_ role: AddCommand.Role) {
+        self = role == .ranger ? .ranger : .council
+    }
+}
+
+extension NodeRecord {
+    fileprivate var place: String { "\(name) is listening at \(url)" }
+}

@@ -1,0 +1,83 @@
+import ArgumentParser
+import Configuration
+import Launcher
+import Primitives
+
+struct RecoverCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "recover",
+        abstract: "Recover from an invalid sealed block or a fork by rolling back to the last good block.",
+        discussion: """
+            Validators that are proven guilty are removed from the council and continue as observers. `add validator \
+            NAME` votes one back in. Transactions from the discarded blocks return to the transaction pool.
+            """)
+
+    @Flag(
+        name: [.long, .customLong("keep-validators")],
+        help: "Keep the guilty validators in the council, for example after an injected fault.")
+    var keep = false
+    @Flag(help: "Print what would be done, and change nothing.")
+    var dryRun = false
+    @OptionGroup var options: FolderOptions
+
+    func run() async throws {
+        let network = try options.network()
+        let way = WayBack(network)
+        try way.requireOwnDecision()
+        guard let fault = await way.fault() else {
+            return say("nothing to recover from: no node has halted because of a fault")
+        }
+        let names = fault.signers.map(\.name).joined(separator: ", ")
+        say("\(fault.reason)\(names.isEmpty ? "" : "; signed by \(names)")")
+        guard keep || !fault.areAllMembers else {
+            throw TestnetError.operation(
+                "no validator would be left in the council",
+                reason: "run \(network.command("recover --keep")) to keep all validators")
+        }
+        let guilty = keep ? [] : fault.signers
+        say("rolling back to block \(fault.lastGood)\(guilty.isEmpty ? "" : " and removing \(names) from the council")")
+        guard !dryRun else { return }
+        let outcome = try await interruptible { () throws(TestnetError) in
+            try await way.goOn(from: fault.lastGood, without: guilty, keepsTransactions: true)
+        }
+        say("block \(outcome.height + 1) reached every running node after \(outcome.duration.seconds(digits: 2)) s")
+        outcome.tellOfTransactions()
+        for node in guilty {
+            say("to add \(node.name) to the council again: \(network.command("add council \(node.name)"))")
+        }
+    }
+}
+
+struct RewindCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "rewind", abstract: "Roll back the chain to an earlier block and continue from there.",
+        discussion: "Stopped nodes roll back when they start again.", aliases: ["rollback"])
+
+    @Argument(help: "The last block to keep.")
+    var height: UInt64
+    @Flag(help: "Return the transactions of the discarded blocks to the transaction pool.")
+    var keepTransactions = false
+    @OptionGroup var options: FolderOptions
+
+    func run() async throws {
+        let way = WayBack(try options.network())
+        let (height, keeps) = (height, keepTransactions)
+        let outcome = try await interruptible { () throws(TestnetError) in
+            try await way.goOn(from: height, keepsTransactions: keeps)
+        }
+        say(
+            "rolled back to block \(outcome.height) on every running node in \(outcome.duration.seconds(digits: 2)) s")
+        outcome.tellOfTransactions()
+    }
+}
+
+extension WayBack.Outcome {
+    fileprivate func tellOfTransactions() {
+        let (left, kept) = transactions
+        guard left > 0 else { return }
+        say(
+            "\(kept.grouped) of \(left.counted("transaction")) from the discarded blocks "
+                + "\(kept == 1 ? "is" : "are") pending or included again"
+                + (kept < left ? "; the rest will be retried, in case they depend on these" : ""))
+    }
+}

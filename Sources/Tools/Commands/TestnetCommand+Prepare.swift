@@ -1,0 +1,46 @@
+import ArgumentParser
+import Configuration
+import Launcher
+import Primitives
+
+struct PrepareCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "prepare",
+        abstract: "Create a network's directory without starting it, for containers and process supervisors.",
+        discussion: """
+            Start each node with `\(Invocation.alone("run --config DIR/NAME/config.json"))`.
+
+            If each node runs on its own machine, set "hosts" in the manifest: either {"cn1": "192.0.2.1", …} or a \
+            pattern for all nodes, such as "{node}.example.org".
+            """)
+
+    @Option(help: ArgumentHelp("A JSON file with the network's settings.", valueName: "file"))
+    var manifest: String?
+    @Flag(help: "Configure each node for its own container, with the node's name, such as cn1, as its host name.")
+    var containers = false
+    @Option(
+        help: ArgumentHelp(
+            "Also write Kubernetes objects for `kubectl apply --server-side -f` to this file.", valueName: "file"))
+    var kubernetes: String?
+    @Option(help: ArgumentHelp("The container image that Kubernetes runs (default: firetower).", valueName: "name"))
+    var image: String?
+    @OptionGroup var options: FolderOptions
+
+    func validate() throws {
+        guard image == nil || kubernetes != nil else { throw ValidationError("--image requires --kubernetes") }
+    }
+
+    func run() throws {
+        var wishes = Up.Wishes()
+        wishes.manifest = try manifest.map { try TestnetManifest(file: $0) }
+        if containers { (wishes.hosts, wishes.rpcHost) = (.byName, Container.rpcHost) }
+        let up = Up(options.folder, executable: try ThisProgram.path(), deadline: .zero)
+        let network = try up.prepare(wishes) { say($0) }
+        for line in Reports.nodes(network) { say(line) }
+        guard let kubernetes else { return }
+        let text = try Kubernetes(network, image: image ?? "firetower").yaml()
+        try SettingsFile.write(Bytes(text.utf8), to: kubernetes, mode: 0o600)
+        say("\nto start it in a cluster: kubectl apply --server-side -f \(Invocation.quoted(kubernetes))")
+        say("\(kubernetes) contains the nodes' private keys: do not share it")
+    }
+}

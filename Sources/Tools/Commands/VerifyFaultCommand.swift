@@ -1,0 +1,106 @@
+import ArgumentParser
+import Chain
+import ChainClient
+import Configuration
+import Crypto
+import FaultProofs
+import Follower
+import FoundationEssentials
+import Launcher
+import Primitives
+import SystemContracts
+
+/// `node verify-fault FILE [--genesis FILE | --genesis-hash 0x…]`: checks a fault proof with nothing but the genesis.
+struct VerifyFaultCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "verify-fault", abstract: "Verify a fault proof offline, on any machine.",
+        discussion: """
+            The file contains either a bare proof, which needs --genesis, or a bundle that includes the genesis. The \
+            author of a bundle also chose that genesis, so give your own with --genesis or --genesis-hash. A bundle that \
+            `follow` saved about another client's network is verified under the client profile that it names.
+            Exits with 0 if the proof is valid, 1 if it is not, and 2 if a file cannot be read, no genesis is given, or \
+            the block could not be verified.
+            """)
+
+    @Argument(help: "The file that `\(Invocation.testnet("faults save"))` writes: raw bytes, or hex with 0x.")
+    var file: String
+
+    @Option(help: "The genesis file of the chain that the proof is about.")
+    var genesis: String?
+
+    @Option(help: "The hash of block 0 of that chain, if the file includes its genesis.")
+    var genesisHash: String?
+
+    @OptionGroup var client: ClientOption
+
+    func validate() throws {
+        guard genesis == nil || genesisHash == nil else {
+            throw ValidationError("give --genesis or --genesis-hash, not both")
+        }
+    }
+
+    func run() throws {
+        let input = try Self.reading { try Self.content(of: file) }
+        if BlockBundle.isBundle(input) { return try verifyBlock(input) }
+        let known = try Self.reading { try genesis.map { try GenesisFile(file: $0).genesis } }
+        let expectedHash = try Self.reading { try genesisHash.map { try Hash32(hex: $0) } }
+        let clock = ContinuousClock()
+        let start = clock.now
+        do {
+            let bundle = try FaultBundle(checking: input)
+            let source = try source(of: known, bundle, expectedHash)
+            let fault = try verify(bundle, genesis: known, spec: \.spec, scheme: P256())
+            report(fault, bundle.proof, input, took: clock.now - start)
+            say("genesis:  \(source)")
+        } catch let rejection as ProofRejection {
+            say("refused: \(rejection)")
+            throw ExitCode(1)
+        }
+    }
+
+    /// Ends the command with exit code 2 if an input cannot be read.
+    static func reading<Value>(_ read: () throws -> Value) throws(ExitCode) -> Value {
+        do {
+            return try read()
+        } catch {
+            say("unreadable: \(error.readableDescription)")
+            throw ExitCode(2)
+        }
+    }
+
+    /// Which chain the proof is checked against, and on whose word.
+    private func source(of known: Genesis?, _ bundle: FaultBundle, _ expectedHash: Hash32?) throws -> String {
+        if let known, let path = genesis { return "\(known.hash), from \(path)" }
+        guard let found = bundle.genesis?.hash else {
+            say("unreadable: the file contains a proof without a genesis; give one with --genesis FILE")
+            throw ExitCode(2)
+        }
+        if let expectedHash {
+            guard found == expectedHash else { throw ProofRejection.wrongGenesis(expected: expectedHash, found: found) }
+            return "\(found), as given by --genesis-hash"
+        }
+        say("*** THE GENESIS COMES FROM THE FILE ITSELF, SO THE FILE'S AUTHOR CHOSE IT: \(found) ***")
+        say("*** Compare it with the genesis of your chain, or give that with --genesis or --genesis-hash. ***")
+        return "\(found), from the file itself"
+    }
+
+    private func report(_ fault: ProvenFault, _ proof: FaultProof, _ input: Bytes, took time: Duration) {
+        say("proven: \(fault)")
+        say("kind:     \(fault.kind.name), \(proof.rlp.count.counted("byte"))")
+        say("rule:     \(fault.rule)")
+        say("height:   \(fault.height)\(fault.round.map { ", round \($0)" } ?? "")")
+        say("block:    \(fault.block)\(fault.isSealed ? " (sealed)" : "")")
+        for guilty in fault.guilty { say("guilty:   \(guilty)") }
+        say("expected: \(fault.expected)")
+        say("found:    \(fault.found)")
+        let microseconds = time.microseconds
+        say("checked:  \(input.count.counted("byte")) in \(microseconds / 1_000).\(microseconds % 1_000 / 100) ms")
+    }
+
+    private static func content(of file: String) throws -> Bytes {
+        let data = try SettingsFile.read(file, bytesMax: BlockBundle.encodedBytesMax)
+        guard data.starts(with: "0x".utf8) else { return data }
+        let digits = data.prefix { $0 != 10 && $0 != 13 }
+        return try Bytes(hex: String(decoding: digits, as: UTF8.self))
+    }
+}

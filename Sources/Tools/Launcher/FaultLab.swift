@@ -1,0 +1,336 @@
+internal import ChainClient
+public import Configuration
+public import Primitives
+
+/// A fault to be committed on purpose.
+public struct FaultOrder: Sendable {
+    public var fault: String
+    /// "P", "S", "F", "G" or "C" (faults.md); nil: the fault's usual one.
+    public var level: String?
+    /// Who commits it; nil: the proposer of the height.
+    public var node: String?
+    public var height: HeightWish
+    /// nil: the fault's usual one.
+    public var round: UInt64?
+    public var seed: UInt64
+
+    public init(
+        fault: String, level: String?, node: String?, height: HeightWish, round: UInt64? = nil, seed: UInt64
+    ) {
+        (self.fault, self.level, self.node, self.height) = (fault, level, node, height)
+        (self.round, self.seed) = (round, seed)
+    }
+}
+
+/// A height as users give it: "120" is that block, "+2" the second after the present head.
+public enum HeightWish: Hashable, Sendable {
+    case absolute(Height)
+    case ahead(UInt64)
+
+    /// Nothing further ahead can be ordered.
+    public static let aheadMax: UInt64 = 1_000_000
+
+    public init?(text: String) {
+        if text.hasPrefix("+") {
+            guard let count = UInt64(text.dropFirst()), (1...Self.aheadMax).contains(count) else { return nil }
+            self = .ahead(count)
+        } else {
+            guard let height = Height(text), height > 0 else { return nil }
+            self = .absolute(height)
+        }
+    }
+
+    func height(from head: Height) -> Height {
+        switch self {
+        case .absolute(let height): height
+        case .ahead(let count): head + count
+        }
+    }
+}
+
+/// Orders faults and reads what rangers found.
+public struct FaultLab: Sendable {
+    let network: LocalNetwork
+
+    public init(_ network: LocalNetwork) {
+        self.network = network
+    }
+
+    public struct Scheduled: Sendable {
+        /// Where the fault is going to happen: for a proposer's fault, at the acting node's turn.
+        public let height: Height
+        public let round: UInt64
+        /// "P", "S", "F", "G" or "C".
+        public let level: String
+        /// Whether it happens now, whatever the height: a lying ranger does not wait for its turn.
+        public let isAtOnce: Bool
+        /// Who was named; nil where it is whose turn it is.
+        let actor: Address?
+        /// Nodes that took the order.
+        public let nodes: [String]
+    }
+
+    /// An order for "+2" is given at most so often: a fast chain may seal that block before all nodes are told of it.
+    private static let ordersMax = 10
+
+    /// Sends the order to every running node, so that each knows its part: the acting node commits the fault,
+    /// and for level S the others of the council look away at that height.
+    public func inject(_ order: FaultOrder) async throws(TestnetError) -> Scheduled {
+        let nodes = network.record.nodes.filter { network.isRunning($0) }
+        let actor = try actor(of: order, among: nodes)
+        if let actor, !nodes.contains(actor) { throw .notRunning(node: actor.name) }
+        guard !nodes.isEmpty else { throw network.isDown }
+        var ordersLeft = Self.ordersMax
+        while true {
+            let head = try await head(of: nodes)
+            let height = order.height.height(from: head)
+            do throws(TestnetError) {
+                return try await inject(order, at: height, after: head, by: actor, telling: nodes)
+            } catch {
+                ordersLeft -= 1
+                guard ordersLeft > 0, case .ahead = order.height, try await self.head(of: nodes) >= height else {
+                    throw error
+                }
+            }
+        }
+    }
+
+    private func head(of nodes: [NodeRecord]) async throws(TestnetError) -> Height {
+        let heads = try await together(nodes) { node throws(TestnetError) in
+            try await ask(node) { client throws(RPCClientError) in try await client.height() }
+        }
+        return heads.max() ?? 0
+    }
+
+    /// On a busy machine the chain goes on while nodes are told: then "+2" is later, or the block would be made by then.
+    private func unhurried(
+        _ wish: HeightWish, _ height: Height, since head: Height, telling nodes: [NodeRecord]
+    ) async throws(TestnetError) -> Height {
+        guard case .ahead = wish else { return height }
+        let now = try await self.head(of: nodes)
+        return now > head ? max(height, now + 2 + 2 * (now - head)) : height
+    }
+
+    private func inject(
+        _ order: FaultOrder, at height: Height, after head: Height, by actor: NodeRecord?, telling nodes: [NodeRecord]
+    ) async throws(TestnetError) -> Scheduled {
+        guard height > head else {
+            throw .operation("cannot inject at height \(height)", reason: "block \(head) is already sealed")
+        }
+        var request: [String: JSONTree] = [
+            "fault": .string(order.fault), "height": .string(height.quantity), "seed": .string(order.seed.quantity),
+        ]
+        if let level = order.level { request["level"] = .string(level) }
+        if let round = order.round { request["round"] = .string(round.quantity) }
+        if let actor { request["node"] = .string(actor.address.hex) }
+        // All are asked before one is told: what some of them refuse must not be half an order.
+        request["check"] = .bool(true)
+        _ = try await call("testnet_inject", .object(request), on: nodes)
+        request["check"] = nil
+        let height = try await unhurried(order.height, height, since: head, telling: nodes)
+        request["height"] = .string(height.quantity)
+        let answers = try await call("testnet_inject", .object(request), on: nodes)
+        let scheduled = answers.compactMap { $0["height"]?.unsigned }.max()
+        let round = answers.compactMap { $0["round"]?.unsigned }.max()
+        let level = answers.compactMap { $0["level"]?.text }.first
+        return Scheduled(
+            height: scheduled ?? height, round: round ?? 0, level: level ?? order.level ?? "",
+            isAtOnce: actor?.role == .ranger, actor: actor?.address, nodes: nodes.map(\.name))
+    }
+
+    /// Withdraws every fault that was ordered and has not begun, at every running node.
+    ///
+    /// - Returns: How many faults that were.
+    public func callOff() async throws(TestnetError) -> UInt64 {
+        let nodes = network.record.nodes.filter { network.isRunning($0) }
+        guard !nodes.isEmpty else { throw network.isDown }
+        return try await call("testnet_callOff", on: nodes).compactMap(\.unsigned).max() ?? 0
+    }
+
+    func call(
+        _ method: String, _ parameters: JSONTree..., on nodes: [NodeRecord]
+    ) async throws(TestnetError) -> [JSONTree] {
+        let request = RPCRequest(method, parameters: parameters)
+        return try await together(nodes) { node throws(TestnetError) in
+            try await ask(node) { client throws(RPCClientError) in try await client.call(request) }
+        }
+    }
+
+    /// Who is named; nil leaves it to the nodes. Of the rangers one lies: were it all, nobody would be left to ask.
+    private func actor(of order: FaultOrder, among running: [NodeRecord]) throws(TestnetError) -> NodeRecord? {
+        if let name = order.node { return try network.record.node(name) }
+        return order.fault == "lying-ranger" ? running.first { $0.role == .ranger } : nil
+    }
+
+    /// A fault that nodes can commit.
+    public struct Kind: Sendable {
+        public let name: String
+        /// The usual one first.
+        public let levels: [String]
+        /// The usual proof of it, such as "EXEC stateRoot"; nil where there can be none.
+        public let proof: String?
+        public let summary: String
+
+        public init(name: String, levels: [String], proof: String?, summary: String) {
+            (self.name, self.levels, self.proof, self.summary) = (name, levels, proof, summary)
+        }
+    }
+
+    /// Whoever can be asked about faults: the rangers that run, or else the validators, who know less.
+    public var observers: [NodeRecord] {
+        let running = network.record.nodes.filter { network.isRunning($0) }
+        let rangers = running.filter { $0.role == .ranger }
+        return rangers.isEmpty ? running : rangers
+    }
+
+    /// Who looks at new blocks, and who does not any more since the chain is at fault.
+    public struct Watchmen: Sendable {
+        public var watching: [String] = []
+        /// Names, and why: "block 42 was sealed, but it is too large".
+        public var standing: [(name: String, reason: String)] = []
+        /// Whether the chain has forked: then whoever stands does not even follow its seals.
+        public var isForked = false
+    }
+
+    /// How the running rangers do.
+    public func watchmen() async throws(TestnetError) -> Watchmen {
+        let rangers = observers.filter { $0.role == .ranger }
+        let answers = try await call("council_status", on: rangers)
+        var watchmen = Watchmen()
+        for (ranger, answer) in zip(rangers, answers) {
+            guard let stopped = answer["stopped"], !stopped.isNull else {
+                watchmen.watching.append(ranger.name)
+                continue
+            }
+            watchmen.standing.append((ranger.name, stopped["reason"]?.text ?? "the chain is invalid"))
+            watchmen.isForked = watchmen.isForked || stopped["cause"]?.text == "fork"
+        }
+        return watchmen
+    }
+
+    /// One fault as one ranger recorded it.
+    public struct Flag: Sendable {
+        public let ranger: String
+        /// The ranger's own words: id, kind, rule, height, round, block, guilty, expected, found, …
+        public let fault: JSONTree
+
+        public var id: String { fault["id"]?.text ?? "" }
+
+        var guiltyCount: Int { fault["guilty"]?.items?.count ?? 0 }
+
+        /// For `faults --json`: the ranger's words with its name, counts as plain numbers, and the guilty by name.
+        public func json(_ name: (String) -> String) -> JSONTree {
+            guard case .object(var members) = fault else { return fault }
+            for key in ["height", "round", "firstSeen", "proofSize"] {
+                if let number = members[key]?.unsigned { members[key] = .integer(Int64(clamping: number)) }
+            }
+            members["ranger"] = .string(ranger)
+            members["guiltyNames"] = .array((fault["guilty"]?.items ?? []).compactMap(\.text).map { .string(name($0)) })
+            return .object(members)
+        }
+
+        public var kind: String { fault["kind"]?.text ?? "?" }
+        public var rule: String { fault["rule"]?.text ?? "?" }
+        public var height: Height { fault["height"]?.unsigned ?? 0 }
+
+        /// Whether the block was wrong on purpose, and its author has said so.
+        public var isDrill: Bool { fault["drill"] == true }
+
+        /// One line for people: who did what. A node of an earlier version has no words for it.
+        var summary: String {
+            (isDrill ? "A drill: " : "") + (fault["summary"]?.text ?? "\(kind) \(rule) at height \(height)")
+        }
+    }
+
+    /// What every observer has flagged, in their order.
+    ///
+    /// - Throws: `.unanswered` if one of them does not answer, `.notRunning` if there is none.
+    public func flags() async throws(TestnetError) -> [Flag] {
+        let observers = observers
+        guard !observers.isEmpty else { throw network.isDown }
+        let answers = try await call("ranger_getFaults", on: observers)
+        return zip(observers, answers).flatMap { node, answer in
+            (answer.items ?? []).map { Flag(ranger: node.name, fault: $0) }
+        }
+    }
+
+    /// What the fault means whose id begins with `id`, or the gravest one, in lines for people, from a ranger that has
+    /// it.
+    public func explanation(_ id: String?) async throws(TestnetError) -> (id: String, answer: JSONTree) {
+        let flags = try await flags()
+        guard let wanted = id ?? flags.filter({ !$0.isDrill }).gravest?.id else {
+            throw .operation("nothing to explain", reason: "no fault is known to \(observers.map(\.name).enumeration)")
+        }
+        let match = try match(wanted, among: flags)
+        var answers: [JSONTree] = []
+        for flag in flags where flag.id == match {
+            let node = try network.record.node(flag.ranger)
+            let answer = try await ask(node) { client throws(RPCClientError) in
+                try await client.call("ranger_explainFault", .string(match))
+            }
+            if answer["text"]?.items != nil { answers.append(answer) }
+        }
+        // Who still has the block's list of writes can name what differs.
+        if let best = answers.first(where: { $0["divergence"]?.isNull == false }) ?? answers.first {
+            return (match, best)
+        }
+        throw .operation("cannot explain fault \(match)", reason: "no node returned an explanation")
+    }
+
+    /// What shows the fault whose id begins with `id` to whoever knows the genesis: a file for `verify-fault`.
+    public func evidence(_ id: String) async throws(TestnetError) -> (id: String, evidence: Bytes) {
+        let flags = try await flags()
+        let match = try match(id, among: flags)
+        for flag in flags where flag.id == match {
+            let fault = try await ask(try network.record.node(flag.ranger)) { client throws(RPCClientError) in
+                try await client.call("ranger_getFault", .string(match))
+            }
+            if let evidence = fault.evidence { return (match, evidence) }
+        }
+        throw .operation("cannot save fault \(match)", reason: "no ranger returned its proof")
+    }
+
+    /// The one id that begins so.
+    private func match(_ id: String, among flags: [Flag]) throws(TestnetError) -> String {
+        let wanted = id.lowercased()
+        let matches = Set(flags.map(\.id).filter { $0.hasPrefix(wanted) || $0.dropFirst(2).hasPrefix(wanted) })
+        guard matches.count == 1, let match = matches.first, !wanted.isEmpty else {
+            guard !flags.isEmpty else {
+                throw .operation(
+                    "unknown fault \(id)", reason: "none is known to \(observers.map(\.name).joined(separator: ", "))")
+            }
+            // So much of each as tells it from the others.
+            let known = (matches.isEmpty ? Set(flags.map(\.id)) : matches).sorted().map { $0.prefix(wanted.count + 10) }
+            throw .operation(
+                matches.isEmpty ? "unknown fault \(id)" : "more than one fault begins with \(id)",
+                reason:
+                    "the \(matches.isEmpty ? "known" : "matching") \(known.count == 1 ? "fault is" : "faults are") "
+                    + known.joined(separator: ", "))
+        }
+        return match
+    }
+
+    private func ask<Value>(
+        _ node: NodeRecord, _ question: (RPCClient) async throws(RPCClientError) -> Value
+    ) async throws(TestnetError) -> Value {
+        let client = network.client(node)
+        defer { client.close() }
+        do throws(RPCClientError) {
+            return try await question(client)
+        } catch {
+            throw .disobeyed(node, error)
+        }
+    }
+}
+
+extension [FaultLab.Flag] {
+    /// The one with the most culprits: who sealed a wrong block before who proposed it.
+    var gravest: FaultLab.Flag? {
+        self.max { ($0.guiltyCount, $1.height) < ($1.guiltyCount, $0.height) }
+    }
+}
+
+extension JSONTree {
+    /// What a fault is shown with, in the answer of `ranger_getFault`; older nodes have the bare proof.
+    var evidence: Bytes? { (self["evidence"] ?? self["proof"])?.text.flatMap { try? Bytes(hex: $0) } }
+}

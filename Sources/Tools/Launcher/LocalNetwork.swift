@@ -1,0 +1,190 @@
+internal import Chain
+public import ChainClient
+internal import Configuration
+internal import Primitives
+
+/// A network of processes on this machine: its folder, and what can be done to it.
+public struct LocalNetwork: Sendable {
+    public let folder: NetworkFolder
+    public let record: NetworkRecord
+
+    /// Opens the network in `folder`, running or not.
+    public init(_ folder: NetworkFolder) throws(TestnetError) {
+        self.folder = folder
+        record = try folder.record()
+    }
+
+    init(folder: NetworkFolder, record: NetworkRecord) {
+        (self.folder, self.record) = (folder, record)
+    }
+
+    /// What the chain began with.
+    func genesis() throws(TestnetError) -> Genesis {
+        try configured { () throws(ConfigurationError) in try GenesisFile(file: folder.genesisPath) }.genesis
+    }
+
+    public func process(_ node: NodeRecord) -> NodeProcess { NodeProcess(node.name, in: folder) }
+
+    /// The nodes named, or all of them if none is.
+    public func nodes(_ names: [String]) throws(TestnetError) -> [NodeRecord] {
+        guard !names.isEmpty else { return record.nodes }
+        var nodes: [NodeRecord] = []
+        for name in names { nodes.append(try record.node(name)) }
+        return nodes
+    }
+
+    /// The nodes whose process exists, paused ones too.
+    public var runningNodes: [NodeRecord] { record.nodes.filter { process($0).state != .stopped } }
+
+    /// Whether a node can be asked: its process runs, or others have started it, and only its answer will tell.
+    public func isRunning(_ node: NodeRecord) -> Bool { record.hosts != nil || process(node).state == .running }
+
+    /// Refuses to start or end what others start and end.
+    public func requireOwnProcesses(to doing: String) throws(TestnetError) {
+        guard record.hosts != nil else { return }
+        throw .operation(
+            "cannot \(doing)",
+            reason:
+                "the nodes of this network run on separate hosts; start them with Docker Compose, Kubernetes or "
+                + "`\(Invocation.alone("run --config …"))`")
+    }
+
+    public func client(_ node: NodeRecord, timeout: Duration = .seconds(5)) -> RPCClient {
+        RPCClient(node.rpc, timeout: timeout)
+    }
+
+    /// Starts a node's process and waits until its JSON-RPC answers, for as long as it makes progress.
+    ///
+    /// - Returns: false if it ran already.
+    /// - Throws: `.late` and `.interrupted` leave it running.
+    public func start(
+        _ node: NodeRecord, executable: String, within deadline: Duration = Readiness.deadline,
+        report: @Sendable @escaping (String) -> Void = { _ in }
+    ) async throws(TestnetError) -> Bool {
+        let lock = try FolderLock(folder)
+        defer { _ = lock }
+        return try await startLocked(node, executable: executable, within: deadline, report)
+    }
+
+    private func startLocked(
+        _ node: NodeRecord, executable: String, within deadline: Duration,
+        _ report: @Sendable @escaping (String) -> Void
+    ) async throws(TestnetError) -> Bool {
+        try requireOwnProcesses(to: "start \(node.name)")
+        guard process(node).state == .stopped else { return false }
+        try await PortClaim.check(try PortClaim.all(of: [node], in: folder), canMove: false, report)
+        let identity = try process(node).start(executable: executable)
+        try await Readiness(network: self, report: report).wait(for: node, identity, height: 0, within: deadline)
+        guard !Task.isCancelled else { throw .interrupted(running: [node.name], directory: folder.path) }
+        return true
+    }
+
+    /// Stops a node, deletes its data but never its key, and starts it again: it fetches the chain from the others.
+    ///
+    /// - Throws: `.onlyNode` before anything is done where no other node runs that could give it the chain.
+    public func resync(
+        _ node: NodeRecord, executable: String, within deadline: Duration = Readiness.deadline,
+        report: @Sendable @escaping (String) -> Void
+    ) async throws(TestnetError) {
+        let lock = try FolderLock(folder)
+        defer { _ = lock }
+        try requireOwnProcesses(to: "delete the data of \(node.name)")
+        guard record.nodes.contains(where: { $0.name != node.name && process($0).state == .running }) else {
+            throw .onlyNode(node: node.name, hasOthers: record.nodes.count > 1, directory: folder.path)
+        }
+        let data = try dataDirectory(of: node)
+        report(try await process(node).stop().text(node.name))
+        for name in System.names(in: data) { try System.removeTree("\(data)/\(name)") }
+        report("deleted the data of \(node.name)")
+        _ = try await startLocked(node, executable: executable, within: deadline, report)
+    }
+
+    /// Where a node keeps its data: a folder with nothing else in it that matters.
+    private func dataDirectory(of node: NodeRecord) throws(TestnetError) -> String {
+        let settings = try configured { () throws(ConfigurationError) in
+            try NodeConfiguration(file: folder.configPath(of: node.name))
+        }
+        let data = System.absolute(settings.dataDirectory)
+        for other in [settings.keyPath, settings.genesisPath, folder.configPath(of: node.name)]
+        where System.absolute(other).hasPrefix("\(data)/") {
+            throw .operation(
+                "cannot delete the data of \(node.name)", reason: "the data directory \(data) also contains \(other)")
+        }
+        return data
+    }
+
+    /// Ends a node's process with SIGTERM, and with SIGKILL after `NodeProcess.stopDeadline`.
+    public func stop(_ node: NodeRecord) async throws(TestnetError) -> NodeProcess.End {
+        try requireOwnProcesses(to: "stop \(node.name)")
+        let lock = try FolderLock(folder)
+        defer { _ = lock }
+        return try await process(node).stop()
+    }
+
+    /// Ends a node's process with SIGKILL, as a crash would.
+    public func kill(_ node: NodeRecord) async throws(TestnetError) -> NodeProcess.End {
+        try requireOwnProcesses(to: "kill \(node.name)")
+        let lock = try FolderLock(folder)
+        defer { _ = lock }
+        return try await process(node).kill()
+    }
+
+    /// Freezes a node with SIGSTOP, or lets it go on.
+    public func setPaused(_ paused: Bool, _ node: NodeRecord) throws(TestnetError) {
+        try requireOwnProcesses(to: "pause \(node.name)")
+        try process(node).setPaused(paused)
+    }
+
+    /// Stops every node at the same time.
+    ///
+    /// - Returns: How each of them ended, in the record's order.
+    public func down() async throws(TestnetError) -> [(node: NodeRecord, end: NodeProcess.End)] {
+        let lock = try FolderLock(folder)
+        defer { _ = lock }
+        return try await stopAll(record.nodes)
+    }
+
+    func stopAll(_ nodes: [NodeRecord]) async throws(TestnetError) -> [(node: NodeRecord, end: NodeProcess.End)] {
+        // One that will not end must not keep the others from being stopped.
+        let ends = try await together(nodes) { node throws(TestnetError) -> Result<NodeProcess.End, TestnetError> in
+            do throws(TestnetError) { return .success(try await process(node).stop()) } catch { return .failure(error) }
+        }
+        var stopped: [(node: NodeRecord, end: NodeProcess.End)] = []
+        for (node, end) in zip(nodes, ends) { stopped.append((node: node, end: try end.get())) }
+        return stopped
+    }
+}
+
+/// Does `work` for all items at once, and returns or throws when all of it has ended.
+///
+/// The first failure cancels the rest, and is thrown.
+func together<Item: Sendable, Value: Sendable>(
+    _ items: [Item], _ work: @Sendable @escaping (Item) async throws(TestnetError) -> Value
+) async throws(TestnetError) -> [Value] {
+    let outcome = await withTaskGroup(
+        of: (Int, Result<Value, TestnetError>).self, returning: Result<[Value], TestnetError>.self
+    ) { group in
+        for (index, item) in items.enumerated() {
+            group.addTask {
+                do throws(TestnetError) {
+                    return (index, .success(try await work(item)))
+                } catch {
+                    return (index, .failure(error))
+                }
+            }
+        }
+        var values: [(Int, Value)] = []
+        var failure: TestnetError?
+        for await (index, result) in group {
+            switch result {
+            case .success(let value): values.append((index, value))
+            case .failure(let error) where failure == nil:
+                failure = error
+                group.cancelAll()
+            case .failure: break
+            }
+        }
+        return failure.map { .failure($0) } ?? .success(values.sorted { $0.0 < $1.0 }.map(\.1))
+    }
+    return try outcome.get()
+}

@@ -1,0 +1,134 @@
+internal import ChainClient
+internal import Configuration
+
+#if canImport(Glibc)
+    internal import Glibc
+#else
+    internal import Darwin
+#endif
+
+/// Where a network keeps what. All of it below one folder that can be moved while the network is stopped.
+///
+///     .testnet/network.json      what this network is, and the mark that the folder is ours
+///     .testnet/.env              the same for shells: source it
+///     .testnet/genesis.json
+///     .testnet/manifest.json     the manifest that was given last
+///     .testnet/links.json        links that are disturbed on purpose
+///     .testnet/children/         networks whose chains stand below this one, each a folder like this
+///     .testnet/snapshots/        whole networks at a moment of their past
+///     .testnet/cn1/config.json   for `node run --config`
+///     .testnet/cn1/key           the node's secret, mode 600
+///     .testnet/cn1/data/         its database and vote log
+///     .testnet/cn1/log           both outputs of its process, appended
+///     .testnet/cn1/pid           its process, with the time that it started
+public struct NetworkFolder: Hashable, Sendable {
+    /// As the user wrote it, for messages.
+    public let path: String
+
+    public init(_ path: String) {
+        self.path = path.count > 1 && path.hasSuffix("/") ? String(path.dropLast()) : path
+    }
+
+    public var recordPath: String { "\(path)/network.json" }
+    public var environmentPath: String { "\(path)/.env" }
+    public var genesisPath: String { "\(path)/genesis.json" }
+    /// Made first and locked by each launcher: a folder with it and without a record is an unfinished network.
+    var lockPath: String { "\(path)/\(Self.lockName)" }
+    private static let lockName = ".firetower.lock"
+
+    public func directory(of node: String) -> String { "\(path)/\(node)" }
+    public func configPath(of node: String) -> String { "\(path)/\(node)/config.json" }
+    public func keyPath(of node: String) -> String { "\(path)/\(node)/key" }
+    public func logPath(of node: String) -> String { "\(path)/\(node)/log" }
+    func processPath(of node: String) -> String { "\(path)/\(node)/pid" }
+
+    /// What a node says while it prepares, before it listens: one line of text.
+    func progressPath(of node: String) -> String { "\(path)/\(node)/data/progress" }
+
+    /// Whether a network of ours is in here, maybe a damaged one. A folder that is there and is not ours is an error.
+    public func holdsNetwork() throws(TestnetError) -> Bool {
+        guard System.exists(path) else { return false }
+        let names = try System.contents(of: path)
+        let isLocked = names.contains(Self.lockName)
+        if System.exists(recordPath) {
+            let json = try? JSONTree(file: recordPath)
+            // A record that a crash cut off says nothing, but the mark beside it does.
+            guard json?["firetower"]?.text == NetworkRecord.marker || (json == nil && isLocked) else {
+                throw .notOurs(directory: path)
+            }
+            return true
+        }
+        // Finder's notes do not make a folder somebody's.
+        guard isLocked || names.allSatisfy({ $0 == ".DS_Store" }) else { throw .notOurs(directory: path) }
+        return false
+    }
+
+    /// Makes the folder, and those above it, unless it is there.
+    func make() throws(TestnetError) {
+        try System.makeDirectories(path)
+        guard System.exists(path) else {
+            let target = System.target(ofLink: path) ?? "nowhere"
+            throw .operation("cannot use \(path)", reason: "it is a symbolic link to \(target), which does not exist")
+        }
+    }
+
+    /// Removes what an interrupted launcher left of a network that was never finished.
+    func removeRemains() throws(TestnetError) {
+        for name in System.names(in: path) where name != Self.lockName { try System.removeTree("\(path)/\(name)") }
+    }
+
+    /// Removes all that is in the folder, and the folder unless it is a link, or another's to remove.
+    ///
+    /// The record goes first and the mark last: what an interruption leaves is an unfinished network.
+    /// - Returns: Whether the folder itself is gone.
+    func remove() throws(TestnetError) -> Bool {
+        System.removeFile(recordPath)
+        try removeRemains()
+        System.removeFile(lockPath)
+        return !System.isLink(path) && System.removeEmptyDirectory(path)
+    }
+
+    public func record() throws(TestnetError) -> NetworkRecord {
+        guard try holdsNetwork() else { throw .noNetwork(directory: path) }
+        do throws(ConfigurationError) {
+            return try NetworkRecord(file: recordPath)
+        } catch {
+            throw .damaged(directory: path, error)
+        }
+    }
+}
+
+/// The right to change a network, held by one launcher at a time and given back when the process ends.
+struct FolderLock: ~Copyable {
+    let file: Int32
+
+    init(_ folder: NetworkFolder) throws(TestnetError) {
+        file = unsafe open(folder.lockPath, O_RDWR | O_CREAT | O_CLOEXEC, 0o644)
+        guard file >= 0 else { throw .operation("cannot open \(folder.lockPath)", reason: systemReason()) }
+        guard flock(file, LOCK_EX | LOCK_NB) == 0 else {
+            let code = errno
+            close(file)
+            guard code == EWOULDBLOCK else {
+                throw .operation("cannot lock \(folder.lockPath)", reason: systemReason(code))
+            }
+            throw .busy(directory: folder.path)
+        }
+    }
+
+    /// Waits for another launcher to give it back.
+    static func waiting(for folder: NetworkFolder, within patience: Duration) async throws(TestnetError) -> FolderLock {
+        let end = ContinuousClock.now + patience
+        while true {
+            do throws(TestnetError) { return try FolderLock(folder) } catch {
+                guard case .busy = error, ContinuousClock.now < end, !Task.isCancelled else { throw error }
+            }
+            await pause(.milliseconds(50))
+        }
+    }
+
+    deinit {
+        // Closing alone leaves it locked for as long as a process that is just being started has a copy.
+        _ = flock(file, LOCK_UN)
+        close(file)
+    }
+}

@@ -1,0 +1,130 @@
+internal import ChainClient
+internal import Configuration
+
+#if canImport(Glibc)
+    internal import Glibc
+#else
+    internal import Darwin
+#endif
+
+/// The process of one node, found again by its pid file.
+///
+/// The file names the process and when it started, so that a number that the system gave to somebody else in the
+/// meantime is never signalled.
+public struct NodeProcess: Sendable {
+    public let name: String
+    let folder: NetworkFolder
+
+    public init(_ name: String, in folder: NetworkFolder) {
+        self.name = name
+        self.folder = folder
+    }
+
+    /// The process last started, running or not; nil if none was.
+    public var identity: ProcessIdentity? {
+        guard let bytes = try? SettingsFile.read(folder.processPath(of: name)) else { return nil }
+        let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n")
+        guard lines.count == 2, let id = Int32(lines[0]) else { return nil }
+        let identity = ProcessIdentity(id: id, started: String(lines[1]))
+        return isOfCopy(identity) ? nil : identity
+    }
+
+    /// Whether the process belongs to the network that this folder was copied from: it writes its log there.
+    private func isOfCopy(_ identity: ProcessIdentity) -> Bool {
+        guard let node = LaunchedNode(process: identity.id), node.identity == identity, !node.isDeleted else {
+            return false
+        }
+        return node.directory != System.absolute(folder.path)
+    }
+
+    public var state: ProcessState { identity?.state ?? .stopped }
+
+    public var log: LogTail { LogTail(path: folder.logPath(of: name)) }
+
+    /// Starts `node run` unless it runs already.
+    func start(executable: String) throws(TestnetError) -> ProcessIdentity {
+        if let identity, identity.state != .stopped { return identity }
+        // What it said before a crash is not what it does now.
+        System.removeFile(folder.progressPath(of: name))
+        let config = System.absolute(folder.configPath(of: name))
+        let id = try Spawn.detached(
+            executable: executable, arguments: ["run", "--config", config], log: folder.logPath(of: name))
+        guard let identity = ProcessIdentity(running: id) else { throw .died(node: name, log: log) }
+        try configured { () throws(ConfigurationError) in
+            try SettingsFile.write(
+                Array("\(identity.id)\n\(identity.started)\n".utf8), to: folder.processPath(of: name))
+        }
+        return identity
+    }
+
+    /// How a node came to its end.
+    public enum End: String, Sendable {
+        case wasNotRunning
+        /// Within the deadline, after SIGTERM.
+        case stopped
+        /// By SIGKILL.
+        case killed
+
+        /// "cn1 stopped", "cn1 killed: it did not stop within 10s".
+        public func text(_ node: String) -> String {
+            switch self {
+            case .wasNotRunning: "\(node) was not running"
+            case .stopped: "\(node) stopped"
+            case .killed: "\(node) killed: it did not stop within \(NodeProcess.stopDeadline.text)"
+            }
+        }
+    }
+
+    /// A node has this long to stop by itself after SIGTERM.
+    public static let stopDeadline = Duration.seconds(10)
+    /// After SIGKILL a process is gone as soon as the kernel gets to it.
+    static let killDeadline = Duration.seconds(5)
+
+    /// Asks the node to stop, and kills it if it has not within `deadline`.
+    func stop(within deadline: Duration = Self.stopDeadline) async throws(TestnetError) -> End {
+        defer { forgetEnded() }
+        guard let identity, identity.state != .stopped else { return .wasNotRunning }
+        return try await Self.stop(identity, name: name, within: deadline)
+    }
+
+    /// Ends the node at once, as a crash would.
+    func kill() async throws(TestnetError) -> End {
+        defer { forgetEnded() }
+        guard let identity, identity.state != .stopped else { return .wasNotRunning }
+        return try await Self.kill(identity, name: name)
+    }
+
+    static func stop(
+        _ identity: ProcessIdentity, name: String, within deadline: Duration = Self.stopDeadline
+    ) async throws(TestnetError) -> End {
+        identity.send(SIGTERM)
+        // A paused process acts on the signal only once it may run again.
+        identity.send(SIGCONT)
+        return await ended(identity, within: deadline) ? .stopped : try await kill(identity, name: name)
+    }
+
+    private static func kill(_ identity: ProcessIdentity, name: String) async throws(TestnetError) -> End {
+        identity.send(SIGKILL)
+        guard await ended(identity, within: killDeadline) else { throw .immortal(node: name, process: identity.id) }
+        return .killed
+    }
+
+    /// Freezes the node (SIGSTOP), or lets it go on (SIGCONT).
+    func setPaused(_ paused: Bool) throws(TestnetError) {
+        guard let identity, identity.send(paused ? SIGSTOP : SIGCONT) else { throw .notRunning(node: name) }
+    }
+
+    private static func ended(_ identity: ProcessIdentity, within deadline: Duration) async -> Bool {
+        let clock = ContinuousClock()
+        let end = clock.now + deadline
+        while identity.state != .stopped {
+            guard clock.now < end else { return false }
+            await pause(.milliseconds(20))
+        }
+        return true
+    }
+
+    private func forgetEnded() {
+        if state == .stopped { System.removeFile(folder.processPath(of: name)) }
+    }
+}

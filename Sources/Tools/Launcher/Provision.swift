@@ -1,0 +1,248 @@
+internal import Chain
+internal import ChainClient
+public import Configuration
+internal import Crypto
+internal import Primitives
+
+/// Makes a network on disk from a manifest: keys, genesis, one folder a node. Starts nothing.
+public struct Provision: Sendable {
+    public let manifest: TestnetManifest
+    public let folder: NetworkFolder
+    /// By which the network can be taken back; nil where nobody shall.
+    var decisionKey: Hash32?
+    /// By node, of the accounts that nodes take care of, where there is an economy.
+    var accountSecrets: [String: Hash32] = [:]
+    /// Of the account by which one node carries letters, where the chain stands below another one.
+    var relayKey: Hash32?
+
+    public init(_ manifest: TestnetManifest, in folder: NetworkFolder) {
+        self.manifest = manifest
+        self.folder = folder
+    }
+
+    /// Rewards and funds are paid to accounts of the same mnemonic, so that tests can spend them.
+    static let rewardAccountsFrom = DevelopmentWallet.rewardAccounts.lowerBound
+    static let pocFundAccount = DevelopmentWallet.rewardAccounts.upperBound
+    static let kirFundAccount: UInt32 = 2001
+
+    /// Writes the folder, durably. The record comes last: a folder without it was never finished and may be made anew.
+    ///
+    /// - Parameter timestampMilliseconds: The time of the genesis block, since 1970.
+    public func write(timestampMilliseconds: UInt64) throws(TestnetError) -> NetworkRecord {
+        let mnemonic = try Self.mnemonic(of: manifest)
+        var checked = manifest
+        checked.mnemonic = mnemonic
+        var provision = Provision(checked, in: folder)
+        if manifest.allowFaultInjection { provision.decisionKey = NodeKey().secret }
+        if manifest.parentNode != nil { provision.relayKey = NodeKey().secret }
+        let wallet = HDWallet(mnemonic: mnemonic)
+        for index in 0..<(manifest.economy == nil ? 0 : manifest.council + manifest.rangers) {
+            let account = UInt32(index) + (index < manifest.council ? Self.purseAccountsFrom : Self.rewardAccountsFrom)
+            provision.accountSecrets[manifest.nodeName(index)] = try Self.account(account, of: wallet).secret
+        }
+        return try provision.write(wallet, timestampMilliseconds: timestampMilliseconds)
+    }
+
+    /// The words of a new network, as they should be written.
+    static func mnemonic(of manifest: TestnetManifest) throws(TestnetError) -> String {
+        do throws(MnemonicError) {
+            return try Mnemonic(manifest.mnemonic).text
+        } catch {
+            throw .configuration(.senseless(file: "the manifest", reason: "mnemonic: \(error)"))
+        }
+    }
+
+    private func write(
+        _ wallet: HDWallet, timestampMilliseconds: UInt64
+    ) throws(TestnetError) -> NetworkRecord {
+        let keys = nodeKeys()
+        let accounts = try developmentAccounts(wallet)
+        let genesis = try genesis(wallet, keys, accounts, timestampMilliseconds)
+        let nodes = try nodeRecords(wallet, keys)
+
+        try System.makeDirectory(folder.path)
+        try configured { () throws(ConfigurationError) in try GenesisFile(genesis).write(to: folder.genesisPath) }
+        for (index, node) in nodes.enumerated() {
+            try System.makeDirectory(folder.directory(of: node.name))
+            try configured { () throws(ConfigurationError) in
+                try NodeKeyFile.write(keys[index], to: folder.keyPath(of: node.name))
+                try configuration(of: node, among: nodes).write(to: folder.configPath(of: node.name))
+            }
+            guard node.role == .council else { continue }
+            let data = folder.directory(of: node.name) + "/data"
+            try System.makeDirectory(data)
+            try configured { () throws(ConfigurationError) in
+                try SettingsFile.write([], to: "\(data)/\(NodeConfiguration.neverVotedMark)")
+            }
+        }
+        var record = NetworkRecord(
+            chainID: manifest.chainID, genesisHash: genesis.hash, basePort: manifest.basePort,
+            blockTime: manifest.blockTime, mnemonic: manifest.mnemonic, nodes: nodes, accounts: accounts)
+        record.hosts = manifest.hosts
+        record.adopt(genesis)
+        try configured { () throws(ConfigurationError) in
+            try manifest.remember(in: folder)
+            try record.write(to: folder)
+            try SettingsFile.syncFolder(of: folder.path)
+        }
+        return record
+    }
+
+    /// Fresh keys, the council's in ascending order of address: that is the council's own order,
+    /// so cn1 proposes first, then cn2, and so on.
+    private func nodeKeys() -> [NodeKey] {
+        let council = (0..<manifest.council).map { _ in NodeKey() }
+            .sorted { $0.publicKey.address < $1.publicKey.address }
+        return council + (0..<manifest.rangers).map { _ in NodeKey() }
+    }
+
+    private func developmentAccounts(_ wallet: HDWallet) throws(TestnetError) -> [AccountRecord] {
+        var accounts: [AccountRecord] = []
+        for index in 0..<manifest.accounts {
+            let key = try Self.account(UInt32(index), of: wallet)
+            accounts.append(AccountRecord(address: key.address, secret: key.secret, balance: manifest.accountBalance))
+        }
+        return accounts
+    }
+
+    static func account(_ index: UInt32, of wallet: HDWallet) throws(TestnetError) -> AccountKey {
+        do throws(KeyError) {
+            return try wallet.account(index)
+        } catch {
+            throw .operation("cannot derive account \(index) of the mnemonic", reason: error.description)
+        }
+    }
+
+    private func nodeRecords(_ wallet: HDWallet, _ keys: [NodeKey]) throws(TestnetError) -> [NodeRecord] {
+        var nodes: [NodeRecord] = []
+        for (index, key) in keys.enumerated() {
+            let isCouncil = index < manifest.council
+            let reward = isCouncil || manifest.economy != nil ? try rewardAddress(index, wallet) : nil
+            let name = manifest.nodeName(index)
+            let ports = Ports(base: manifest.basePort, host: manifest.hosts?.host(of: name) ?? Ports.host)
+            nodes.append(
+                NodeRecord(
+                    name: name,
+                    role: isCouncil ? .council : .ranger, address: key.publicKey.address, rewardAddress: reward,
+                    rpc: ports.rpc(index), webSocket: ports.webSocket(index), listen: ports.listen(index)))
+        }
+        return nodes
+    }
+
+    private func rewardAddress(_ index: Int, _ wallet: HDWallet) throws(TestnetError) -> Address {
+        try Self.account(Self.rewardAccountsFrom + UInt32(index), of: wallet).address
+    }
+
+    func configuration(of node: NodeRecord, among nodes: [NodeRecord]) -> NodeConfiguration {
+        // Council members dial one another; rangers dial everybody, for they come and go.
+        let peers = nodes.filter { $0.name != node.name && (node.role == .ranger || $0.role == .council) }
+        var configuration = NodeConfiguration(
+            name: node.name, role: node.role, keyPath: "key", genesisPath: "../genesis.json", dataDirectory: "data",
+            listen: manifest.hosts == nil ? node.listen : node.listen.everywhere,
+            rpc: Endpoint(host: manifest.rpcHost, port: node.rpc.port),
+            webSocket: node.webSocket.map { Endpoint(host: manifest.rpcHost, port: $0.port) },
+            peers: peers.map(\.listen),
+            blockTimeMilliseconds: manifest.blockTime.wholeMilliseconds,
+            idlePeriodMilliseconds: manifest.effectiveIdlePeriod.wholeMilliseconds, logLevel: manifest.logLevel,
+            allowFaultInjection: manifest.allowFaultInjection,
+            developmentAccounts: manifest.unlockAccounts
+                ? DevelopmentWallet(mnemonic: manifest.mnemonic, accounts: manifest.accounts) : nil,
+            limits: limits)
+        if manifest.hosts != nil { configuration.announce = node.listen }
+        (configuration.rpcHostNames, configuration.rpcOrigins) = (manifest.rpcHostNames, manifest.rpcOrigins)
+        configuration.allowUnprotected = manifest.allowUnprotected
+        configuration.recoverByItself = manifest.recoverByItself
+        configuration.rangersChallenge = manifest.rangersChallenge
+        configuration.rulesChange = manifest.rulesChange
+        configuration.decisionKey = decisionKey
+        configuration.account = accountSecrets[node.name]
+        configuration.parentNode = manifest.parentNode
+        // A ranger has no part in what the council does: if there is one, it tells the parent what is wrong.
+        if node.name == manifest.nodeName(manifest.rangers > 0 ? manifest.council : 0) {
+            configuration.relayKey = relayKey
+        }
+        return configuration
+    }
+
+    /// Where there are no fees, a node that insists on a tip would be the only one to take any.
+    private var limits: [NodeLimit: UInt64] {
+        isWithoutFees ? manifest.limits.merging([.poolTipMin: 0]) { named, _ in named } : manifest.limits
+    }
+
+    private var isWithoutFees: Bool { manifest.baseFeePerGas == 0 }
+
+    private func genesis(
+        _ wallet: HDWallet, _ keys: [NodeKey], _ accounts: [AccountRecord], _ timestampMilliseconds: UInt64
+    ) throws(TestnetError) -> Genesis {
+        var members: [CouncilMember] = []
+        for (index, key) in keys.prefix(manifest.council).enumerated() {
+            members.append(CouncilMember(publicKey: key.publicKey, rewardAddress: try rewardAddress(index, wallet)))
+        }
+        var rules = ChainRules(
+            chainID: manifest.chainID, rewardSplit: manifest.rewardSplit,
+            pocFund: manifest.economy == nil
+                ? try Self.account(Self.pocFundAccount, of: wallet).address : SystemAddress.contributions,
+            kirFund: try Self.account(Self.kirFundAccount, of: wallet).address)
+        rules.blockReward = manifest.blockReward ?? rules.blockReward
+        rules.committeeSizeMax = manifest.committeeSizeMax ?? rules.committeeSizeMax
+        rules.hasFixedBaseFee = isWithoutFees
+        (rules.hasCouncilVotes, rules.hasParameterVotes) = (true, true)
+        rules.economy = manifest.economy
+        rules.hasKlaytnTransactions = manifest.klaytnTransactions
+        rules.hasCourt = manifest.court
+        (rules.canHaveChildren, rules.parent) = (manifest.children, manifest.parent)
+        rules.isForDevelopment = manifest.isForDevelopment
+        rules.codeBytesMax = manifest.codeBytesMax ?? rules.codeBytesMax
+        // What the manifest names replaces a development account, also by nothing.
+        let named = Set(manifest.alloc.map(\.address))
+        let funded =
+            accounts.filter { !named.contains($0.address) && !$0.balance.isZero }
+            .map { GenesisAccount(address: $0.address, balance: $0.balance) }
+            + manifest.alloc.filter { !$0.isEmpty || !$0.storage.isEmpty }
+            + (try purses(wallet, except: named))
+        let challengers = try challengers(keys.dropFirst(manifest.council))
+        do {
+            return try Genesis(
+                rules: rules, council: try Council(members), timestampMilliseconds: timestampMilliseconds,
+                gasLimit: manifest.gasLimit, baseFeePerGas: manifest.baseFeePerGas ?? Self.baseFeePerGas,
+                accounts: funded + challengers)
+        } catch {
+            throw .operation("cannot create a genesis from the manifest", reason: error.readableDescription)
+        }
+    }
+
+    /// A chain below another one begins without money: all of it comes from above.
+    private func challengers(_ rangers: ArraySlice<NodeKey>) throws(TestnetError) -> [GenesisAccount] {
+        guard manifest.rangersChallenge, manifest.parent == nil else { return [] }
+        return try rangers.map { (key) throws(TestnetError) in
+            GenesisAccount(address: try CourtParty.account(ofRanger: key).address, balance: CourtParty.rangersPurse)
+        }
+    }
+
+    /// Members' nodes pay for gas from accounts of their own, so that they are in nobody's way who uses the accounts that
+    /// are paid for blocks.
+    static let purseAccountsFrom: UInt32 = 1500
+
+    /// Where there is an economy, rangers begin with their bond, and every node with some more for gas.
+    private func purses(
+        _ wallet: HDWallet, except named: Set<Address>
+    ) throws(TestnetError) -> [GenesisAccount] {
+        guard let economy = manifest.economy else { return [] }
+        var found: [GenesisAccount] = []
+        for index in 0..<manifest.council + manifest.rangers {
+            let isMember = index < manifest.council
+            let account = UInt32(index) + (isMember ? Self.purseAccountsFrom : Self.rewardAccountsFrom)
+            let address = try Self.account(account, of: wallet).address
+            guard !named.contains(address) else { continue }
+            let amount = Self.purse + (isMember ? 0 : economy.rangerBond)
+            found.append(GenesisAccount(address: address, balance: amount.klay))
+        }
+        return found
+    }
+
+    /// What a node begins with for gas, in whole KLAY.
+    static let purse: UInt64 = 90
+
+    /// In peb: one gwei, as Ethereum's London fork began.
+    static let baseFeePerGas: UInt256 = 1_000_000_000
+}

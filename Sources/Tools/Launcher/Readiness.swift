@@ -1,0 +1,91 @@
+internal import ChainClient
+internal import Configuration
+internal import Primitives
+
+/// Waits for nodes to answer, and says which one did not and what it logged.
+public struct Readiness: Sendable {
+    let network: LocalNetwork
+    /// Is given what nodes say of their progress.
+    var report: @Sendable (String) -> Void = { _ in }
+
+    /// Nodes have this long from their start, or their last sign of progress, to what is awaited of them.
+    public static let deadline = Duration.seconds(60)
+    private static let interval = Duration.milliseconds(20)
+
+    /// Returns once `node` is on the network's chain and the newest sealed block that it follows is at `height` or
+    /// above, or it says that it goes no further because the chain is at fault.
+    ///
+    /// - Throws: `.died` as soon as its process ends; `.late` when it has made no progress for `deadline`.
+    func wait(
+        for node: NodeRecord, _ identity: ProcessIdentity, height: Height, within deadline: Duration
+    ) async throws(TestnetError) {
+        let client = network.client(node, timeout: .seconds(2))
+        defer { client.close() }
+        let clock = ContinuousClock()
+        var patience = Patience(deadline, from: clock.now)
+        var progress = ProgressLine(of: node.name, in: network.folder)
+        var knownChain = false
+        var head: Height?
+        var lastError: RPCClientError?
+        while true {
+            do throws(RPCClientError) {
+                if !knownChain {
+                    try await checkChain(node, client)
+                    knownChain = true
+                }
+                head = try await client.followedHeight()
+            } catch {
+                // Not listening yet, or refusing for now: the process and the clock decide.
+                lastError = error
+            }
+            if knownChain, let head, head >= height { return }
+            // A resumed network may be one that trusts its chain no further: it is up as it was.
+            if knownChain, height > 1, (try? await client.call("council_status")["stopped"])?.isNull == false { return }
+            guard identity.state != .stopped else {
+                throw .died(node: node.name, log: network.process(node).log)
+            }
+            // Somebody else's failure ended the wait; that one is reported.
+            guard !Task.isCancelled else { return }
+            // Blocks that it executes again, or fetches, bring it nearer.
+            let sign = progress.read(at: clock.now, report) ?? head.map { "block \($0)" }
+            guard !patience.isOver(sign, at: clock.now) else {
+                let awaited =
+                    head.map { "block \(height) (it is at \($0))" }
+                    ?? "a ready state at \(node.url)" + (lastError.map { " (\($0))" } ?? "")
+                throw .late(node: node.name, awaited: awaited, after: deadline, log: network.process(node).log)
+            }
+            await pause(Self.interval)
+        }
+    }
+
+    /// Refuses a node of another chain: somebody else may listen at the port.
+    private func checkChain(_ node: NodeRecord, _ client: RPCClient) async throws(RPCClientError) {
+        let genesis = try await client.call("eth_getBlockByNumber", "0x0", false)
+        guard let hash = genesis["hash"]?.text else { throw .malformed(node.rpc, reason: "block 0 has no hash") }
+        guard hash == network.record.genesisHash.hex else {
+            throw .malformed(node.rpc, reason: "it runs a different chain, with genesis hash \(hash)")
+        }
+    }
+}
+
+extension LocalNetwork {
+    /// The longest time between two blocks of a healthy council.
+    func blockIntervalMax() throws(TestnetError) -> Duration {
+        guard let node = record.council.first else { return record.blockTime }
+        let settings = try configured { () throws(ConfigurationError) in
+            try NodeConfiguration(file: folder.configPath(of: node.name))
+        }
+        return .milliseconds(settings.idlePeriodMilliseconds)
+    }
+}
+
+extension RPCClient {
+    /// The newest sealed block that a node has seen: beyond its head, if it has refused a block.
+    func followedHeight() async throws(RPCClientError) -> Height {
+        let answer = try await call("ranger_status")
+        guard let height = answer["followedHeight"]?.unsigned else {
+            throw .malformed(endpoint, reason: "ranger_status returned \(answer.summary)")
+        }
+        return height
+    }
+}

@@ -1,0 +1,179 @@
+internal import Chain
+internal import ChainClient
+internal import Configuration
+internal import Crypto
+internal import Primitives
+internal import SystemContracts
+internal import Wasm
+
+/// One computation three times, on real processes: solved honestly, lied about and refuted at once, lied about and halved
+/// down to one step. All figures are read from the chain.
+public struct TruebitDemo: Sendable {
+    private let network: LocalNetwork
+    private let executable: String
+    private let market: TaskMarket
+    private let question: TaskQuestion
+    private let narrator: DemoNarrator
+
+    private static let blockTime = Duration.milliseconds(250)
+    private static let window: UInt64 = 8
+    /// Refuted tasks stay open between steps, so their deadline is weeks away. The market allows 10,000,000 blocks.
+    private static let deadline: UInt64 = 9_000_000
+    /// For the whole game, on a machine that has much to do.
+    private static let patience = Duration.seconds(180)
+
+    /// What a claim has cost, and what it took from there to its verdict.
+    private struct Bill {
+        let task, steps: UInt64
+        let claimGas: Gas
+        let gases: [Gas]
+        let blocks: Height
+        let milliseconds: UInt64
+        /// How many steps the court has executed.
+        let replayed: UInt64
+    }
+
+    /// Starts the network.
+    public init(
+        _ folder: NetworkFolder, executable: String, basePort: Int, narrator: DemoNarrator
+    ) async throws(TestnetError) {
+        let (module, header) = try configured { () throws(ConfigurationError) in
+            (try ShippedFile.compiled("dogecoin", "module"), try ShippedFile.compiled("dogecoin", "header"))
+        }
+        question = try TaskQuestion(module: module, named: "the Dogecoin header check", input: header)
+        var wishes = Up.Wishes()
+        (wishes.rangers, wishes.blockTime, wishes.basePort) = (1, Self.blockTime, basePort)
+        let (network, _) = try await Up(folder, executable: executable).run(wishes) { _ in }
+        let giver = try Provision.account(0, of: HDWallet(mnemonic: network.record.mnemonic))
+        market = try await TaskMarket(network.record.nodes.map { RPCAddress($0.rpc) }, key: giver)
+        (self.network, self.executable, self.narrator) = (network, executable, narrator)
+    }
+
+    public func run() async throws(TestnetError) {
+        narrator.showDashboard(of: network)
+        var terms = TaskTerms()
+        (terms.window, terms.deadline) = (Self.window, Self.deadline)
+        try await narrator.step("An honest solver checks the proof of work of a Dogecoin header")
+        let honest = try await trial(terms, [["solver"], ["challenger"]], endsAs: .finished)
+        let truth = try await market.task(honest.task).result
+        try check(truth?.output.starts(with: Bytes(repeating: 0, count: 32)) == true, "the header is valid")
+        narrator.say(
+            "The solver ran scrypt for \(honest.steps.counted("step")) and claimed that the header is valid. A "
+                + "challenger repeated the computation and agreed, so the solver received "
+                + "\(terms.reward.formattedKLAY) after the challenge period.")
+        try await narrator.step("A cheating solver submits a false result for the same header")
+        let quick = try await trial(terms, [["solver", "--lie"], ["challenger"]], endsAs: .waiting)
+        try check(quick.gases.count == 1, "one transaction refutes the false claim")
+        narrator.say(
+            "The solver claimed that the header is invalid. The challenger had the court replay the "
+                + "\(quick.replayed.counted("step")) before the first false checkpoint. That took one transaction, "
+                + "and the solver lost its deposit.")
+        try await narrator.step("The same false result, without checkpoints: a bisection game")
+        terms.stride = terms.stepsMax
+        let game = try await trial(terms, [["solver", "--lie"], ["challenger", "--game", "2"]], endsAs: .waiting)
+        try check(game.replayed == 1, "the game ends with one step")
+        narrator.say(
+            "As in Truebit, solver and challenger halved the disputed range until the court had to execute only one "
+                + "step. The verdict was the same, but it took \(game.gases.count.counted("transaction")).")
+        try await narrator.step("An honest solver takes over the two refuted tasks")
+        try await with([["solver"]]) { () async throws(TestnetError) in
+            for id in [quick.task, game.task] {
+                try check(try await wait(for: id, toBe: .finished).result == truth, "task \(id) has the correct result")
+            }
+        }
+        narrator.say("Both tasks now have the correct result. This is what each of the first three claims cost:")
+        narrator.say(Self.table([honest, quick, game]).lines.joined(separator: "\n"))
+        narrator.say(
+            "The block time is \(Self.blockTime.text). The first and last columns include a challenge period of about "
+                + "\(Self.window.counted("second")).")
+    }
+
+    private static func table(_ bills: [Bill]) -> Table {
+        var table = Table("from claim to verdict", "honest", "false, replayed", "false, bisected")
+        func row(_ title: String, _ cell: (Bill) -> String) { table.add(cells: [title] + bills.map(cell)) }
+        row("transactions") { $0.gases.count.grouped }
+        row("gas") { $0.gases.reduce(Gas(0), +).grouped }
+        row("blocks") { $0.blocks.grouped }
+        row("seconds") { Duration.decimal(Double($0.milliseconds) / 1000, digits: 2) }
+        row("steps run on chain") { $0.replayed.grouped }
+        row("gas of the claim itself") { $0.claimGas.grouped }
+        return table
+    }
+
+    private func trial(
+        _ terms: TaskTerms, _ parties: [[String]], endsAs state: MarketTask.Progress
+    ) async throws(TestnetError) -> Bill {
+        try await with(parties) { () async throws(TestnetError) in
+            try await bill(of: wait(for: market.post(question, terms).id, toBe: state))
+        }
+    }
+
+    /// Runs these commands as processes for as long as `scene` takes.
+    private func with<Value>(
+        _ parties: [[String]], _ scene: () async throws(TestnetError) -> Value
+    ) async throws(TestnetError) -> Value {
+        var started: [(name: String, identity: ProcessIdentity)] = []
+        let outcome: Result<Value, TestnetError>
+        do throws(TestnetError) {
+            for words in parties {
+                let id = try Spawn.detached(
+                    executable: executable, arguments: words + ["--dir", network.folder.path], log: logPath)
+                guard let identity = ProcessIdentity(running: id) else {
+                    throw .operation("the \(words[0]) exited immediately", reason: advice)
+                }
+                started.append((words[0], identity))
+            }
+            outcome = .success(try await scene())
+        } catch {
+            outcome = .failure(error)
+        }
+        for (name, identity) in started { _ = try await NodeProcess.stop(identity, name: name) }
+        return try outcome.get()
+    }
+
+    private var logPath: String { "\(network.folder.path)/court.log" }
+    private var advice: String { "run the demo with --keep and read the solver and challenger log, \(logPath)" }
+
+    /// Until the task has had a claim, and is in that state.
+    private func wait(for id: UInt64, toBe state: MarketTask.Progress) async throws(TestnetError) -> MarketTask {
+        var task = try await market.task(id)
+        try await network.wait(
+            within: Self.patience, every: Self.blockTime, orSay: "timed out waiting for task \(id)", advice
+        ) {
+            () async throws(TestnetError) in
+            task = try await market.task(id)
+            return task.isClosed || (task.claim != 0 && task.state == state)
+        }
+        try check(task.state == state, "task \(id) is \(state)")
+        return task
+    }
+
+    private func bill(of task: MarketTask) async throws(TestnetError) -> Bill {
+        let (end, root) = (market.end, UInt256(task.claim))
+        let heights = try await task.postedAt...end.head()
+        // The first event about a claim is its making; all later ones of the dispute name it as their root.
+        var logs = Array(try await end.logs(of: SystemAddress.court, [nil, root], in: heights).prefix(1))
+        logs += try await end.logs(of: SystemAddress.court, [nil, nil, root], in: heights)
+        let replay = keccak256(Bytes("Replayed(uint64,uint64,address,uint64,uint64)".utf8)).hex
+        var (hashes, replayed): ([JSONTree], UInt64) = ([], 0)
+        for log in logs {
+            if let hash = log["transactionHash"], hash != hashes.last { hashes.append(hash) }
+            guard log["topics"]?.items?.first?.text == replay else { continue }
+            replayed += UInt256(bigEndian: try ChainEnd.bytes(log["data"] ?? .null).suffix(32)).truncatedToUInt64
+        }
+        let receipts = try await end.results(hashes.map { RPCRequest("eth_getTransactionReceipt", $0) })
+        let gases = receipts.compactMap { $0["gasUsed"]?.unsigned }
+        let blocks = receipts.compactMap { $0["blockNumber"]?.unsigned }
+        try check(
+            hashes.count > 1 && gases.count == hashes.count && blocks.count == hashes.count,
+            "every transaction of the dispute has a receipt")
+        let first = try await end.block(at: blocks[0]).block
+        let last = try await end.block(at: blocks[blocks.count - 1]).block
+        return Bill(
+            task: task.id, steps: try await end.moves([task.claim], at: heights.upperBound)[0].move.steps,
+            claimGas: gases[0],
+            gases: Array(gases.dropFirst()), blocks: last.header.number - first.header.number,
+            milliseconds: last.extension.timestampMilliseconds - first.extension.timestampMilliseconds,
+            replayed: replayed)
+    }
+}

@@ -1,0 +1,200 @@
+internal import Chain
+internal import ChainClient
+public import Configuration
+public import Primitives
+
+/// Brings a network up: makes it where there is none, starts what is stopped, waits until it seals blocks.
+public struct Up: Sendable {
+    public let folder: NetworkFolder
+    public let executable: String
+    /// How long nodes may make no progress; nil is a minute more than what their blocks take.
+    public let deadline: Duration?
+
+    public init(_ folder: NetworkFolder, executable: String, deadline: Duration? = nil) {
+        self.folder = folder
+        self.executable = executable
+        self.deadline = deadline
+    }
+
+    /// What the user asked for by name; nil is "whatever the network has", or the default for a new one.
+    public struct Wishes: Sendable {
+        public var manifest: TestnetManifest?
+        public var council: Int?
+        public var rangers: Int?
+        public var blockTime: Duration?
+        /// 0 finds free ports for a new network, and leaves an old one its own.
+        public var basePort: Int?
+        /// Nodes sign for nobody, whatever the manifest says.
+        public var locksAccounts = false
+        /// Members have stakes, with the usual numbers unless the manifest has others.
+        public var hasEconomy = false
+        /// Other chains can stand below the new one.
+        public var canHaveChildren = false
+        /// The chain that a new one is to stand below.
+        public var parent: Placement?
+        /// JSON-RPC of a node there.
+        public var parentNode: String?
+        /// Where nodes run that have an address each.
+        public var hosts: NodeHosts?
+        /// Where JSON-RPC listens.
+        public var rpcHost: String?
+
+        public init() {}
+
+        func freeBasePort() throws(TestnetError) -> Int {
+            try Ports.freeBase(nodes: merged.council + merged.rangers)
+        }
+
+        /// Free ports for a network that has others.
+        public static func freeBasePort(nodes: Int) throws(TestnetError) -> Int { try Ports.freeBase(nodes: nodes) }
+
+        /// The manifest of a new network.
+        public var merged: TestnetManifest {
+            var merged = manifest ?? TestnetManifest()
+            merged.council = council ?? merged.council
+            merged.rangers = rangers ?? merged.rangers
+            merged.basePort = basePort ?? merged.basePort
+            if locksAccounts { merged.unlockAccounts = false }
+            if hasEconomy { merged.economy = merged.economy ?? EconomyRules() }
+            if canHaveChildren { merged.children = true }
+            if let parent { merged.stand(below: parent) }
+            merged.parentNode = parentNode ?? merged.parentNode
+            merged.hosts = hosts ?? merged.hosts
+            merged.rpcHost = rpcHost ?? merged.rpcHost
+            if let blockTime {
+                merged.blockTime = blockTime
+                if let idle = merged.idlePeriod, idle < blockTime { merged.idlePeriod = nil }
+            }
+            return merged
+        }
+    }
+
+    public enum Outcome: Sendable {
+        case alreadyRunning
+        /// All nodes have block 1. `startToBlock` runs from the start of the first process; `height` is the
+        /// block awaited: 1 on a new network, else the one after the highest head found.
+        case started(resumed: Bool, height: Height, startToBlock: Duration)
+    }
+
+    /// - Parameter report: Is given one line for each step.
+    /// - Throws: `.interrupted` where the task was cancelled. Whatever is thrown, what was started is stopped again,
+    ///   but for `.silentCouncil`, which passes only while nodes run.
+    public func run(
+        _ wishes: Wishes, report: @Sendable @escaping (String) -> Void
+    ) async throws(TestnetError) -> (network: LocalNetwork, outcome: Outcome) {
+        var wishes = wishes
+        if wishes.basePort == 0 { wishes.basePort = try folder.holdsNetwork() ? nil : wishes.freeBasePort() }
+        if try !folder.holdsNetwork() {
+            guard wishes.merged.hosts == nil else {
+                throw .operation(
+                    "cannot start the nodes",
+                    reason: "the manifest assigns them to separate hosts; see `prepare --help`")
+            }
+            _ = try Provision.mnemonic(of: wishes.merged)
+            try await makeRoom(for: wishes.merged, report)
+        }
+        try folder.make()
+        let lock = try FolderLock(folder)
+        defer { _ = lock }
+        // Asked again: another launcher may have made it before the lock was ours.
+        let isThere = try folder.holdsNetwork()
+        if isThere { try await folder.endStrays(report) }
+        let network = try isThere ? LocalNetwork(folder).changed(to: wishes, report) : create(wishes, report)
+        try network.requireOwnProcesses(to: "start the nodes")
+        let stopped = network.record.nodes.filter { network.process($0).state == .stopped }
+        if stopped.isEmpty { return (network, .alreadyRunning) }
+        let isWhole = stopped.count == network.record.nodes.count
+        if isThere {
+            let claims = try PortClaim.all(of: stopped, in: folder)
+            try await PortClaim.check(claims, canMove: isWhole, isNew: false, report)
+        }
+        if !isWhole { report("starting the stopped nodes: \(stopped.map(\.name).joined(separator: ", "))") }
+        do throws(TestnetError) {
+            let outcome = try await Plight.telling(of: network, report) { () throws(TestnetError) in
+                try await start(stopped, of: network, resumed: isThere, report)
+            }
+            return (network, outcome)
+        } catch {
+            if case .silentCouncil = error { throw error }
+            // Leave nothing half alive behind, also when this task was cancelled; the folder and its logs stay.
+            let failure = await Task.detached { () -> TestnetError? in
+                do throws(TestnetError) { _ = try await network.stopAll(stopped) } catch { return error }
+                return nil
+            }.value
+            if let failure { report("could not stop all nodes that this command started: \(failure)") }
+            guard case .interrupted = error else { throw error }
+            throw .interrupted(running: network.runningNodes.map(\.name), directory: folder.path)
+        }
+    }
+
+    /// Makes the network's folder with keys, genesis and configurations, and starts nothing.
+    public func prepare(_ wishes: Wishes, report: (String) -> Void) throws(TestnetError) -> LocalNetwork {
+        _ = try folder.holdsNetwork()
+        try folder.make()
+        let lock = try FolderLock(folder)
+        defer { _ = lock }
+        return try folder.holdsNetwork()
+            ? LocalNetwork(folder).changed(to: wishes, report) : create(wishes, report)
+    }
+
+    /// Sees to it that a new network can have its ports, before anything of it is written.
+    private func makeRoom(
+        for manifest: TestnetManifest, _ report: @Sendable (String) -> Void
+    ) async throws(TestnetError) {
+        try await folder.endStrays(onlyDeleted: true, report)
+        try await PortClaim.check(PortClaim.all(of: manifest), canMove: true, isNew: true, report)
+        let nodes = manifest.council + manifest.rangers
+        if let warning = Ports(base: manifest.basePort).warning(nodes: nodes) { report(warning) }
+    }
+
+    private func create(_ wishes: Wishes, _ report: (String) -> Void) throws(TestnetError) -> LocalNetwork {
+        let manifest = wishes.merged
+        try folder.removeRemains()
+        let record = try Provision(manifest, in: folder).write(timestampMilliseconds: System.wallMilliseconds())
+        report(
+            "created \(folder.path): \(manifest.council.counted("validator")), \(manifest.rangers.counted("ranger")), "
+                + "block time \(manifest.blockTime.text)")
+        return LocalNetwork(folder: folder, record: record)
+    }
+
+    private func start(
+        _ nodes: [NodeRecord], of network: LocalNetwork, resumed: Bool, _ report: @Sendable @escaping (String) -> Void
+    ) async throws(TestnetError) -> Outcome {
+        let clock = ContinuousClock()
+        let begin = clock.now
+        var identities: [String: ProcessIdentity] = [:]
+        for node in nodes {
+            identities[node.name] = try network.process(node).start(executable: executable)
+        }
+        report("started \(nodes.map { "\($0.name) (\(identities[$0.name]?.id ?? 0))" }.joined(separator: ", "))")
+        let processes = identities
+        let readiness = Readiness(network: network, report: report)
+        let usualDeadline = try network.blockIntervalMax() * 2 + Readiness.deadline
+        let deadline = deadline ?? usualDeadline
+        let waitFor = { @Sendable (node: NodeRecord, height: Height) async throws(TestnetError) in
+            guard let identity = processes[node.name] else { return }
+            try await readiness.wait(for: node, identity, height: height, within: deadline)
+            guard !Task.isCancelled else { throw .interrupted(running: [], directory: network.folder.path) }
+        }
+        // A resumed network has block 1 on disk: it is up once it seals another block, or waits for somebody to want one.
+        var target: Height = 1
+        if resumed {
+            let heads = try await together(nodes) { node throws(TestnetError) -> (height: Height, isAwaiting: Bool) in
+                try await waitFor(node, 0)
+                let client = network.client(node)
+                defer { client.close() }
+                let status = (try? await client.call("council_status")) ?? .null
+                return ((try? await client.height()) ?? 0, NodeStatus.awaited(status) != nil)
+            }
+            let highest = heads.max { $0.height < $1.height }
+            target = (highest?.height ?? 0) + (highest?.isAwaiting == true ? 0 : 1)
+        }
+        let height = target
+        _ = try await together(nodes) { node throws(TestnetError) in
+            try await waitFor(node, height)
+            let progress = await network.progress(of: node, at: height)
+            report("\(progress) after \((clock.now - begin).seconds(digits: 2)) s")
+        }
+        return .started(resumed: resumed, height: height, startToBlock: clock.now - begin)
+    }
+}

@@ -1,0 +1,119 @@
+internal import ChainClient
+internal import Configuration
+internal import Primitives
+
+/// The live view of a network: redrawn in place on a terminal, one line an event elsewhere.
+public struct Watch: Sendable {
+    let network: LocalNetwork
+
+    static let interval = Duration.milliseconds(250)
+
+    public init(_ network: LocalNetwork) {
+        self.network = network
+    }
+
+    /// Shows the network until Ctrl-C or SIGTERM.
+    public func run() async {
+        await untilInterrupted { await show() }
+    }
+
+    private func show() async {
+        let reader = StatusReader(network, timeout: .seconds(1))
+        let canvas = System.terminalSize() == nil ? nil : Canvas()
+        canvas?.open()
+        var flags = FlagFollower(network)
+        var lineMode = LineMode()
+        var isFirst = true
+        while !Task.isCancelled {
+            let statuses = await reader.read()
+            let fresh = await flags.follow(statuses)
+            let condition = ChainCondition(statuses, in: ChainSurroundings(network))
+            let frame = WatchFrame(
+                record: network.record, statuses: statuses, condition: condition, flags: flags.all)
+            if let canvas {
+                let size = System.terminalSize() ?? (columns: 100, rows: 40)
+                canvas.draw(frame.lines(columns: size.columns, rows: size.rows))
+            } else {
+                for line in lineMode.lines(frame, fresh: isFirst ? [] : fresh) { Console.print(line) }
+                if isFirst, !fresh.isEmpty {
+                    let count = Set(fresh.map(\.id)).count
+                    Console.print("\(count.counted("earlier fault")); see \(network.command("faults")).")
+                }
+            }
+            isFirst = false
+            await pause(Self.interval)
+        }
+        canvas?.close()
+        reader.close()
+    }
+}
+
+/// Reads a ranger's list of faults whenever its count has changed.
+struct FlagFollower {
+    private let network: LocalNetwork
+    private var counts: [String: UInt64] = [:]
+    private var seen: Set<String> = []
+    /// In the order in which they appeared; at most `flagsMax`, the oldest go first.
+    private(set) var all: [FaultLab.Flag] = []
+
+    static let flagsMax = 1000
+
+    init(_ network: LocalNetwork) {
+        self.network = network
+    }
+
+    /// The flags that are new since the last call.
+    mutating func follow(_ statuses: [NodeStatus]) async -> [FaultLab.Flag] {
+        var latest = counts
+        for status in statuses { latest[status.node.name] = status.ranger?.faults ?? latest[status.node.name] }
+        guard latest != counts else { return [] }
+        // What cannot be read now is asked for again.
+        guard let flags = try? await FaultLab(network).flags() else { return [] }
+        counts = latest
+        let fresh = flags.filter { seen.insert("\($0.ranger) \($0.id)").inserted }
+        all = (all + fresh).suffix(Self.flagsMax)
+        return fresh
+    }
+}
+
+/// What to print where no terminal is: a line for each new head, each change of a node's state or of the chain's, and
+/// each flag.
+struct LineMode {
+    private var head: Height?
+    private var states: [String: String] = [:]
+    private var trouble: ChainCondition.Cause?
+    private var goesOn = true
+
+    mutating func lines(_ frame: WatchFrame, fresh: [FaultLab.Flag]) -> [String] {
+        var lines: [String] = []
+        let condition = frame.condition
+        for status in frame.statuses {
+            let state = status.stateText(in: condition)
+            if let before = states[status.node.name], before != state { lines.append("\(status.node.name): \(state)") }
+            states[status.node.name] = state
+        }
+        if condition.cause != trouble || condition.goesOn != goesOn { lines.append(condition.text) }
+        (trouble, goesOn) = (condition.cause, condition.goesOn)
+        if let height = frame.leader?.height, height != head {
+            if let head, height < head { lines.append("The chain was rolled back: block \(head) was discarded.") }
+            head = height
+            lines.append(frame.headLine)
+        }
+        return lines + fresh.map { "FLAG \(frame.flagLine($0))" }
+    }
+}
+
+/// The terminal's second screen, so that the first comes back as it was.
+private struct Canvas {
+    func open() { put("\u{1B}[?1049h\u{1B}[?25l") }
+    func close() { put("\u{1B}[?25h\u{1B}[?1049l") }
+
+    /// Overwrites line by line instead of clearing first: nothing flickers.
+    func draw(_ lines: [String]) {
+        put("\u{1B}[H" + lines.map { "\($0)\u{1B}[K" }.joined(separator: "\r\n") + "\u{1B}[J")
+    }
+
+    private func put(_ text: String) {
+        Console.write(text)
+    }
+}

@@ -1,0 +1,206 @@
+import Configuration
+import Primitives
+import Testing
+
+@testable import Launcher
+
+/// What `status` says of a chain, and of each node, for every reason why one may stand still.
+struct `The condition of a chain` {
+    private static let now: UInt64 = 1_800_000_000
+
+    /// Four validators and two rangers that are all well and connected with one another.
+    private static func network() -> [NodeStatus] {
+        let names = ["cn1", "cn2", "cn3", "cn4", "rn1", "rn2"]
+        let addresses = names.indices.map { Address(Bytes(repeating: UInt8($0 + 1), count: 20)) }
+        return zip(names, addresses).map { name, address in
+            let node = NodeRecord(
+                name: name, role: name.hasPrefix("c") ? .council : .ranger, address: address,
+                rpc: Endpoint(host: "127.0.0.1", port: 1), listen: Endpoint(host: "127.0.0.1", port: 2))
+            var status = NodeStatus(node: node, logPath: "", state: .running)
+            (status.height, status.headTime) = (12, now - 1)
+            status.links = addresses.filter { $0 != address }
+            status.committee = (Array(addresses.prefix(4)), 3)
+            return status
+        }
+    }
+
+    private func condition(
+        isParted: Bool = false, after seconds: UInt64 = 1, _ change: (inout [NodeStatus]) -> Void
+    ) -> (ChainCondition, states: [String]) {
+        var statuses = Self.network()
+        change(&statuses)
+        let condition = ChainCondition(
+            statuses,
+            in: ChainSurroundings(blockPeriod: .seconds(1), isParted: isParted, now: Self.now - 1 + seconds))
+        return (condition, statuses.map { $0.stateText(in: condition) })
+    }
+
+    /// Keeps only links within one of `sides`, by index.
+    private func part(_ statuses: inout [NodeStatus], _ sides: [[Int]]) {
+        let all = statuses.map(\.node.address)
+        for index in statuses.indices {
+            let side = sides.first { $0.contains(index) } ?? []
+            statuses[index].links = side.filter { $0 != index }.map { all[$0] }
+        }
+    }
+
+    @Test func `is good where everybody is there`() {
+        let (condition, states) = condition { _ in }
+        #expect(condition.goesOn && condition.cause == nil)
+        #expect(condition.text == "The chain is live: block 12, just now.")
+        #expect(Set(states) == ["running"])
+    }
+
+    @Test func `names who runs without a seat, and cuts nobody off from a council that is gone`() {
+        let (_, seats) = condition { statuses in
+            for index in statuses.indices { statuses[index].hasSeat = index == 0 }
+        }
+        #expect(seats == ["running", "not in council", "not in council", "not in council", "running", "running"])
+        let (condition, states) = condition { statuses in
+            for index in 0..<4 { statuses[index].state = .stopped }
+        }
+        #expect(states.suffix(2) == ["running", "running"] && !condition.text.contains("Cut off"))
+    }
+
+    @Test func `keeps the JSON value of a validator that is not in the council`() {
+        var status = Self.network()[1]
+        status.hasSeat = false
+        let (condition, _) = condition { $0[1] = status }
+        #expect(status.json(in: condition)["condition"] == "no seat")
+    }
+
+    @Test func `is good where no block comes before somebody wants one`() {
+        let (condition, _) = condition(after: 3_600) { statuses in
+            for index in statuses.indices { statuses[index].awaited = "a transaction" }
+        }
+        #expect(condition.goesOn && condition.cause == nil)
+        #expect(
+            condition.text == "The chain is live: block 12, 60 min ago. The next block is waiting for a transaction.")
+    }
+
+    @Test func `is told by the time that the chain was put ahead`() {
+        let (condition, _) = condition(after: 3_600) { statuses in
+            for index in statuses.indices {
+                statuses[index].headTime = statuses[index].headTime.map { $0 + 86_400 }
+                statuses[index].secondsAhead = 86_400
+            }
+        }
+        #expect(!condition.goesOn)
+    }
+
+    @Test func `is good where it has just gone back to an old block`() {
+        let (condition, _) = condition(after: 3_600) { statuses in
+            for index in statuses.indices { statuses[index].wentBackAt = Self.now + 3_595 }
+        }
+        #expect(condition.goesOn && condition.cause == nil)
+    }
+
+    @Test func `names who is missing, and goes on without one of four`() {
+        let (condition, _) = condition { $0[2].state = .paused }
+        #expect(condition.goesOn && condition.cause == .processes)
+        #expect(condition.text.hasSuffix("Paused: cn3 (`scripts/testnet resume cn3`)."))
+    }
+
+    @Test func `says how many votes a block takes where too few validators run`() {
+        let (condition, states) = condition(after: 25) { statuses in
+            for index in [2, 3] {
+                statuses[index].state = .stopped
+                statuses[index].height = nil
+            }
+        }
+        #expect(!condition.goesOn && condition.cause == .processes && condition.lastBlock == Self.now - 1)
+        #expect(condition.text.hasPrefix("The chain has stalled at block 12 since "))
+        #expect(condition.text.contains("(25 s): a block needs 3 of 4 votes, and only 2 can vote."))
+        #expect(condition.text.hasSuffix("Stopped: cn3, cn4 (`scripts/testnet up` starts them)."))
+        #expect(states == ["no quorum", "no quorum", "stopped", "stopped", "running", "running"])
+    }
+
+    @Test func `names both sides of a partition, and who is cut off from a quorum`() {
+        var (condition, states) = condition(isParted: true) { self.part(&$0, [[0, 1, 4], [2, 3, 5]]) }
+        #expect(!condition.goesOn && condition.cause == .partition)
+        #expect(condition.text.contains("cn1 and cn2 | cn3 and cn4; `scripts/testnet heal` restores the links"))
+        #expect(states == ["no quorum", "no quorum", "no quorum", "no quorum", "running", "running"])
+        (condition, states) = self.condition(isParted: true) { self.part(&$0, [[0, 1, 2, 4], [3, 5]]) }
+        #expect(condition.goesOn && condition.cause == .partition)
+        #expect(
+            condition.text.contains(
+                "Cut off from cn1, cn2 and cn3: cn4, rn2 (`scripts/testnet heal` restores the links).")
+        )
+        #expect(states == ["running", "running", "running", "cut off", "running", "cut off"])
+    }
+
+    @Test func `tells of a ranger that everybody has banned`() {
+        let (condition, states) = condition { statuses in
+            self.part(&statuses, [[0, 1, 2, 3, 5], [4]])
+            for index in [0, 1, 2, 3, 5] { statuses[index].banned = [statuses[4].node.address] }
+        }
+        #expect(condition.goesOn && states[4] == "cut off")
+        #expect(
+            condition.text.contains("Banned for a minute for a protocol violation: rn1 ")
+                && condition.text.contains("`scripts/testnet logs cn1`"))
+    }
+
+    @Test func `tells of lost votes, full disks and faults of the chain`() {
+        var (condition, states) = condition(after: 60) { statuses in
+            for index in 0..<4 { statuses[index].silentThrough = 13 }
+        }
+        #expect(!condition.goesOn && condition.cause == .votesLost && states[0] == "not voting")
+        #expect(
+            condition.text.contains("Not voting: cn1, cn2, cn3, cn4. The vote log was lost"))
+        (condition, states) = self.condition(after: 60) { statuses in
+            for index in 0..<2 { statuses[index].halted = "database or disk is full" }
+        }
+        #expect(!condition.goesOn && condition.cause == .halted && states[0] == "halted")
+        #expect(condition.text.contains("Halted: cn1, cn2: database or disk is full. Fix that, then run `"))
+        (condition, states) = self.condition(after: 60) { statuses in
+            for index in 0..<6 {
+                statuses[index].stopped = NodeStatus.Stop(
+                    lastGoodHeight: 12, reason: "two blocks are sealed at height 13", fault: nil, advice: "")
+            }
+        }
+        #expect(!condition.goesOn && condition.cause == .fault && states[0] == "stopped at 12")
+        #expect(condition.text.contains("halted after block 12: two blocks are sealed at height 13."))
+    }
+
+    @Test func `does not call a chain live that builds on an invalid block`() {
+        let (condition, _) = condition {
+            $0[0].stopped = NodeStatus.Stop(lastGoodHeight: 9, reason: "block 10 is invalid", fault: nil, advice: "")
+        }
+        #expect(condition.goesOn && condition.cause == .fault && !condition.text.contains("is live"))
+    }
+
+    @Test func `advises no restart to a node that resumes automatically`() {
+        let (condition, _) = condition { $0[0].halted = NodeStatus.waitingPrefix + "the database is locked" }
+        #expect(condition.text.hasSuffix("the database is locked."))
+    }
+
+    @Test func `gives the exact command that recovers the network`() {
+        let nodes = Self.network().map(\.node)
+        func advice(guilty count: Int) -> String {
+            WayBack.Fault(reason: "", lastGood: 11, signers: Array(nodes.prefix(count)), areAllMembers: count == 4)
+                .recoveryAdvice { "`\($0)`" }
+        }
+        #expect(advice(guilty: 0) == "To roll back to block 11, run `recover`.")
+        #expect(advice(guilty: 3).contains("remove cn1, cn2 and cn3 from the council, run `recover`."))
+        #expect(advice(guilty: 3).hasSuffix("keep all validators, run `recover --keep`."))
+        // Without --keep the command would be refused.
+        #expect(advice(guilty: 4).contains("`recover --keep`") && !advice(guilty: 4).contains("`recover`"))
+    }
+
+    @Test func `is late where nobody is missing and no block comes`() {
+        let (condition, _) = condition(after: 200) { statuses in
+            let proposer = statuses[1].node.address
+            statuses[0].deciding = NodeStatus.Deciding(
+                height: 13, round: 4, proposer: proposer.hex, verdict: "no proposal from \(proposer.short) arrived")
+        }
+        #expect(!condition.goesOn && condition.cause == .unknown)
+        #expect(condition.text.contains("(3 min): in round 4 of block 13, no proposal from cn2 arrived."))
+    }
+
+    @Test func `says how to start a network that is down`() {
+        let (condition, _) = condition { statuses in
+            for index in statuses.indices { (statuses[index].state, statuses[index].committee) = (.stopped, nil) }
+        }
+        #expect(!condition.goesOn && condition.cause == .down && condition.text.contains("`scripts/testnet up`"))
+    }
+}

@@ -1,0 +1,87 @@
+import Configuration
+import Lab
+import Primitives
+import Testing
+
+@testable import Launcher
+
+// Testing has one too.
+private typealias Expectation = Lab.Expectation
+
+/// What is made of all that was seen of one fault in a network that runs.
+struct `The answer to a fault` {
+    private static let names = ["cn1", "cn2", "rn1", "rn2"]
+    private static func address(_ name: String) -> Address {
+        Address(Bytes(repeating: UInt8(1 + (names.firstIndex(of: name) ?? 9)), count: 20))
+    }
+
+    /// cn1 commits to two blocks at height 9, `noticed` by some.
+    private func answer(
+        noticed: [(by: String, after: Int, guilty: String)], applied: Bool = true, isStuck: Bool = false,
+        _ change: (inout Observations) -> Void = { _ in }
+    ) -> FaultAnswer {
+        let flagging = Expectation.Flagging(kinds: ["PAIR"], rules: ["E1"], guilty: .atLeast(1))
+        let scenario = Scenario(
+            name: "double-commit", summary: "", fault: "double-commit", level: .conduct,
+            steps: [
+                Scenario.Step(
+                    .height(9), .inject(fault: "double-commit", level: .conduct, by: .proposer),
+                    expecting: [Expectation(.flagged(flagging), within: .seconds(1))])
+            ])
+        var seen = Observations(
+            nodes: Self.names.map {
+                Observations.Node(name: $0, isRanger: $0.hasPrefix("rn"), address: Self.address($0))
+            })
+        var act = Observations.Act(
+            step: 0, at: .zero, height: 9, culprits: applied ? ["cn1"] : [], effect: isStuck ? nil : .zero,
+            isConfirmed: applied)
+        (act.fault, act.missed) = ("double-commit", applied ? nil : "cn1: it was called off")
+        seen.tell(act)
+        for (index, notice) in noticed.enumerated() {
+            seen.now = .milliseconds(notice.after)
+            let id = Hash32(Bytes(repeating: UInt8(index), count: 32))
+            seen.tell(
+                Observations.Flag(
+                    node: notice.by, at: seen.now, id: id, kind: "PAIR", rule: "E1", height: 9, block: .zero,
+                    guilty: [Self.address(notice.guilty)]))
+            seen.tell(Observations.Proof(id: id, byteCount: 259, verifying: .milliseconds(1), refusal: nil))
+        }
+        seen.now = .seconds(2)
+        change(&seen)
+        let scheduled = FaultLab.Scheduled(
+            height: 9, round: 0, level: "C", isAtOnce: false, actor: nil, nodes: Self.names)
+        return FaultAnswer(scenario, scheduled, seen, isStuck: isStuck, isInterrupted: false)
+    }
+
+    @Test
+    func `is yes as soon as one ranger has noticed, and names the others`() {
+        let all = answer(noticed: [("rn2", 7, "cn1"), ("rn1", 5, "cn1")])
+        #expect(all.isNoticed && all.missing.isEmpty)
+        #expect(all.detections.map(\.by) == ["rn1", "rn2"] && all.assessment.convicted == ["cn1"])
+        let one = answer(noticed: [("rn2", 7, "cn1")])
+        #expect(one.isNoticed && one.missing == ["rn1"] && one.absence == nil)
+        #expect(one.json["detectedBy"]?.items?.first?["after"] == .integer(7))
+    }
+
+    @Test
+    func `is no where nobody noticed, and says what kept the fault from happening`() {
+        let silence = answer(noticed: [])
+        #expect(!silence.isNoticed && silence.missing == ["rn1", "rn2"] && silence.absence == nil)
+        #expect(answer(noticed: [], applied: false).absence == "cn1: it was called off")
+        #expect(answer(noticed: [], isStuck: true).absence?.hasPrefix("no new block was sealed") == true)
+    }
+
+    @Test
+    func `is no where an honest node is accused, but not where somebody else has told it to misbehave`() {
+        let notices = [(by: "rn1", after: 5, guilty: "cn1"), (by: "rn1", after: 6, guilty: "cn2")]
+        let wrong = answer(noticed: notices)
+        #expect(!wrong.isNoticed && !wrong.detections.isEmpty)
+        #expect(wrong.assessment.wrongAccusations == ["rn1 accuses cn2, which is honest: PAIR E1"])
+        for (height, isNoticed) in [(Height(9), true), (8, false)] {
+            let two = answer(noticed: notices) { seen in
+                seen.tell(Observations.Part(node: "cn2", fault: "amnesia", height: height, outcome: .applied))
+            }
+            #expect(two.isNoticed == isNoticed)
+        }
+    }
+}

@@ -1,0 +1,35 @@
+import Configuration
+import Lab
+import Primitives
+import Testing
+
+@testable import Launcher
+
+struct `The proofs of a run` {
+    @Test
+    func `are read of faults, too, that are seen while others are read`() async throws {
+        let faults = [UInt8(1), 2, 3].map { Hash32(Bytes(repeating: $0, count: 32)) }
+        let notebook = LabNotebook(nodes: [])
+        @Sendable func see(_ id: Hash32) {
+            notebook.tell { seen in
+                seen.tell(
+                    Observations.Flag(
+                        node: "rn1", at: .zero, id: id, kind: "PAIR", rule: "E1", height: 9, block: .zero, guilty: []))
+            }
+        }
+        let server = try await StubServer.start { request in
+            if let asked = faults.firstIndex(where: { request.contains($0.hex) }), asked + 1 < faults.count {
+                see(faults[asked + 1])
+            }
+            return .ok(#"{"id":0,"result":{"proof":"0x01","proofSize":"0x1","evidence":"0x0102"}}"#)
+        }
+        let network = server.network(of: "rn1", .ranger)
+        see(faults[0])
+        let seen = await ProofReader(network: network, notebook: notebook) { evidence, _ in
+            (.zero, evidence == [1, 2] ? nil : "not the evidence")
+        }.run()
+        #expect(seen.troubles.isEmpty && seen.proofs.allSatisfy { $0.refusal == nil && $0.byteCount == 1 })
+        #expect(seen.flags.map(\.id) == faults && seen.proofs.map(\.id) == faults)
+        try await server.stop()
+    }
+}
