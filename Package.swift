@@ -23,6 +23,8 @@ let basics: [Target] = [
     pure("Crypto", uses: ["COpenSSL", "CSecp256k1", "CMachine", "Primitives", "Permutations", "Accelerated"]),
     pure("Trie", uses: ["Primitives", "Crypto"]),
     pure("Curves", uses: ["Primitives"]),
+    // The JSON parser and writer, shared by servers, clients and settings files.
+    shell("JSON", uses: ["Primitives", .nio]),
 ]
 
 // What a block is, what running it leads to, and whether it is valid.
@@ -80,7 +82,7 @@ let process: [Target] = [
     shell(
         "RPC",
         uses: [
-            "CZlib", "Primitives", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
+            "CZlib", "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
             "FaultProofs", "SystemContracts", "Consensus", "Ranger", "Page", .nio, .nioPosix, .nioHTTP1, .nioWebSocket,
         ]),
     // Goes over the chains of networks that others run, which it knows by their JSON-RPC alone.
@@ -90,11 +92,11 @@ let process: [Target] = [
             "Primitives", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs",
             "Storage", "RPC",
         ]),
-    shell("Configuration", uses: ["Primitives", "Crypto", "Chain"], plugins: ["EmbedFiles"]),
+    shell("Configuration", uses: ["Primitives", "Crypto", "JSON", "Chain"], plugins: ["EmbedFiles"]),
     // Asks nodes by JSON-RPC: one call, or thousands a second.
     shell(
         "ChainClient",
-        uses: ["Primitives", "Compression", "Network", "RPC", "Configuration", .nio, .nioPosix, .nioHTTP1]),
+        uses: ["Primitives", "Compression", "JSON", "Network", "RPC", "Configuration", .nio, .nioPosix, .nioHTTP1]),
 ]
 
 // What features add to a running node: JSON-RPC methods and background agents.

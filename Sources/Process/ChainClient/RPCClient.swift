@@ -1,9 +1,8 @@
 internal import Compression
-public import Configuration
+public import JSON
 internal import NIOCore
 internal import NIOPosix
 public import Primitives
-public import RPC
 
 /// One method and its parameters.
 public struct RPCRequest: Sendable {

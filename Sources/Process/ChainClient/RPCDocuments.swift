@@ -1,6 +1,4 @@
-package import Configuration
-internal import Primitives
-package import RPC
+internal import JSON
 
 extension JSONWriter {
     /// One call, as JSON-RPC 2.0 writes it.
@@ -14,43 +12,6 @@ extension JSONWriter {
             writer.string(call.method)
             writer.name("params")
             writer.array(call.parameters) { writer, parameter in writer.value(JSONValue(parameter)) }
-        }
-    }
-}
-
-extension JSONTree {
-    /// The same document. Of two members with one name the later counts.
-    package init(_ value: JSONValue) {
-        switch value {
-        case .null: self = .null
-        case .bool(let value): self = .bool(value)
-        case .number(let digits):
-            let number = Double(digits) ?? .nan
-            self = (Int64(digits) ?? Int64(exactly: number)).map(JSONTree.integer) ?? .number(number)
-        case .string(let text): self = .string(text)
-        case .array(let elements): self = .array(elements.map { JSONTree($0) })
-        case .object(let object):
-            self = .object(
-                [String: JSONTree](
-                    object.members.map { ($0.name, JSONTree($0.value)) }, uniquingKeysWith: { _, last in last }))
-        }
-    }
-}
-
-extension JSONValue {
-    /// The same document, with members in the order of their names. Wide integers become texts, as in its own JSON.
-    package init(_ tree: JSONTree) {
-        switch tree {
-        case .null: self = .null
-        case .bool(let value): self = .bool(value)
-        case .integer(let value): self = .number(String(value))
-        case .wide(let value): self = .string(value.description)
-        case .number(let value): self = value.isFinite ? .number(String(value)) : .string(String(value))
-        case .string(let text): self = .string(text)
-        case .array(let elements): self = .array(elements.map { JSONValue($0) })
-        case .object(let members):
-            self = .object(
-                JSONObject(members.sorted { $0.key < $1.key }.map { JSONObject.Member($0.key, JSONValue($0.value)) }))
         }
     }
 }

@@ -5,7 +5,7 @@ import EthereumChain
 import Primitives
 
 /// Knows what Klaytn's answers tell beyond blocks and receipts as they are stored.
-final class KlaytnDialect: Sendable {
+final class KlaytnDialect: JSONDialect {
     private let context: RPCContext
 
     init(_ context: RPCContext) { self.context = context }
@@ -41,6 +41,11 @@ final class KlaytnDialect: Sendable {
     }
 }
 
+extension JSONWriter {
+    /// Set while a method of Klaytn answers: blocks, transactions and receipts have its members then.
+    var klaytn: KlaytnDialect? { dialect as? KlaytnDialect }
+}
+
 extension RPCMethod {
     /// The same, with answers as Klaytn words them.
     func speaking(_ dialect: KlaytnDialect) -> RPCMethod {
@@ -48,14 +53,14 @@ extension RPCMethod {
             switch body {
             case .reading(let run):
                 .reading { arguments, writer throws(RPCError) in
-                    writer.klaytn = dialect
-                    defer { writer.klaytn = nil }
+                    writer.dialect = dialect
+                    defer { writer.dialect = nil }
                     try run(arguments, &writer)
                 }
             case .asking(let run):
                 .asking { arguments, writer throws(RPCError) in
-                    writer.klaytn = dialect
-                    defer { writer.klaytn = nil }
+                    writer.dialect = dialect
+                    defer { writer.dialect = nil }
                     try await run(arguments, &writer)
                 }
             // None of these tells of a block or a transaction.

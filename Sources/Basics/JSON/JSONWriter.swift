@@ -1,6 +1,9 @@
 public import NIOCore
 public import Primitives
 
+/// A variant of an output format. The writer only carries it to the functions that write nested values.
+package protocol JSONDialect: AnyObject, Sendable {}
+
 /// Writes JSON straight into the bytes that go to the socket.
 ///
 /// Blocks and receipts are written field by field from their binary form, with no dictionaries or
@@ -9,7 +12,7 @@ public struct JSONWriter: ~Copyable {
     private var output = OutputBytes()
     /// Whether the next name or element must be parted from one before it.
     private var needsComma = false
-    /// Bytes beyond which `checkSize` throws, unless the answer may grow.
+    /// Bytes beyond which `exceededLimit` reports, unless the answer may grow.
     private let limit: Int
     /// Where an answer asks for leave to grow beyond `limit`; nil where it may not.
     private var large: LargeAnswers?
@@ -17,8 +20,8 @@ public struct JSONWriter: ~Copyable {
     private var place: LargeAnswers.Place?
     /// How to ask for less, for whoever asked for more than even that.
     private var advice = ""
-    /// Set while a method of Klaytn answers: blocks, transactions and receipts have its members then.
-    var klaytn: KlaytnDialect?
+    /// The variant of the format that is being written; nil for the standard one.
+    package var dialect: (any JSONDialect)?
 
     public init(limit: Int = .max) {
         self.limit = limit
@@ -33,41 +36,48 @@ public struct JSONWriter: ~Copyable {
         return output.take()
     }
 
-    /// The same with the leave to be as large as it is.
-    mutating func finishAnswer() -> Answer {
+    /// Hands over the permission to be large, which must be held until the client has read the answer.
+    package mutating func takePlace() -> LargeAnswers.Place? {
         defer { (large, place) = (nil, nil) }
-        return Answer(finish(), place: place)
+        return place
     }
 
-    /// Called between the elements of long results, so that they stop growing at the limit.
-    public mutating func checkSize() throws(RPCError) {
-        guard count > limit else { return }
-        guard let large else { throw .responseTooLarge }
-        if place == nil { place = try large.enter() }
-        guard count <= large.bytesMax else {
-            throw .answerTooLarge(large.bytesMax, "bytes", limit: "traceAnswerBytesMax", advice)
-        }
+    /// A size limit that the output has exceeded.
+    package enum ExceededLimit {
+        case bytes
+        /// The result may be large, but this many large answers are in progress already.
+        case places(max: Int)
+        case largeBytes(max: Int, advice: String)
+    }
+
+    /// Nil while the output is within its limits. Takes a place among the large answers if it needs one.
+    package mutating func exceededLimit() -> ExceededLimit? {
+        guard count > limit else { return nil }
+        guard let large else { return .bytes }
+        if place == nil { place = large.enter() }
+        guard place != nil else { return .places(max: large.placesMax) }
+        return count <= large.bytesMax ? nil : .largeBytes(max: large.bytesMax, advice: advice)
     }
 
     /// Lets the result that is being written grow as far as `large` allows.
     ///
     /// - Parameter advice: How to ask for less.
-    mutating func mayGrow(_ large: LargeAnswers, _ advice: String) {
+    package mutating func mayGrow(_ large: LargeAnswers, _ advice: String) {
         (self.large, self.advice) = (large, advice)
     }
 
     /// The next result may be as large as others are, and no larger.
-    mutating func mayNotGrow() { large = nil }
+    package mutating func mayNotGrow() { large = nil }
 
     /// A point to which what was written since can be taken back.
-    struct Mark {
+    package struct Mark {
         fileprivate let count: Int
         fileprivate let needsComma: Bool
     }
 
-    var mark: Mark { Mark(count: count, needsComma: needsComma) }
+    package var mark: Mark { Mark(count: count, needsComma: needsComma) }
 
-    mutating func rewind(to mark: Mark) {
+    package mutating func rewind(to mark: Mark) {
         output.truncate(to: mark.count)
         needsComma = mark.needsComma
         if count <= limit { place = nil }
@@ -81,7 +91,7 @@ public struct JSONWriter: ~Copyable {
     public mutating func endArray() { close(UInt8(ascii: "]")) }
 
     /// `{ … }` with what `members` writes inside.
-    public mutating func object<Failure: Error>(
+    @inlinable public mutating func object<Failure: Error>(
         _ members: (inout JSONWriter) throws(Failure) -> Void
     ) throws(Failure) {
         beginObject()
@@ -90,7 +100,7 @@ public struct JSONWriter: ~Copyable {
     }
 
     /// `[ … ]` of what `element` writes for each of `elements`.
-    public mutating func array<Elements: Sequence, Failure: Error>(
+    @inlinable public mutating func array<Elements: Sequence, Failure: Error>(
         _ elements: Elements, _ element: (inout JSONWriter, Elements.Element) throws(Failure) -> Void
     ) throws(Failure) {
         beginArray()
@@ -107,19 +117,19 @@ public struct JSONWriter: ~Copyable {
     }
 
     /// A name that is an account.
-    mutating func name(hex address: Address) {
+    package mutating func name(hex address: Address) {
         hex(address)
         endName()
     }
 
     /// A name that is 32 bytes.
-    mutating func name(hex word: Hash32) {
+    package mutating func name(hex word: Hash32) {
         hex(word)
         endName()
     }
 
     /// The name of a member that is not known before.
-    mutating func name(text: String) {
+    package mutating func name(text: String) {
         string(text)
         endName()
     }
@@ -244,7 +254,7 @@ public struct JSONWriter: ~Copyable {
     }
 
     /// A value that was written before.
-    mutating func written(_ json: ByteBuffer) {
+    package mutating func written(_ json: ByteBuffer) {
         if needsComma { output.append(UInt8(ascii: ",")) }
         output.append(json)
         needsComma = true

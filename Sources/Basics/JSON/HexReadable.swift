@@ -1,8 +1,7 @@
-import Chain
-import Primitives
+public import Primitives
 
 /// What JSON-RPC writes as one string of hex, read in place: a block has thousands of digits.
-protocol HexReadable {
+public protocol HexReadable {
     /// What is expected, in words.
     static var form: String { get }
 
@@ -13,7 +12,7 @@ protocol HexReadable {
 
 extension HexReadable {
     /// The value in `text`, which begins with 0x; nil where it has another form.
-    init?(hexText text: String) {
+    @inlinable public init?(hexText text: String) {
         let read = unsafe text.utf8.withContiguousStorageIfAvailable { unsafe Self(prefixed: $0) }
         // Only strings that other runtimes have made are not in one piece.
         guard let value = unsafe read ?? Bytes(text.utf8).withUnsafeBufferPointer({ unsafe Self(prefixed: $0) }) else {
@@ -22,7 +21,7 @@ extension HexReadable {
         self = value
     }
 
-    @unsafe private init?(prefixed text: UnsafeBufferPointer<UInt8>) {
+    @inlinable @unsafe init?(prefixed text: UnsafeBufferPointer<UInt8>) {
         guard text.count >= 2, unsafe text[0] == UInt8(ascii: "0"), unsafe text[1] | 0x20 == UInt8(ascii: "x") else {
             return nil
         }
@@ -31,9 +30,9 @@ extension HexReadable {
 }
 
 extension Hash32: HexReadable {
-    static var form: String { "32 bytes in hex" }
+    public static var form: String { "32 bytes in hex" }
 
-    @unsafe init?(digits: UnsafeBufferPointer<UInt8>) {
+    @unsafe public init?(digits: UnsafeBufferPointer<UInt8>) {
         guard digits.count == 64, let word0 = unsafe sixteenDigits(digits, at: 0),
             let word1 = unsafe sixteenDigits(digits, at: 16), let word2 = unsafe sixteenDigits(digits, at: 32),
             let word3 = unsafe sixteenDigits(digits, at: 48)
@@ -43,9 +42,9 @@ extension Hash32: HexReadable {
 }
 
 extension Address: HexReadable {
-    static var form: String { "20 bytes in hex" }
+    public static var form: String { "20 bytes in hex" }
 
-    @unsafe init?(digits: UnsafeBufferPointer<UInt8>) {
+    @unsafe public init?(digits: UnsafeBufferPointer<UInt8>) {
         guard digits.count == 40, let word0 = unsafe sixteenDigits(digits, at: 0),
             let word1 = unsafe sixteenDigits(digits, at: 16), let word2 = unsafe eightDigits(digits, at: 32)
         else { return nil }
@@ -54,9 +53,9 @@ extension Address: HexReadable {
 }
 
 extension Array: HexReadable where Element == UInt8 {
-    static var form: String { "bytes in hex" }
+    public static var form: String { "bytes in hex" }
 
-    @unsafe init?(digits: UnsafeBufferPointer<UInt8>) {
+    @unsafe public init?(digits: UnsafeBufferPointer<UInt8>) {
         guard digits.count.isMultiple(of: 2) else { return nil }
         let count = digits.count / 2
         var isHex = true
@@ -79,20 +78,11 @@ extension Array: HexReadable where Element == UInt8 {
     }
 }
 
-extension LogsBloom: HexReadable {
-    static var form: String { "\(byteCount) bytes in hex" }
-
-    @unsafe init?(digits: UnsafeBufferPointer<UInt8>) {
-        guard digits.count == 2 * LogsBloom.byteCount, let bytes = unsafe Bytes(digits: digits) else { return nil }
-        self.init(bytes)
-    }
-}
-
 /// A quantity. Some nodes write it with leading zeros, or zero as "0x".
 extension UInt64: HexReadable {
-    static var form: String { "a 64-bit hex number" }
+    public static var form: String { "a 64-bit hex number" }
 
-    @unsafe init?(digits: UnsafeBufferPointer<UInt8>) {
+    @unsafe public init?(digits: UnsafeBufferPointer<UInt8>) {
         self = 0
         for index in digits.indices {
             guard self >> 60 == 0, let nibble = unsafe hexValue(digits[index]) else { return nil }
@@ -102,9 +92,9 @@ extension UInt64: HexReadable {
 }
 
 extension UInt256: HexReadable {
-    static var form: String { "a 256-bit hex number" }
+    public static var form: String { "a 256-bit hex number" }
 
-    @unsafe init?(digits: UnsafeBufferPointer<UInt8>) {
+    @unsafe public init?(digits: UnsafeBufferPointer<UInt8>) {
         if digits.count == 64 {
             guard let word = unsafe Hash32(digits: digits) else { return nil }
             self.init(word)
