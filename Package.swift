@@ -25,6 +25,8 @@ let basics: [Target] = [
     pure("Curves", uses: ["Primitives"]),
     // The JSON parser and writer, shared by servers, clients and settings files.
     shell("JSON", uses: ["Primitives", .nio]),
+    // Solidity's ABI, and typed declarations of contract functions and events.
+    pure("ABI", uses: ["Primitives", "Crypto"]),
 ]
 
 // What a block is, what running it leads to, and whether it is valid.
@@ -53,7 +55,8 @@ let featureRules: [Target] = []
 // The contracts of rules versions 2 to 10, and the assembly of a chain from its genesis.
 let assembly: [Target] = [
     pure(
-        "SystemContracts", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "FaultProofs", "Wasm"])
+        "SystemContracts",
+        uses: ["Primitives", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "Wasm"])
 ]
 
 // How nodes agree on blocks and watch each other: one whole node as a value.

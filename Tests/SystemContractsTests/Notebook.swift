@@ -44,7 +44,7 @@ struct Notebook: SystemContract {
     static let address = Address(lastBytesOf: keccak256([1]))
     static let events = [noted.declaration]
 
-    static let noted = SystemEvent<Address, String, UInt256, Bytes>(
+    static let noted = ContractEvent<Address, String, UInt256, Bytes>(
         "Noted", .indexed("author"), .indexed("title"), .plain("page"), .plain("text"))
 
     func functions<State: StateReader>() -> [SystemFunction<State>] {

@@ -12,7 +12,7 @@ struct Contributions: SystemContract {
     static let address = SystemAddress.contributions
     static let events = [serviceRegistered.declaration]
 
-    static let serviceRegistered = SystemEvent<Address, Address>(
+    static let serviceRegistered = ContractEvent<Address, Address>(
         "ServiceRegistered", .indexed("service"), .indexed("payee"))
 
     /// Where it stands how much of the balance is for rangers alone: what finds have brought all of them.

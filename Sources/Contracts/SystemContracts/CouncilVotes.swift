@@ -19,12 +19,12 @@ struct CouncilVotes: SystemContract {
 
     init(_ rules: ChainRules) { self.rules = rules }
 
-    private static let voted = SystemEvent<Address, Address, Bool, Bool>(
+    private static let voted = ContractEvent<Address, Address, Bool, Bool>(
         "Voted", .indexed("member"), .indexed("node"), .plain("joins"), .plain("agrees"))
-    private static let joined = SystemEvent<Address, Address>(
+    private static let joined = ContractEvent<Address, Address>(
         "Joined", .indexed("node"), .plain("rewardAddress"))
-    private static let left = SystemEvent<Address>("Left", .indexed("node"))
-    private static let voterSet = SystemEvent<Address, Address>("VoterSet", .indexed("node"), .plain("voter"))
+    private static let left = ContractEvent<Address>("Left", .indexed("node"))
+    private static let voterSet = ContractEvent<Address, Address>("VoterSet", .indexed("node"), .plain("voter"))
 
     /// What the chain asks at the end of each block.
     static func succession(under rules: ChainRules) -> ChainSpec.Succession {

@@ -34,11 +34,11 @@ public enum Drill {
 }
 
 extension Rangers {
-    static let drillAnnounced = SystemEvent<Address, Hash32>(
+    static let drillAnnounced = ContractEvent<Address, Hash32>(
         "DrillAnnounced", .indexed("member"), .plain("commitment"))
-    static let drillOpened = SystemEvent<Address, UInt64, Hash32>(
+    static let drillOpened = ContractEvent<Address, UInt64, Hash32>(
         "DrillOpened", .indexed("member"), .plain("height"), .plain("blockHash"))
-    static let drillFlagged = SystemEvent<Address, Hash32>("DrillFlagged", .indexed("ranger"), .plain("blockHash"))
+    static let drillFlagged = ContractEvent<Address, Hash32>("DrillFlagged", .indexed("ranger"), .plain("blockHash"))
 
     func drillFunctions<State: StateReader>() -> [SystemFunction<State>] {
         [

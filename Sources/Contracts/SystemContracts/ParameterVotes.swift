@@ -4,9 +4,9 @@ import Primitives
 
 // The other half of the council's contract: votes on parameters of the chain.
 extension CouncilVotes {
-    static let votedToSet = SystemEvent<Address, String, [UInt256], UInt64, Bool>(
+    static let votedToSet = ContractEvent<Address, String, [UInt256], UInt64, Bool>(
         "VotedToSet", .indexed("member"), .plain("name"), .plain("values"), .plain("height"), .plain("agrees"))
-    static let parameterSet = SystemEvent<String, [UInt256], UInt64>(
+    static let parameterSet = ContractEvent<String, [UInt256], UInt64>(
         "ParameterSet", .plain("name"), .plain("values"), .plain("height"))
 
     func parameterFunctions<State: StateReader>() -> [SystemFunction<State>] {

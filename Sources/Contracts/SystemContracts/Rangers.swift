@@ -18,12 +18,12 @@ struct Rangers: SystemContract {
         + [committed.declaration, convicted.declaration]
         + [drillAnnounced.declaration, drillOpened.declaration, drillFlagged.declaration, watched.declaration]
 
-    private static let registered = SystemEvent<Address, UInt256>("Registered", .indexed("ranger"), .plain("bond"))
-    private static let resigned = SystemEvent<Address, UInt256>(
+    private static let registered = ContractEvent<Address, UInt256>("Registered", .indexed("ranger"), .plain("bond"))
+    private static let resigned = ContractEvent<Address, UInt256>(
         "Resigned", .indexed("ranger"), .plain("withdrawableFrom"))
-    static let bondReturned = SystemEvent<Address, UInt256>("BondReturned", .indexed("ranger"), .plain("bond"))
-    private static let committed = SystemEvent<Address, Hash32>("Committed", .indexed("ranger"), .plain("hash"))
-    static let convicted = SystemEvent<Address, String, UInt64, [Address], UInt256, UInt256>(
+    static let bondReturned = ContractEvent<Address, UInt256>("BondReturned", .indexed("ranger"), .plain("bond"))
+    private static let committed = ContractEvent<Address, Hash32>("Committed", .indexed("ranger"), .plain("hash"))
+    static let convicted = ContractEvent<Address, String, UInt64, [Address], UInt256, UInt256>(
         "Convicted", .indexed("finder"), .plain("rule"), .plain("height"), .plain("guilty"), .plain("lost"),
         .plain("toFinder"))
 

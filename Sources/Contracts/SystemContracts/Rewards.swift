@@ -13,7 +13,7 @@ public struct Rewards: SystemContract {
     static let address = SystemAddress.rewards
     static let events = [distributed.declaration]
 
-    private static let distributed = SystemEvent<Address, UInt256, UInt256, UInt256>(
+    private static let distributed = ContractEvent<Address, UInt256, UInt256, UInt256>(
         "Distributed", .indexed("proposer"), .plain("toProposer"), .plain("toPoC"), .plain("toKIR"))
 
     let rules: ChainRules

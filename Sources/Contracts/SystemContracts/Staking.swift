@@ -13,17 +13,17 @@ struct Staking: SystemContract {
         [delegated.declaration, approved.declaration, cancelled.declaration, withdrawn.declaration]
         + [collected.declaration, lost.declaration]
 
-    private static let delegated = SystemEvent<Address, Address, UInt256>(
+    private static let delegated = ContractEvent<Address, Address, UInt256>(
         "DelegateKaia", .indexed("node"), .indexed("from"), .plain("value"))
-    private static let approved = SystemEvent<UInt256, Address, UInt256, UInt256>(
+    private static let approved = ContractEvent<UInt256, Address, UInt256, UInt256>(
         "ApproveStakingWithdrawal", .indexed("id"), .indexed("to"), .plain("value"), .plain("withdrawableFrom"))
-    private static let cancelled = SystemEvent<UInt256, Address, UInt256>(
+    private static let cancelled = ContractEvent<UInt256, Address, UInt256>(
         "CancelApprovedStakingWithdrawal", .indexed("id"), .indexed("to"), .plain("value"))
-    static let withdrawn = SystemEvent<UInt256, Address, UInt256>(
+    static let withdrawn = ContractEvent<UInt256, Address, UInt256>(
         "WithdrawApprovedStaking", .indexed("id"), .indexed("to"), .plain("value"))
-    static let collected = SystemEvent<Address, Address, UInt256>(
+    static let collected = ContractEvent<Address, Address, UInt256>(
         "Collected", .indexed("node"), .indexed("owner"), .plain("value"))
-    private static let lost = SystemEvent<Address, Address, UInt256>(
+    private static let lost = ContractEvent<Address, Address, UInt256>(
         "StakeLost", .indexed("node"), .indexed("owner"), .plain("value"))
 
     let rules: ChainRules

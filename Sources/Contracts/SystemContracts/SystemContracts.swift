@@ -1,3 +1,4 @@
+@_exported public import ABI
 public import Chain
 public import Crypto
 import EVM

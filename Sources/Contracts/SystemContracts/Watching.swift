@@ -33,7 +33,7 @@ public struct WatchQuestion: Hashable, Sendable {
 }
 
 extension Rangers {
-    static let watched = SystemEvent<Address, UInt64, UInt64>(
+    static let watched = ContractEvent<Address, UInt64, UInt64>(
         "Watched", .indexed("ranger"), .plain("epoch"), .plain("height"))
 
     func watchFunctions<State: StateReader>() -> [SystemFunction<State>] {

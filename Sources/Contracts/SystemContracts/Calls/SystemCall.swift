@@ -225,7 +225,7 @@ struct SystemCall<State: StateReader>: ~Copyable {
 
     /// Leaves a log, at the price of LOG1 to LOG4.
     mutating func emit<each Field: ABICodable>(
-        _ event: SystemEvent<repeat each Field>, _ fields: repeat each Field
+        _ event: ContractEvent<repeat each Field>, _ fields: repeat each Field
     ) throws(Failure) {
         try requireWritable()
         var values: [ABIValue] = []

@@ -67,28 +67,3 @@ struct SystemFunction<State: StateReader> {
         }
     }
 }
-
-/// A named argument or result.
-struct Named<Value: ABICodable>: Sendable {
-    let name: String
-
-    init(_ name: String) {
-        self.name = name
-    }
-
-    var declaration: ABIParameter { ABIParameter(name, Value.abiType) }
-}
-
-/// Hands out decoded values one after the other.
-public struct DecodedValues {
-    private var values: IndexingIterator<[ABIValue]>
-
-    public init(_ values: [ABIValue]) {
-        self.values = values.makeIterator()
-    }
-
-    public mutating func next<Value: ABICodable>(as type: Value.Type = Value.self) throws(ABIError) -> Value {
-        guard let value = values.next() else { preconditionFailure("there is a value for each type") }
-        return try Value(abiValue: value)
-    }
-}

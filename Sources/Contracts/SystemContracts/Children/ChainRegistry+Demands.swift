@@ -15,12 +15,12 @@ extension ChainRegistry {
     /// Heights have 63 bits where a demand is written down.
     private static let heightMax: Height = (1 << 63) - 1
 
-    static let demanded = SystemEvent<UInt64, Address, UInt64>(
+    static let demanded = ContractEvent<UInt64, Address, UInt64>(
         "Demanded", .indexed("child"), .indexed("by"), .plain("height"))
     /// A sealed header, and the extension of the block.
-    static let shown = SystemEvent<UInt64, UInt64, Bytes, Bytes>(
+    static let shown = ContractEvent<UInt64, UInt64, Bytes, Bytes>(
         "Shown", .indexed("child"), .indexed("height"), .plain("header"), .plain("extension"))
-    static let transactionsShown = SystemEvent<UInt64, UInt64, UInt64, [Bytes]>(
+    static let transactionsShown = ContractEvent<UInt64, UInt64, UInt64, [Bytes]>(
         "TransactionsShown", .indexed("child"), .indexed("height"), .plain("first"), .plain("transactions"))
 
     func demands<State: StateReader>() -> [SystemFunction<State>] {

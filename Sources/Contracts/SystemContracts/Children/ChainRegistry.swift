@@ -18,18 +18,18 @@ struct ChainRegistry: SystemContract {
         demanded.declaration, shown.declaration, transactionsShown.declaration, closed.declaration,
     ]
 
-    private static let registered = SystemEvent<UInt64, Address, Hash32, UInt256>(
+    private static let registered = ContractEvent<UInt64, Address, Hash32, UInt256>(
         "Registered", .indexed("child"), .indexed("owner"), .plain("genesis"), .plain("bond"))
-    private static let committed = SystemEvent<UInt64, UInt64, Hash32>(
+    private static let committed = ContractEvent<UInt64, UInt64, Hash32>(
         "Committed", .indexed("child"), .plain("height"), .plain("block"))
-    private static let announced = SystemEvent<Address, Hash32>("Announced", .indexed("finder"), .plain("hash"))
+    private static let announced = ContractEvent<Address, Hash32>("Announced", .indexed("finder"), .plain("hash"))
     /// With what a node of the child needs to follow: the RLP of a `Continuation`.
-    static let wentBack = SystemEvent<UInt64, Address, UInt64, [Address], UInt256, Bytes>(
+    static let wentBack = ContractEvent<UInt64, Address, UInt64, [Address], UInt256, Bytes>(
         "WentBack", .indexed("child"), .indexed("finder"), .plain("height"), .plain("guilty"), .plain("toFinder"),
         .plain("continuation"))
-    static let frozen = SystemEvent<UInt64, UInt64>("Frozen", .indexed("child"), .plain("height"))
+    static let frozen = ContractEvent<UInt64, UInt64>("Frozen", .indexed("child"), .plain("height"))
 
-    private static let closed = SystemEvent<UInt64, Address, UInt256>(
+    private static let closed = ContractEvent<UInt64, Address, UInt256>(
         "Closed", .indexed("child"), .indexed("owner"), .plain("bond"))
 
     /// The least that a child has at stake.

@@ -18,16 +18,16 @@ struct Mailbox: SystemContract {
         sent.declaration, delivered.declaration, returned.declaration, followed.declaration, left.declaration,
     ]
 
-    static let sent = SystemEvent<UInt64, Address, UInt64, Address, UInt256, UInt64, Bytes, UInt64>(
+    static let sent = ContractEvent<UInt64, Address, UInt64, Address, UInt256, UInt64, Bytes, UInt64>(
         "Sent", .indexed("chain"), .indexed("from"), .plain("number"), .plain("to"), .plain("value"), .plain("gas"),
         .plain("data"), .plain("answers"))
-    private static let delivered = SystemEvent<UInt64, Address, UInt64, Bool, Bytes>(
+    private static let delivered = ContractEvent<UInt64, Address, UInt64, Bool, Bytes>(
         "Delivered", .indexed("chain"), .indexed("to"), .plain("number"), .plain("succeeded"), .plain("output"))
-    private static let returned = SystemEvent<UInt64, Address, UInt64, UInt256, Bytes>(
+    private static let returned = ContractEvent<UInt64, Address, UInt64, UInt256, Bytes>(
         "Returned", .indexed("chain"), .indexed("from"), .plain("number"), .plain("value"), .plain("reason"))
-    private static let followed = SystemEvent<UInt64, Hash32>("Followed", .plain("height"), .plain("council"))
+    private static let followed = ContractEvent<UInt64, Hash32>("Followed", .plain("height"), .plain("council"))
 
-    static let left = SystemEvent<UInt64, Address, UInt256>(
+    static let left = ContractEvent<UInt64, Address, UInt256>(
         "Left", .indexed("chain"), .indexed("account"), .plain("value"))
 
     /// Letters that one call may bring.

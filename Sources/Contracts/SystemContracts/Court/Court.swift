@@ -16,17 +16,17 @@ struct Court: SystemContract {
         decided.declaration,
     ]
 
-    static let deployed = SystemEvent<Hash32, UInt8>("Deployed", .indexed("program"), .plain("machine"))
-    static let claimed = SystemEvent<UInt64, Address, Hash32, UInt8, Bytes>(
+    static let deployed = ContractEvent<Hash32, UInt8>("Deployed", .indexed("program"), .plain("machine"))
+    static let claimed = ContractEvent<UInt64, Address, Hash32, UInt8, Bytes>(
         "Claimed", .indexed("id"), .indexed("owner"), .indexed("program"), .plain("status"), .plain("output"))
     static let challenged = replyEvent("Challenged"), reported = replyEvent("Reported")
-    static let replayed = SystemEvent<UInt64, UInt64, Address, UInt64, UInt64>(
+    static let replayed = ContractEvent<UInt64, UInt64, Address, UInt64, UInt64>(
         "Replayed", .indexed("id"), .indexed("root"), .indexed("caller"), .plain("first"), .plain("steps"))
-    static let decided = SystemEvent<UInt64, UInt64, Address, Bool, UInt256, UInt256>(
+    static let decided = ContractEvent<UInt64, UInt64, Address, Bool, UInt256, UInt256>(
         "Verdict", .indexed("id"), .indexed("root"), .indexed("winner"), .plain("upheld"), .plain("paid"),
         .plain("burned"))
 
-    typealias ReplyEvent = SystemEvent<UInt64, UInt64, Address, UInt64, UInt64, UInt64>
+    typealias ReplyEvent = ContractEvent<UInt64, UInt64, Address, UInt64, UInt64, UInt64>
 
     private static func replyEvent(_ name: String) -> ReplyEvent {
         ReplyEvent(

@@ -68,7 +68,7 @@ public struct ABIEvent: Hashable, Sendable {
     public var topic: Hash32 { keccak256(Bytes(signature.utf8)) }
 
     /// The topics and the data of a log with these values, one a field.
-    func log(of values: [ABIValue]) -> (topics: [Hash32], data: Bytes) {
+    package func log(of values: [ABIValue]) -> (topics: [Hash32], data: Bytes) {
         precondition(values.count == fields.count, "an event has a value for each field")
         var topics = [topic]
         var plain: [ABIValue] = []
@@ -100,16 +100,16 @@ extension ABIValue {
 }
 
 /// The first four bytes of keccak(signature).
-func abiSelector(of signature: String) -> UInt32 {
+package func abiSelector(of signature: String) -> UInt32 {
     UInt32(truncatingIfNeeded: keccak256(Bytes(signature.utf8)).word0 >> 32)
 }
 
 extension UInt32 {
     /// Its four bytes, the most significant first.
-    var selectorBytes: Bytes { (0..<4).map { UInt8(truncatingIfNeeded: self >> (24 - 8 * UInt32($0))) } }
+    package var selectorBytes: Bytes { (0..<4).map { UInt8(truncatingIfNeeded: self >> (24 - 8 * UInt32($0))) } }
 
     /// The selector that `data` starts with; nil if it is too short for one.
-    init?(selectorOf data: Bytes) {
+    package init?(selectorOf data: Bytes) {
         guard data.count >= 4 else { return nil }
         self = data[..<4].reduce(0) { $0 << 8 | UInt32($1) }
     }

@@ -77,6 +77,23 @@ extension Hash32: ABICodable {
     }
 }
 
+/// A `bytes4`, such as an interface ID of ERC-165.
+public struct Bytes4: ABICodable, Hashable {
+    /// The four bytes, the first as the most significant.
+    public let value: UInt32
+
+    public init(_ value: UInt32) { self.value = value }
+
+    public static var abiType: ABIType { .fixedBytes(4) }
+    public var abiValue: ABIValue { .fixedBytes(value.selectorBytes) }
+
+    public init(abiValue: ABIValue) throws(ABIError) {
+        guard case .fixedBytes(let content) = abiValue, content.count == 4, let value = UInt32(selectorOf: content)
+        else { throw .mismatch(expected: Self.abiType, found: abiValue) }
+        self.value = value
+    }
+}
+
 /// Compare texts by their `utf8`: `==` of two strings depends on the version of Unicode.
 extension String: ABICodable {
     public static var abiType: ABIType { .string }
