@@ -28,7 +28,7 @@ public struct ShippedFile: Sendable {
         return try JSONField(JSONTree(parsing: Bytes(file.text.utf8), file: path), file: path)[key].data()
     }
 
-    func document() throws(ConfigurationError) -> JSONTree {
+    package func document() throws(ConfigurationError) -> JSONTree {
         try JSONTree(parsing: Bytes(text.utf8), file: "\(name).json")
     }
 }
