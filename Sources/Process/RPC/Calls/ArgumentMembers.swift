@@ -3,7 +3,7 @@ import Primitives
 // Members of objects that callers give, read one by one. Every failure names the member.
 
 /// The member of that name, read by `read`; nil where it is missing or null.
-func member<Value>(
+package func member<Value>(
     _ object: JSONObject, _ name: String, _ read: (JSONValue) throws(ArgumentError) -> Value
 ) throws(ArgumentError) -> Value? {
     guard let value = object[name], !value.isNull else { return nil }
@@ -15,7 +15,7 @@ func member<Value>(
 }
 
 /// The elements of the array of that name; nil where it is missing or null.
-func optionalElements<Value>(
+package func optionalElements<Value>(
     _ object: JSONObject, _ name: String, _ read: (JSONValue) throws(ArgumentError) -> Value
 ) throws(ArgumentError) -> [Value]? {
     try member(object, name) { value throws(ArgumentError) in
@@ -28,14 +28,14 @@ func optionalElements<Value>(
 }
 
 /// The elements of the array of that name; none where it is missing or null.
-func elements<Value>(
+package func elements<Value>(
     _ object: JSONObject, _ name: String, _ read: (JSONValue) throws(ArgumentError) -> Value
 ) throws(ArgumentError) -> [Value] {
     try optionalElements(object, name, read) ?? []
 }
 
 /// The member of that name of an object, which must be there.
-func required<Value>(
+package func required<Value>(
     _ value: JSONValue, _ name: String, _ read: (JSONValue) throws(ArgumentError) -> Value
 ) throws(ArgumentError) -> Value {
     guard let found = try member(try objectArgument(value), name, read) else {
@@ -44,12 +44,12 @@ func required<Value>(
     return found
 }
 
-func objectArgument(_ value: JSONValue) throws(ArgumentError) -> JSONObject {
+package func objectArgument(_ value: JSONValue) throws(ArgumentError) -> JSONObject {
     guard let object = value.object else { throw ArgumentError("expected an object, found \(value.kind)") }
     return object
 }
 
-func booleanArgument(_ value: JSONValue) throws(ArgumentError) -> Bool {
+package func booleanArgument(_ value: JSONValue) throws(ArgumentError) -> Bool {
     guard let flag = value.bool else { throw ArgumentError("expected true or false, found \(value.kind)") }
     return flag
 }

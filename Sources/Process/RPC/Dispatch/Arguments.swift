@@ -1,28 +1,28 @@
-import Primitives
+package import Primitives
 
 /// The positional arguments of one call. Every reader throws -32602 that names the argument.
-struct Arguments: Sendable {
-    let values: [JSONValue]
+package struct Arguments: Sendable {
+    package let values: [JSONValue]
     /// The connection that asks, by number; nil where it is not known.
-    var caller: UInt64?
+    package var caller: UInt64?
 
-    init(values: [JSONValue], caller: UInt64? = nil) {
+    package init(values: [JSONValue], caller: UInt64? = nil) {
         (self.values, self.caller) = (values, caller)
     }
 
     /// The argument, or nil where it was left out or null.
-    subscript(index: Int) -> JSONValue? {
+    package subscript(index: Int) -> JSONValue? {
         guard index < values.count, !values[index].isNull else { return nil }
         return values[index]
     }
 
-    func required(_ index: Int) throws(RPCError) -> JSONValue {
+    package func required(_ index: Int) throws(RPCError) -> JSONValue {
         guard let value = self[index] else { throw .missingArgument(index) }
         return value
     }
 
     /// Reads the argument with `read`, which throws the reason as text.
-    func read<Value>(
+    package func read<Value>(
         _ index: Int, _ read: (JSONValue) throws(ArgumentError) -> Value
     ) throws(RPCError) -> Value {
         let value = try required(index)
@@ -33,18 +33,18 @@ struct Arguments: Sendable {
         }
     }
 
-    func readOptional<Value>(
+    package func readOptional<Value>(
         _ index: Int, _ reader: (JSONValue) throws(ArgumentError) -> Value
     ) throws(RPCError) -> Value? {
         self[index] == nil ? nil : try read(index, reader)
     }
 
-    func address(_ index: Int) throws(RPCError) -> Address { try read(index, addressArgument) }
-    func hash(_ index: Int) throws(RPCError) -> Hash32 { try read(index, hashArgument) }
-    func data(_ index: Int) throws(RPCError) -> Bytes { try read(index, dataArgument) }
-    func quantity(_ index: Int) throws(RPCError) -> UInt64 { try read(index, quantityArgument) }
+    package func address(_ index: Int) throws(RPCError) -> Address { try read(index, addressArgument) }
+    package func hash(_ index: Int) throws(RPCError) -> Hash32 { try read(index, hashArgument) }
+    package func data(_ index: Int) throws(RPCError) -> Bytes { try read(index, dataArgument) }
+    package func quantity(_ index: Int) throws(RPCError) -> UInt64 { try read(index, quantityArgument) }
 
-    func flag(_ index: Int) throws(RPCError) -> Bool? {
+    package func flag(_ index: Int) throws(RPCError) -> Bool? {
         try readOptional(index) { value throws(ArgumentError) in
             guard let flag = value.bool else { throw ArgumentError("expected true or false, found \(value.kind)") }
             return flag
@@ -53,10 +53,10 @@ struct Arguments: Sendable {
 }
 
 /// Why an argument is not what it should be.
-struct ArgumentError: Error {
-    let reason: String
+package struct ArgumentError: Error {
+    package let reason: String
 
-    init(_ reason: String) {
+    package init(_ reason: String) {
         self.reason = reason
     }
 }
@@ -70,7 +70,7 @@ func hexDigitsArgument(_ value: JSONValue) throws(ArgumentError) -> Substring.UT
 }
 
 /// Bytes in hex: an even number of digits.
-func dataArgument(_ value: JSONValue) throws(ArgumentError) -> Bytes {
+package func dataArgument(_ value: JSONValue) throws(ArgumentError) -> Bytes {
     let digits = try hexDigitsArgument(value)
     guard let bytes = value.string.flatMap(Bytes.init(hexText:)) else {
         let isHex = digits.allSatisfy { hexValue($0) != nil }
@@ -79,7 +79,7 @@ func dataArgument(_ value: JSONValue) throws(ArgumentError) -> Bytes {
     return bytes
 }
 
-func addressArgument(_ value: JSONValue) throws(ArgumentError) -> Address {
+package func addressArgument(_ value: JSONValue) throws(ArgumentError) -> Address {
     let bytes = try dataArgument(value)
     guard bytes.count == 20 else {
         throw ArgumentError("hex string has length \(2 * bytes.count), want 40 for address")
@@ -87,7 +87,7 @@ func addressArgument(_ value: JSONValue) throws(ArgumentError) -> Address {
     return Address(bytes)
 }
 
-func hashArgument(_ value: JSONValue) throws(ArgumentError) -> Hash32 {
+package func hashArgument(_ value: JSONValue) throws(ArgumentError) -> Hash32 {
     let bytes = try dataArgument(value)
     guard bytes.count == 32 else {
         throw ArgumentError("hex string has length \(2 * bytes.count), want 64 for hash")
@@ -115,24 +115,24 @@ private func numberArgument(_ value: JSONValue, digitsMax: Int) throws(ArgumentE
 }
 
 /// A hex number of 64 bits.
-func quantityArgument(_ value: JSONValue) throws(ArgumentError) -> UInt64 {
+package func quantityArgument(_ value: JSONValue) throws(ArgumentError) -> UInt64 {
     try numberArgument(value, digitsMax: 16).reduce(0) { $0 << 8 | UInt64($1) }
 }
 
 /// A whole number, as a JSON number or a hex quantity.
-func countArgument(_ value: JSONValue) throws(ArgumentError) -> Int {
+package func countArgument(_ value: JSONValue) throws(ArgumentError) -> Int {
     guard case .number = value else { return Int(clamping: try quantityArgument(value)) }
     guard let number = value.int64, number >= 0 else { throw ArgumentError("expected a non-negative integer") }
     return Int(number)
 }
 
 /// A hex number of 256 bits.
-func wideQuantityArgument(_ value: JSONValue) throws(ArgumentError) -> UInt256 {
+package func wideQuantityArgument(_ value: JSONValue) throws(ArgumentError) -> UInt256 {
     UInt256(bigEndian: try numberArgument(value, digitsMax: 64))
 }
 
 /// A storage key: up to 32 bytes, also with an odd number of digits, and whether it was written out in full.
-func storageKeyArgument(_ value: JSONValue) throws(ArgumentError) -> (slot: UInt256, isFull: Bool) {
+package func storageKeyArgument(_ value: JSONValue) throws(ArgumentError) -> (slot: UInt256, isFull: Bool) {
     guard let text = value.string else {
         throw ArgumentError("unable to decode storage key: expected a hex string, found \(value.kind)")
     }

@@ -46,7 +46,7 @@ public struct RPCError: Error, Equatable, Sendable {
             code: -32601, message: "the method \(name.prefix(echoedTextMax)) does not exist/is not available")
     }
 
-    static func missingArgument(_ index: Int) -> RPCError {
+    package static func missingArgument(_ index: Int) -> RPCError {
         RPCError(code: -32602, message: "missing value for required argument \(index)")
     }
 
@@ -54,21 +54,21 @@ public struct RPCError: Error, Equatable, Sendable {
         RPCError(code: -32602, message: "too many arguments, want at most \(max)")
     }
 
-    static func invalidArgument(_ index: Int, _ reason: String) -> RPCError {
+    package static func invalidArgument(_ index: Int, _ reason: String) -> RPCError {
         RPCError(code: -32602, message: "invalid argument \(index): \(reason)")
     }
 
-    static func invalidParameters(_ reason: String) -> RPCError {
+    package static func invalidParameters(_ reason: String) -> RPCError {
         RPCError(code: -32602, message: reason)
     }
 
     /// Refused or impossible, in geth's default code.
-    static func server(_ message: String) -> RPCError {
+    package static func server(_ message: String) -> RPCError {
         RPCError(code: -32000, message: message)
     }
 
     /// Our own trouble: a disk that does not read.
-    static func internalError(_ message: String) -> RPCError {
+    package static func internalError(_ message: String) -> RPCError {
         RPCError(code: -32603, message: "internal error: \(message)")
     }
 

@@ -1,9 +1,9 @@
-import Primitives
+package import Primitives
 
 /// One row of the method table: the dispatcher runs it, and documentation is generated from it.
-struct RPCMethod: Sendable {
+package struct RPCMethod: Sendable {
     /// What a method does where it runs.
-    enum Body: Sendable {
+    package enum Body: Sendable {
         /// From memory, in microseconds: may run on the event loop.
         case immediate(@Sendable (Arguments, inout JSONWriter) throws(RPCError) -> Void)
         /// Reads the chain and may block: runs on a worker.
@@ -16,20 +16,22 @@ struct RPCMethod: Sendable {
         case together(@Sendable ([Arguments]) async -> [Result<Hash32, RPCError>])
     }
 
-    let description: MethodDescription
-    let body: Body
+    package let description: MethodDescription
+    package let body: Body
     /// The quantity that `body` would answer, where memory has it: then no worker is woken.
     private(set) var recall: (@Sendable (Arguments) -> UInt256?)?
 
-    var name: String { description.name }
-    var summary: String { description.summary }
-    var parameters: [Parameter] { description.parameters }
-    var result: String { description.result }
+    package var name: String { description.name }
+    package var summary: String { description.summary }
+    package var parameters: [Parameter] { description.parameters }
+    package var result: String { description.result }
 
-    init(
-        _ name: String, _ summary: String, _ parameters: [Parameter] = [], result: String, _ body: Body
+    package init(
+        _ name: String, _ summary: String, _ parameters: [Parameter] = [], result: String,
+        resultSchema: JSONValue? = nil, _ body: Body
     ) {
-        let description = MethodDescription(name: name, summary: summary, parameters: parameters, result: result)
+        let description = MethodDescription(
+            name: name, summary: summary, parameters: parameters, result: result, resultSchema: resultSchema)
         self.init(description, body)
     }
 
@@ -37,7 +39,7 @@ struct RPCMethod: Sendable {
         (self.description, self.body) = (description, body)
     }
 
-    func recalling(_ recall: @escaping @Sendable (Arguments) -> UInt256?) -> RPCMethod {
+    package func recalling(_ recall: @escaping @Sendable (Arguments) -> UInt256?) -> RPCMethod {
         var method = self
         method.recall = recall
         return method
@@ -54,71 +56,39 @@ struct RPCMethod: Sendable {
 }
 
 /// What documentation says of a method.
-struct MethodDescription: Sendable {
-    let name: String
-    let summary: String
-    let parameters: [Parameter]
+package struct MethodDescription: Sendable {
+    package let name: String
+    package let summary: String
+    package let parameters: [Parameter]
     /// What the result is, in words that `Vocabulary` knows where they have a shape.
-    let result: String
+    package let result: String
+    /// The JSON schema of the result; nil to derive it from the words of `result`.
+    package var resultSchema: JSONValue?
 }
 
 /// The documentation of one positional parameter.
-struct Parameter: Sendable {
-    enum Kind: String, Sendable {
-        case address = "20 bytes in hex"
-        case hash = "32 bytes in hex"
-        case data = "bytes in hex"
-        case quantity = "hex number without leading zeros"
-        case wideQuantity = "hex number of at most 256 bits without leading zeros"
-        case storageKey = "up to 32 bytes in hex"
-        case storageKeys = "array of storage keys, each up to 32 bytes in hex"
-        case payloadAttributes =
-            "object: timestamp, prevRandao, suggestedFeeRecipient, withdrawals, parentBeaconBlockRoot"
-        case transactions = "array of signed transactions in hex"
-        case text = "text"
-        case parameterValue = "string or number"
-        case typedData = "EIP-712 typed data, as an object or a JSON string"
-        case storageRequests = "object that maps addresses to arrays of storage keys"
-        case block = "number, latest, safe, finalized, pending or earliest"
-        case blockOrHash = "number, tag, block hash, or EIP-1898 object"
-        case looseBlock = "number (hex or decimal), tag, block hash, or EIP-1898 object"
-        case flag = "true or false"
-        case call = "transaction object"
-        case klaytnTransaction =
-            "transaction object with typeInt and the fields of that type, or the sender-signed transaction in hex"
-        case accountKey = "object: keyType, key"
-        case logFilter = "filter object: fromBlock and toBlock or blockHash, address, topics"
-        case count = "integer (hex or decimal)"
-        case milliseconds = "positive number of milliseconds"
-        case traceOptions =
-            "object: tracer, tracerConfig, timeout, struct logger options; for calls also stateOverrides, blockOverrides"
-        case stateOverrides =
-            "object keyed by address: nonce, balance, code, state or stateDiff, movePrecompileToAddress"
-        case blockOverrides =
-            "object: number, time, gasLimit, feeRecipient, prevRandao, baseFeePerGas, blobBaseFee, difficulty"
-        case simulation = "object: blockStateCalls, traceTransfers, validation, returnFullTransactions"
-        case percentiles = "array of numbers from 0 to 100, ascending"
-        case fault = "fault request object"
-        case links = "array of link objects"
-        case miningOptions = "Unix time in seconds (hex or decimal), or object: timestamp, blocks"
-        case continuation = "object: block, without, keepTransactions"
-        case words = "array of strings"
-        case subscription = "newHeads, logs, newPendingTransactions or syncing"
-        case subscriptionOptions =
-            "for logs: address and topics; for newPendingTransactions: true for full transactions"
-        case rangerSubscription = "faults or verdicts"
-        case councilSubscription = "rounds or votes"
+package struct Parameter: Sendable {
+    /// What a parameter accepts. Any module can declare more kinds as static members.
+    package struct Kind: Sendable {
+        let description: String
+        let schema: JSONValue
+
+        /// - Parameter schema: A JSON schema; by default one that only repeats the description.
+        package init(_ description: String, schema: JSONValue? = nil) {
+            self.description = description
+            self.schema = schema ?? ["description": .string(description)]
+        }
     }
 
-    let name: String
-    let kind: Kind
-    let isRequired: Bool
+    package let name: String
+    package let kind: Kind
+    package let isRequired: Bool
 
-    static func required(_ name: String, _ kind: Kind) -> Parameter {
+    package static func required(_ name: String, _ kind: Kind) -> Parameter {
         Parameter(name: name, kind: kind, isRequired: true)
     }
 
-    static func optional(_ name: String, _ kind: Kind) -> Parameter {
+    package static func optional(_ name: String, _ kind: Kind) -> Parameter {
         Parameter(name: name, kind: kind, isRequired: false)
     }
 }

@@ -43,32 +43,6 @@ enum Vocabulary {
         "receipts": JSONSchema.named("Receipt"), "logs": JSONSchema.named("Log"), "quantities": JSONSchema.quantity,
         "texts": JSONSchema.text,
     ]
-
-    /// The schema of a parameter.
-    static func schema(of kind: Parameter.Kind) -> JSONValue {
-        switch kind {
-        case .address: JSONSchema.address
-        case .hash: JSONSchema.hash
-        case .data: JSONSchema.bytes
-        case .quantity, .wideQuantity: JSONSchema.quantity
-        case .count: ["anyOf": [JSONSchema.quantity, ["type": "integer", "minimum": .integer(0)]]]
-        case .milliseconds: ["anyOf": [JSONSchema.quantity, ["type": "integer", "minimum": .integer(1)]]]
-        case .storageKey: JSONSchema.named("StorageKey")
-        case .storageKeys: JSONSchema.array(of: JSONSchema.named("StorageKey"))
-        case .block: JSONSchema.named("BlockNumberOrTag")
-        case .blockOrHash: JSONSchema.named("BlockNumberOrTagOrHash")
-        case .looseBlock:
-            ["anyOf": [JSONSchema.named("BlockNumberOrTagOrHash"), ["type": "integer", "minimum": .integer(0)]]]
-        case .flag: JSONSchema.boolean
-        case .parameterValue: ["anyOf": [JSONSchema.text, ["type": "integer"]]]
-        case .call: JSONSchema.named("TransactionObject")
-        case .logFilter: JSONSchema.named("LogFilter")
-        case .stateOverrides, .blockOverrides: JSONSchema.named("Overrides")
-        case .percentiles: JSONSchema.array(of: ["type": "number"])
-        // Objects of our own, and those whose shape is a document of its own, are described in words.
-        default: ["description": .string(kind.rawValue)]
-        }
-    }
 }
 
 extension String {

@@ -47,11 +47,11 @@ extension MethodDescription {
                 parameters.map { parameter in
                     [
                         "name": .string(parameter.name), "required": .bool(parameter.isRequired),
-                        "description": .string(parameter.kind.rawValue),
-                        "schema": Vocabulary.schema(of: parameter.kind),
+                        "description": .string(parameter.kind.description),
+                        "schema": parameter.kind.schema,
                     ]
                 }),
-            "result": ["name": .string(result), "schema": Vocabulary.schema(ofResult: result)],
+            "result": ["name": .string(result), "schema": resultSchema ?? Vocabulary.schema(ofResult: result)],
         ]
     }
 }

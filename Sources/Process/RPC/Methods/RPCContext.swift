@@ -1,36 +1,36 @@
-import Calls
-import Chain
-import EthereumChain
-import Primitives
+package import Calls
+package import Chain
+package import EthereumChain
+package import Primitives
 import Validation
 
 /// What method bodies work with. A class, since each of some hundred holds on to it.
-final class RPCContext: Sendable {
-    let clientVersion: String
+package final class RPCContext: Sendable {
+    package let clientVersion: String
     /// What blocks of the chain mean that go by the rules of its genesis.
-    let profile: ChainProfile
-    let chain: any ChainReader
-    let node: any NodeService
-    let events: EventHub
+    package let profile: ChainProfile
+    package let chain: any ChainReader
+    package let node: any NodeService
+    package let events: EventHub
     let blocks: BlockCache
-    let limits: RPCLimits
+    package let limits: RPCLimits
     let tips: TipOracle
     let filters: Filters
     let accounts: DevelopmentAccounts
-    let identity: NodeIdentity?
-    let network: (any NetworkService)?
-    let rhythm: BlockRhythm?
-    let eras: (any EraService)?
-    let parent: (any ParentService)?
+    package let identity: NodeIdentity?
+    package let network: (any NetworkService)?
+    package let rhythm: BlockRhythm?
+    package let eras: (any EraService)?
+    package let parent: (any ParentService)?
     let impersonation: Impersonation
     private let demand: BlocksOnDemand
     private let configuration: RPCConfiguration
     let latestAccounts: LatestAccounts
-    var signers: SignerMemo { configuration.signers }
+    package var signers: SignerMemo { configuration.signers }
     let pending: PendingBlocks
-    let largeAnswers: LargeAnswers
+    package let largeAnswers: LargeAnswers
     /// Whether there are verdicts about blocks of a network that others run.
-    let checksOthers: Bool
+    package let checksOthers: Bool
 
     /// - Parameter base: Shares all that does not depend on the chain.
     init(
@@ -53,6 +53,9 @@ final class RPCContext: Sendable {
         largeAnswers = base?.largeAnswers ?? LargeAnswers(limits: configuration.limits)
     }
 
+    /// The methods that features add to the table.
+    package var featureMethods: [RPCMethod] { configuration.featureMethods.flatMap { $0(self) } }
+
     /// The same over another chain.
     func over(_ chain: PendingChain) -> RPCContext {
         RPCContext(configuration: configuration, chain: chain, node: node, events: events, base: self)
@@ -61,23 +64,23 @@ final class RPCContext: Sendable {
 
 extension RPCContext {
     /// Where blocks come on demand, returns once these transactions are in one: clients of such chains count on it.
-    func settle(_ transactions: [Hash32]) async {
+    package func settle(_ transactions: [Hash32]) async {
         guard case .own(let chain) = profile.rules, chain.rules.isForDevelopment else { return }
         await demand.settle(transactions, on: self.chain)
     }
 
     /// The base fee of the block after `parent` (EIP-1559).
-    func nextBaseFee(after parent: EthereumHeader) throws(RPCError) -> UInt256 {
+    package func nextBaseFee(after parent: EthereumHeader) throws(RPCError) -> UInt256 {
         try profile(above: parent.number).baseFee(after: parent)
     }
 
     /// What the block above `height` means, or would: the council may have taken up later rules by then.
-    func profile(above height: Height) throws(RPCError) -> ChainProfile {
+    package func profile(above height: Height) throws(RPCError) -> ChainProfile {
         profile.amended(by: try reading { () throws(ChainReadError) in try chain.amendments(above: height) })
     }
 
     /// What the block at `height` means.
-    func profile(at height: Height) throws(RPCError) -> ChainProfile {
+    package func profile(at height: Height) throws(RPCError) -> ChainProfile {
         height == 0 ? profile : try profile(above: height - 1)
     }
 }
@@ -113,5 +116,6 @@ func methodTable(_ context: RPCContext, testnet: (any TestnetService)?) -> [RPCM
         table += developmentMethods(context)
     }
     if let network = context.network { table += networkMethods(network, commanding: testnet != nil) }
+    table += context.featureMethods
     return table + discoveryMethods(context, documenting: table)
 }

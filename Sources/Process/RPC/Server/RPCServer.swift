@@ -43,6 +43,8 @@ public struct RPCConfiguration: Sendable {
     public var limits = RPCLimits()
     /// Who has signed what the node has seen lately, from wherever it came.
     public var signers: SignerMemo = SignerMemo()
+    /// Each returns the methods of one feature, or none if the served chain lacks that feature.
+    package var featureMethods: [@Sendable (RPCContext) -> [RPCMethod]] = []
 
     public init(port: Int, clientVersion: String, chain: ChainSpec) {
         self.init(port: port, clientVersion: clientVersion, profile: ChainProfile(chain))

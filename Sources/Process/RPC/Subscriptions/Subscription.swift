@@ -81,7 +81,7 @@ final class Subscriptions: Sendable {
 }
 
 /// The connection that a request came from: whose filters these are, and how a method talks back later.
-final class Caller: Sendable {
+package final class Caller: Sendable {
     /// The connection's number.
     let connection: UInt64
     /// nil where nobody can be talked back to: over HTTP.
