@@ -47,6 +47,8 @@ let contracts: [Target] = [
     pure("FaultProofs", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation"]),
     // A machine for WebAssembly, any stretch of whose run can be shown to a judge.
     pure("Wasm", uses: ["Primitives", "Crypto"]),
+    // What agents and commands see of a chain, and the sender of their transactions.
+    pure("ChainAccess", uses: ["Primitives", "Crypto", "ABI", "Chain", "FaultProofs"]),
 ]
 
 // The deterministic part of each feature: its native contracts and its agents.
@@ -99,7 +101,10 @@ let process: [Target] = [
     // Asks nodes by JSON-RPC: one call, or thousands a second.
     shell(
         "ChainClient",
-        uses: ["Primitives", "Compression", "JSON", "Network", "RPC", "Configuration", .nio, .nioPosix, .nioHTTP1]),
+        uses: [
+            "Primitives", "Compression", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess", "Network", "RPC",
+            "Configuration", .nio, .nioPosix, .nioHTTP1,
+        ]),
 ]
 
 // What features add to a running node: JSON-RPC methods and background agents.

@@ -1,0 +1,42 @@
+public import Chain
+public import Primitives
+
+/// How much a sender pays for gas.
+public enum FeePolicy: Sendable {
+    /// Pays what other transactions pay, so that the next block includes it.
+    case prompt
+    /// Pays as little as the chain accepts.
+    case minimal
+
+    /// One gwei per gas for the proposer.
+    public static let tip: UInt256 = 1_000_000_000
+
+    /// The fees for a new transaction. The cap leaves room for the price to double.
+    public func offer(at level: FeeLevel, balance: UInt256) -> FeeOffer {
+        // On a chain without fees an empty account can still send, even if others pay tips.
+        let price = self == .minimal || balance.isZero ? level.baseFee : level.suggestedPrice
+        let tip = price.isZero ? 0 : Self.tip
+        return FeeOffer(tip: tip, cap: price * 2 + tip)
+    }
+}
+
+/// The fee fields of an EIP-1559 transaction, in peb per gas.
+public struct FeeOffer: Hashable, Sendable {
+    public let tip: UInt256
+    public let cap: UInt256
+
+    public init(tip: UInt256, cap: UInt256) { (self.tip, self.cap) = (tip, cap) }
+
+    /// At least this offer, and high enough to replace `old`: pools require 10% more in both fields.
+    func replacing(_ old: FeeOffer) -> FeeOffer {
+        FeeOffer(tip: max(tip, old.tip + old.tip / 8 + 1), cap: max(cap, old.cap + old.cap / 8 + 1))
+    }
+}
+
+extension Transaction.Content {
+    public init(_ call: ContractCall, chainID: UInt64, nonce: UInt64, gasLimit: Gas, fees: FeeOffer) {
+        self.init(
+            chainID: chainID, nonce: nonce, maxPriorityFeePerGas: fees.tip, maxFeePerGas: fees.cap, gasLimit: gasLimit,
+            to: call.to, value: call.value, data: call.data)
+    }
+}

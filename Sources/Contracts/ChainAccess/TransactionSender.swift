@@ -1,0 +1,200 @@
+import Chain
+public import Crypto
+public import Primitives
+
+/// Sends the transactions of one account on one chain, and follows each until its result is known.
+///
+/// It assigns nonces, raises the fees when the base fee passes them, sends a transaction again if the node lacks it (as
+/// after a failover), and notices rollbacks. It never waits: its owner calls `update` regularly.
+public struct TransactionSender: Sendable {
+    public let account: Address
+    /// In ascending order of nonce.
+    public private(set) var pending: [PendingTransaction] = []
+    /// The era that was seen last. It changes when the chain is rolled back.
+    public private(set) var era: UInt64 = 0
+
+    private let key: AccountKey
+    private let policy: FeePolicy
+    private let ownsAccount: Bool
+    private var submitted: UInt64 = 0
+    private var updates: UInt64 = 0
+    private var staleUpdates = 0
+    /// The foreign nonce that holds up `pending`, and the height at which that was first seen.
+    private var blocked: (nonce: UInt64, since: Height)?
+
+    /// The gas limit of a transaction (EIP-7825).
+    public static let gasMax: Gas = 1 << 24
+    public static let pendingMax = 256
+    /// Attempts to find a free nonce while other senders use the same account.
+    static let nonceAttemptsMax = 10
+    /// Blocks after which an owner cancels a foreign transaction that holds up its own.
+    static let blockedBlocksMax: Height = 8
+    /// A transaction that the node did not accept is offered again in every update whose number is a multiple of this.
+    static let retryPeriod: UInt64 = 8
+    /// Updates after which an earlier era is accepted: the network was then created again, not merely behind.
+    static let staleUpdatesMax = 100
+    private static let transferGas: Gas = 21_000
+
+    /// - Parameter ownsAccount: Whether nobody else sends from the account. A stuck transaction that an earlier process
+    ///   left in the pool is then cancelled.
+    public init(key: AccountKey, fees policy: FeePolicy = .prompt, ownsAccount: Bool = false) {
+        (self.key, account, self.policy, self.ownsAccount) = (key, key.address, policy, ownsAccount)
+    }
+
+    /// A gas limit for `call`, a quarter above the estimate. A call that would revert throws, with its reason.
+    public func gasLimit(for call: ContractCall, on chain: some ChainView) async throws(ChainError) -> Gas {
+        do throws(ChainError) {
+            return min(Self.gasMax, min(Self.gasMax, try await chain.estimateGas(of: call, from: account)) * 5 / 4)
+        } catch {
+            guard case .rejected = error, case let balance = try await chain.balance(of: account), balance < call.value
+            else { throw error }
+            let (needed, found) = call.value.formattedKLAY(versus: balance)
+            throw .failed("\(account) cannot pay \(needed)", reason: "its balance is \(found)")
+        }
+    }
+
+    /// The balance that is left to send after reserving the fees for `gas`.
+    public func spendable(reserving gas: Gas, on chain: some ChainView) async throws(ChainError) -> UInt256 {
+        let balance = try await chain.balance(of: account)
+        let cost = policy.offer(at: try await chain.fees(), balance: balance).cap * UInt256(gas)
+        return balance > cost ? balance - cost : 0
+    }
+
+    /// Signs `call` with the next free nonce and submits it. If this throws, nothing was sent.
+    ///
+    /// - Parameter gasLimit: Nil to estimate it.
+    @discardableResult
+    public mutating func submit(
+        _ call: ContractCall, gasLimit: Gas? = nil, on chain: some ChainView
+    ) async throws(ChainError) -> PendingTransaction.ID {
+        guard pending.count < Self.pendingMax else {
+            throw .failed("cannot send from \(account)", reason: "\(Self.pendingMax) transactions are pending already")
+        }
+        let gas = if let gasLimit { gasLimit } else { try await self.gasLimit(for: call, on: chain) }
+        let balance = try await chain.balance(of: account)
+        let fees = policy.offer(at: try await chain.fees(), balance: balance)
+        var attempts = 0
+        while true {
+            attempts += 1
+            let progress = try await chain.progress(of: account, transactions: [])
+            era = pending.isEmpty ? progress.era : max(era, progress.era)
+            var nonce = progress.pendingNonce
+            while pending.contains(where: { $0.nonce == nonce }) { nonce += 1 }
+            let transaction = sign(call, nonce: nonce, gasLimit: gas, fees: fees, on: chain)
+            do throws(ChainError) {
+                try await chain.submit(transaction)
+            } catch {
+                let isNonceUsed = [.alreadyKnown, .nonceTooLow, .nonceTaken].contains(error.rejection)
+                if isNonceUsed, attempts < Self.nonceAttemptsMax { continue }
+                if balance.isZero, error.rejection == .insufficientFunds {
+                    throw .failed("\(account) has no KLAY on chain \(chain.chainID) to pay for gas", reason: "\(error)")
+                }
+                // Without a response the node may have it, so it must be followed like any other.
+                guard error.isUnavailable else { throw error }
+            }
+            return track(call, transaction)
+        }
+    }
+
+    private mutating func track(_ call: ContractCall, _ transaction: Transaction) -> PendingTransaction.ID {
+        submitted += 1
+        let entry = PendingTransaction(id: .init(number: submitted), call: call, transaction: transaction, era: era)
+        pending.insert(entry, at: pending.firstIndex { $0.nonce > entry.nonce } ?? pending.endIndex)
+        return entry.id
+    }
+
+    private func sign(
+        _ call: ContractCall, nonce: UInt64, gasLimit: Gas, fees: FeeOffer, on chain: some ChainView
+    ) -> Transaction {
+        .signed(
+            Transaction.Content(call, chainID: chain.chainID, nonce: nonce, gasLimit: gasLimit, fees: fees), by: key)
+    }
+
+    /// Checks the pending transactions, and sends again or reprices those that need it.
+    ///
+    /// - Returns: The results that have become known, each exactly once. If this throws, no result is lost.
+    public mutating func update(
+        on chain: some ChainView
+    ) async throws(ChainError) -> [(id: PendingTransaction.ID, result: TransactionResult)] {
+        guard !pending.isEmpty else { return [] }
+        updates += 1
+        var progress = try await chain.progress(of: account, transactions: [])
+        let used = pending.filter { $0.nonce < progress.nonce }
+        if !used.isEmpty { progress = try await chain.progress(of: account, transactions: used.flatMap(\.hashes)) }
+        // A node that has not followed a rollback yet may show discarded blocks.
+        staleUpdates = progress.era < era ? staleUpdates + 1 : 0
+        guard staleUpdates == 0 || staleUpdates > Self.staleUpdatesMax else { return [] }
+        era = progress.era
+        let fees = used.count < pending.count ? try await chain.fees() : nil
+
+        var results: [(id: PendingTransaction.ID, result: TransactionResult)] = []
+        var remaining: [PendingTransaction] = []
+        for var entry in pending {
+            var result: TransactionResult?
+            if entry.nonce < progress.nonce {
+                // The receipts of a nonce that was used between the two reads come with the next update.
+                if used.contains(where: { $0.id == entry.id }) {
+                    result = progress.receipts.first { entry.hashes.contains($0.transaction) }.map { .included($0) }
+                    result = result ?? .replaced
+                }
+            } else if entry.era != era, entry.nonce >= progress.pendingNonce {
+                result = .rolledBack
+            } else if let fees {
+                result = await keepInPool(&entry, progress, fees, on: chain)
+            }
+            if let result { results.append((entry.id, result)) } else { remaining.append(entry) }
+        }
+        pending = remaining
+        if let fees { await unblock(progress, fees, on: chain) }
+        return results
+    }
+
+    /// Makes sure that the node has `entry` with a fee cap that covers the base fee.
+    private func keepInPool(
+        _ entry: inout PendingTransaction, _ progress: AccountProgress, _ level: FeeLevel, on chain: some ChainView
+    ) async -> TransactionResult? {
+        let (isMissing, isUnderpriced) = (entry.nonce >= progress.pendingNonce, entry.fees.cap < level.baseFee)
+        guard isMissing || isUnderpriced else {
+            entry.waitReason = .inPool
+            return nil
+        }
+        guard entry.waitReason == .inPool || updates.isMultiple(of: Self.retryPeriod) else { return nil }
+        var transaction = entry.transaction
+        if isUnderpriced {
+            let fees = policy.offer(at: level, balance: .max).replacing(entry.fees)
+            transaction = sign(entry.call, nonce: entry.nonce, gasLimit: transaction.gasLimit, fees: fees, on: chain)
+        }
+        var failure: ChainError?
+        do throws(ChainError) { try await chain.submit(transaction) } catch { failure = error }
+        if failure?.rejection == .alreadyKnown { failure = nil }
+        if isUnderpriced, failure?.isUnavailable ?? true { entry.reprice(to: transaction) }
+        entry.waitReason = failure.map { .notAccepted($0) } ?? .inPool
+        guard isMissing, case .rejected(let rejection) = failure, [.insufficientFunds, .other].contains(rejection.kind)
+        else { return nil }
+        return .dropped(rejection)
+    }
+
+    /// Notices a foreign nonce that holds up the pending transactions. An owner fills it with an empty transfer.
+    private mutating func unblock(_ progress: AccountProgress, _ level: FeeLevel, on chain: some ChainView) async {
+        guard let first = pending.first, progress.nonce < first.nonce else { return blocked = nil }
+        let since = blocked.flatMap { $0.nonce == progress.nonce ? $0.since : nil } ?? progress.head
+        blocked = (progress.nonce, since)
+        // Until a block has passed it over, the foreign transaction is merely earlier in the queue.
+        guard progress.head > since || progress.pendingNonce <= progress.nonce else { return }
+        var reason = WaitReason.behind(nonce: progress.nonce, account: account)
+        if ownsAccount, progress.head >= since + Self.blockedBlocksMax {
+            // Its fees are unknown, but a sender like this one paid no more than the current offer.
+            let offer = policy.offer(at: level, balance: .max)
+            let fees = offer.cap.isZero ? offer : FeeOffer(tip: offer.tip * 2, cap: offer.cap * 2)
+            let empty = ContractCall(to: account)
+            blocked = (progress.nonce, progress.head)
+            do throws(ChainError) {
+                try await chain.submit(
+                    sign(empty, nonce: progress.nonce, gasLimit: Self.transferGas, fees: fees, on: chain))
+            } catch {
+                reason = .notAccepted(error)
+            }
+        }
+        for index in pending.indices { pending[index].waitReason = reason }
+    }
+}

@@ -1,0 +1,174 @@
+public import Chain
+public import ChainAccess
+import Crypto
+public import FaultProofs
+public import JSON
+public import Primitives
+
+// Each requirement of `ChainView` as JSON-RPC.
+extension ChainClient: ChainView {
+    public func summary(of block: BlockID) async throws(ChainError) -> BlockSummary? {
+        try await request(RPCRequest("eth_getBlockByNumber", block.json, false)).nonNull?.blockSummary()
+    }
+
+    public func summary(ofBlockWithHash hash: Hash32) async throws(ChainError) -> BlockSummary? {
+        try await request(RPCRequest("eth_getBlockByHash", .string(hash.hex), false)).nonNull?.blockSummary()
+    }
+
+    public func height() async throws(ChainError) -> Height {
+        try await request(RPCRequest("eth_blockNumber")).uint64()
+    }
+
+    public func sealedBlock(at height: Height) async throws(ChainError) -> CertifiedBlock {
+        guard let block = try await request(RPCRequest("council_sealedBlock", BlockID.height(height).json)).nonNull
+        else { throw .failed("\(address.endpoint) has no sealed block \(height)", reason: "it may still be syncing") }
+        return try block.decodedRLP("sealed block \(height)")
+    }
+
+    public func genesis() async throws(ChainError) -> Genesis {
+        try await request(RPCRequest("council_genesis")).decodedRLP("the genesis")
+    }
+
+    public func council(sealing block: BlockID) async throws(ChainError) -> Council {
+        let answer = try await request(RPCRequest("council_members", block.json))
+        let members = try answer.field("members").elements().map { (member) throws(ChainError) in
+            let bytes = try member.field("publicKey").hexData()
+            guard let key = try? NodePublicKey(checking: bytes) else {
+                throw .malformed("\(bytes.hex) is not a validator's public key")
+            }
+            return CouncilMember(publicKey: key, rewardAddress: try member.field("rewardAddress").accountAddress())
+        }
+        let (size, hash) = try (answer["committeeSize"]?.nonNull?.uint64(), answer.field("councilHash").hash32())
+        guard let council = try? Council(members, committeeSize: size.map(Int.init(clamping:))), council.hash == hash
+        else { throw .malformed("the validators do not match the council hash \(hash)") }
+        return council
+    }
+
+    public func latestRecovery() async throws(ChainError) -> Continuation? {
+        try await request(.latestRecovery).recovery()
+    }
+
+    public func haltProof() async throws(ChainError) -> FaultProof? {
+        guard let id = try await request(RPCRequest("ranger_status"))["stopped"]?["fault"]?.nonNull,
+            let encoded = try await request(RPCRequest("ranger_getFault", id))["proof"]?.hexData()
+        else { return nil }
+        do throws(ProofRejection) { return try FaultProof(checking: encoded) } catch {
+            throw .malformed("the proof of fault \(id.text ?? id.summary) is invalid: \(error)")
+        }
+    }
+
+    public func balance(of account: Address, at block: BlockID) async throws(ChainError) -> UInt256 {
+        try await request(RPCRequest("eth_getBalance", .string(account.hex), block.json)).uint256()
+    }
+
+    public func nonce(of account: Address, at block: BlockID) async throws(ChainError) -> UInt64 {
+        try await request(.nonce(of: account, at: block)).uint64()
+    }
+
+    public func code(of account: Address, at block: BlockID) async throws(ChainError) -> Bytes {
+        try await request(RPCRequest("eth_getCode", .string(account.hex), block.json)).hexData()
+    }
+
+    public func storage(
+        of contract: Address, _ slots: [UInt256], at block: BlockID
+    ) async throws(ChainError) -> [UInt256] {
+        let calls = slots.map {
+            RPCRequest("eth_getStorageAt", .string(contract.hex), .string($0.quantity), block.json)
+        }
+        return try await request(calls).map { (word) throws(ChainError) in UInt256(try word.hash32()) }
+    }
+
+    public func witness(
+        of contract: Address, _ slots: [UInt256], at height: Height
+    ) async throws(ChainError) -> [Bytes] {
+        let keys = JSONTree.array(slots.map { .string($0.hash.hex) })
+        let proof = try await request(
+            RPCRequest("eth_getProof", .string(contract.hex), keys, BlockID.height(height).json))
+        var nodes = try proof.field("accountProof").elements()
+        for slot in try proof.field("storageProof").elements() { nodes += try slot.field("proof").elements() }
+        var seen: Set<JSONTree> = []
+        return try nodes.filter { seen.insert($0).inserted }.map { (node) throws(ChainError) in try node.hexData() }
+    }
+
+    public func call(_ calls: [ContractCall], at block: BlockID) async throws(ChainError) -> [Bytes] {
+        try await request(calls.map { RPCRequest("eth_call", $0.json(from: nil), block.json) })
+            .map { (result) throws(ChainError) in try result.hexData() }
+    }
+
+    public func logs(matching query: LogQuery, in heights: ClosedRange<Height>) async throws(ChainError) -> [ChainLog] {
+        let filter: JSONTree = [
+            "address": query.contract.map { .string($0.hex) } ?? .null,
+            "fromBlock": BlockID.height(heights.lowerBound).json, "toBlock": BlockID.height(heights.upperBound).json,
+            "topics": .array(query.topics.map { $0.isEmpty ? .null : .array($0.map { .string($0.hex) }) }),
+        ]
+        return try await request(RPCRequest("eth_getLogs", filter)).elements()
+            .map { (log) throws(ChainError) in try log.chainLog() }
+    }
+
+    public func fees() async throws(ChainError) -> FeeLevel {
+        let answers = try await request([RPCRequest("eth_feeHistory", "0x1", "latest", []), RPCRequest("eth_gasPrice")])
+        // The history ends with the base fee of the next block.
+        let baseFee = try (answers[0].field("baseFeePerGas").elements().last ?? .null).uint256()
+        return FeeLevel(baseFee: baseFee, suggestedPrice: max(baseFee, try answers[1].uint256()))
+    }
+
+    public func estimateGas(of call: ContractCall, from sender: Address) async throws(ChainError) -> Gas {
+        try await request(RPCRequest("eth_estimateGas", call.json(from: sender), "pending")).uint64()
+    }
+
+    public func progress(of account: Address, transactions: [Hash32]) async throws(ChainError) -> AccountProgress {
+        let calls =
+            [.latestRecovery, RPCRequest("eth_blockNumber")]
+            + [BlockID.latest, .pending].map { RPCRequest.nonce(of: account, at: $0) }
+            + transactions.map { RPCRequest("eth_getTransactionReceipt", .string($0.hex)) }
+        // One batch, so that a failover cannot combine one node's nonce with another's receipts.
+        let answers = try await withFailover { (node, _) throws(ChainError) in try await node.results(of: calls) }
+        let nonce = try answers[2].uint64()
+        return try AccountProgress(
+            era: answers[0].recovery()?.era ?? 0, head: answers[1].uint64(), nonce: nonce,
+            pendingNonce: max(nonce, answers[3].uint64()),
+            receipts: answers[4...].compactMap(\.nonNull).map { (json) throws(ChainError) in try json.chainReceipt() })
+    }
+
+    public func submit(_ transaction: Transaction) async throws(ChainError) {
+        let call = RPCRequest("eth_sendRawTransaction", .string(transaction.envelope.hex))
+        try await withFailover { (node, wasUnanswered) throws(ChainError) in
+            do throws(ChainError) {
+                _ = try await node.results(of: [call])
+            } catch {
+                // The node that did not respond may have passed it on. Sending it with another nonce would pay twice.
+                guard wasUnanswered, case .rejected(let rejection) = error else { throw error }
+                if rejection.kind != .alreadyKnown { throw .unavailable(reason: rejection.description) }
+            }
+        }
+    }
+}
+
+extension BlockID {
+    /// As a parameter of JSON-RPC.
+    public var json: JSONTree {
+        switch self {
+        case .latest: "latest"
+        case .pending: "pending"
+        case .height(let height): .string(height.quantity)
+        }
+    }
+}
+
+extension ContractCall {
+    fileprivate func json(from sender: Address?) -> JSONTree {
+        var fields: [String: JSONTree] = ["data": .string(data.hex), "value": .string(value.quantity)]
+        fields["to"] = to.map { .string($0.hex) }
+        fields["from"] = sender.map { .string($0.hex) }
+        return .object(fields)
+    }
+}
+
+extension RPCRequest {
+    /// The pending block belongs to a new era at once, while the latest may still be the last one of the old era.
+    static var latestRecovery: RPCRequest { RPCRequest("council_decision", "pending") }
+
+    fileprivate static func nonce(of account: Address, at block: BlockID) -> RPCRequest {
+        RPCRequest("eth_getTransactionCount", .string(account.hex), block.json)
+    }
+}

@@ -1,0 +1,109 @@
+import Chain
+public import ChainAccess
+import Configuration
+public import Crypto
+public import Primitives
+
+// Commands wait for their transactions. Agents do not: they call `TransactionSender.update` in their own loop.
+extension ChainClient {
+    /// How long a command waits for a block to include its transaction.
+    public static let inclusionTimeout = Duration.seconds(60)
+    private static let pollInterval = Duration.milliseconds(50)
+    /// How often a call is submitted if other senders keep using its nonce.
+    private static let submissionsMax = 10
+
+    /// Sends a transaction and returns its receipt. A call that would revert is rejected first, with its reason.
+    ///
+    /// - Throws: Also if the transaction reverted in its block.
+    @discardableResult
+    public func send(
+        _ call: ContractCall, from key: AccountKey, fees: FeePolicy = .prompt, gasLimit: Gas? = nil
+    ) async throws(ChainError) -> ChainReceipt {
+        let receipt = try await include(call, from: key, fees: fees, gasLimit: gasLimit)
+        guard receipt.succeeded else {
+            throw .failed(
+                "a transaction failed on chain \(chainID)", reason: "see transaction \(receipt.transaction.hex)")
+        }
+        return receipt
+    }
+
+    /// The same as `send`, but also returns the receipt of a transaction that reverted.
+    public func include(
+        _ call: ContractCall, from key: AccountKey, fees: FeePolicy = .prompt, gasLimit: Gas? = nil
+    ) async throws(ChainError) -> ChainReceipt {
+        var sender = TransactionSender(key: key, fees: fees)
+        var result = TransactionResult.replaced
+        for _ in 0..<Self.submissionsMax where result == .replaced {
+            try await sender.submit(call, gasLimit: gasLimit, on: self)
+            result = try await settle(&sender)[0].result
+        }
+        guard case .included(let receipt) = result else {
+            throw .failed("a transaction from \(key.address) was not included", reason: result.failure ?? "")
+        }
+        return receipt
+    }
+
+    /// Waits until `sender` has no pending transaction, and reports why if that takes long.
+    ///
+    /// - Parameter timeout: Counted from the last result.
+    public func settle(
+        _ sender: inout TransactionSender, timeout: Duration = inclusionTimeout
+    ) async throws(ChainError) -> [(id: PendingTransaction.ID, result: TransactionResult)] {
+        var results: [(id: PendingTransaction.ID, result: TransactionResult)] = []
+        var (notice, end) = (WaitNotice(self), ContinuousClock.now + timeout)
+        while true {
+            var silence: ChainError?
+            do throws(ChainError) {
+                let new = try await sender.update(on: self)
+                results += new
+                if !new.isEmpty { (notice, end) = (WaitNotice(self), .now + timeout) }
+            } catch {
+                // A node that restarts still has the transaction, and `update` sends it again to one that does not.
+                guard error.isUnavailable else { throw error }
+                silence = error
+            }
+            guard let first = sender.pending.first else { return results }
+            guard !Task.isCancelled else { throw .cancelled }
+            let reason = silence?.description ?? (first.waitReason == .inPool ? nil : first.waitReason.description)
+            guard ContinuousClock.now < end else {
+                let stall = reason == nil ? await stallReason() : nil
+                throw .failed(
+                    "\(first.transaction.hash.hex) is still pending on chain \(chainID)",
+                    reason: reason ?? "no block included it within \(timeout.text)" + (stall.map { ": \($0)" } ?? ""))
+            }
+            await notice.reportIfDue(reason)
+            await pause(Self.pollInterval)
+        }
+    }
+
+    /// Why the chain makes no block, according to the caller or else the node. Nil if both consider it live.
+    public func stallReason() async -> String? {
+        if let explained = await options.explainStall?() { return explained }
+        do throws(RPCClientError) {
+            let reasons = try await nodes.current.hindrances()
+            return reasons.isEmpty ? nil : reasons.joined(separator: "; ")
+        } catch {
+            return error.description
+        }
+    }
+}
+
+/// Tells the user why a command is still waiting. A loop that waits for blocks calls `reportIfDue` in every turn.
+public struct WaitNotice: Sendable {
+    private let chain: ChainClient
+    private var next = ContinuousClock.now + firstDelay
+
+    private static let firstDelay = Duration.seconds(4)
+    private static let interval = Duration.seconds(20)
+
+    public init(_ chain: ChainClient) { self.chain = chain }
+
+    /// - Parameter reason: What the caller knows. If nil, the chain is asked whether it has stalled.
+    public mutating func reportIfDue(_ reason: String? = nil) async {
+        guard ContinuousClock.now >= next else { return }
+        let reason = if let reason { reason } else { await chain.stallReason() }
+        // A live chain with a long block time needs no notice, but may stall later.
+        next = .now + (reason == nil ? Self.firstDelay : Self.interval)
+        if let reason { chain.options.reportWait("waiting for a block on chain \(chain.chainID): \(reason)") }
+    }
+}

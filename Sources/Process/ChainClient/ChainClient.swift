@@ -1,0 +1,121 @@
+public import ChainAccess
+public import JSON
+import Primitives
+
+/// A typed client of one chain, over the JSON-RPC of any number of its nodes.
+///
+/// It stays with one node, and fails over to another if that one stops responding or stalls while the others continue.
+public final class ChainClient: Sendable {
+    public let chainID: UInt64
+    let options: Options
+    let nodes: NodeSelector
+
+    public struct Options: Sendable {
+        /// For one request to one node.
+        public var timeout = Duration.seconds(30)
+        /// Receives a line of text when a command has waited for a block for long, and when the reason changes.
+        public var reportWait: @Sendable (String) -> Void = { _ in }
+        /// Explains why the chain makes no block, for callers that know more than one node does. Nil if it is live.
+        public var explainStall: (@Sendable () async -> String?)?
+
+        public init() {}
+    }
+
+    /// Calls in one batch. Nodes accept 1,000.
+    static let batchMax = 500
+
+    /// Connects to the first of `addresses` that responds, and asks it for the chain id.
+    public convenience init(_ addresses: [RPCAddress], _ options: Options = Options()) async throws(ChainError) {
+        let first = try await NodeSelector.firstResponding(of: addresses, timeout: options.timeout)
+        self.init(addresses, chainID: first.chainID, startingAt: first.index, options)
+    }
+
+    /// For a chain whose id is known. Nothing is sent before the first request.
+    public init(_ addresses: [RPCAddress], chainID: UInt64, startingAt index: Int = 0, _ options: Options = Options()) {
+        (self.chainID, self.options) = (chainID, options)
+        nodes = NodeSelector(addresses, chainID: chainID, current: index, timeout: options.timeout)
+    }
+
+    /// The node in use.
+    public var address: RPCAddress { nodes.current.address }
+    /// All nodes that the client may use.
+    public var addresses: [RPCAddress] { nodes.addresses }
+
+    /// Adds the other nodes of the network, if it was started by the launcher.
+    public func discoverNodes() async throws(ChainError) {
+        do throws(ChainError) {
+            let listed = try await request(RPCRequest("testnet_network"))["nodes"]?.items ?? []
+            nodes.add(listed.compactMap { $0["url"]?.text.flatMap { try? RPCAddress(parsing: $0) } })
+        } catch {
+            guard error.rejection == .unknownMethod else { throw error }
+        }
+    }
+
+    /// The result of a request that may be repeated, as every read may.
+    public func request(_ call: RPCRequest) async throws(ChainError) -> JSONTree {
+        try await request([call])[0]
+    }
+
+    /// The results of requests that may be repeated. Up to `batchMax` of them go to the same node, in their order.
+    public func request(_ calls: [RPCRequest]) async throws(ChainError) -> [JSONTree] {
+        var results: [JSONTree] = []
+        while results.count < calls.count {
+            let batch = Array(calls[results.count...].prefix(Self.batchMax))
+            results += try await withFailover { (node, _) throws(ChainError) in try await node.results(of: batch) }
+        }
+        return results
+    }
+
+    /// The result of a request that must not take effect twice, such as a cheat code. It is sent to one node only.
+    public func requestOnce(_ call: RPCRequest) async throws(ChainError) -> JSONTree {
+        // A read first, so that the request does not go to a node that is known to be down.
+        _ = try await request(RPCRequest("eth_chainId"))
+        return try await nodes.current.results(of: [call])[0]
+    }
+
+    /// Runs `attempt` on the node in use, and on others for as long as the node is at fault.
+    ///
+    /// - Parameter attempt: Also receives whether an earlier attempt ended without a response.
+    func withFailover<Value>(
+        _ attempt: (RPCClient, Bool) async throws(ChainError) -> Value
+    ) async throws(ChainError) -> Value {
+        var node = await nodes.checked()
+        var (failed, silence): ([RPCAddress], ChainError?) = ([], nil)
+        while true {
+            do throws(ChainError) {
+                return try await attempt(node, silence != nil)
+            } catch {
+                guard error.isUnavailable || error.rejection == .syncing else { throw error }
+                if error.isUnavailable { silence = silence ?? error }
+                failed.append(node.address)
+                guard !Task.isCancelled, let next = await nodes.replacement(for: failed) else { throw silence ?? error }
+                node = next
+            }
+        }
+    }
+}
+
+extension RPCClient {
+    /// The results of one batch. The first error is thrown, classified.
+    func results(of calls: [RPCRequest]) async throws(ChainError) -> [JSONTree] {
+        let answers: [Result<JSONTree, RPCRefusal>]
+        do throws(RPCClientError) {
+            answers = try await batch(calls)
+        } catch {
+            switch error {
+            case .refused(let refusal): throw rejection(of: calls[0], refusal)
+            case .answerTooLarge: throw rejection(of: calls[0], RPCRefusal(code: 0, message: error.description))
+            default: throw .unavailable(reason: error.description)
+            }
+        }
+        return try zip(calls, answers).map { (call, answer) throws(ChainError) in
+            try answer.mapError { rejection(of: call, $0) }.get()
+        }
+    }
+
+    private func rejection(of call: RPCRequest, _ refusal: RPCRefusal) -> ChainError {
+        .rejected(
+            NodeRejection(node: endpoint.description, method: call.method, code: refusal.code, message: refusal.message)
+        )
+    }
+}

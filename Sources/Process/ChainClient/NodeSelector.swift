@@ -1,0 +1,133 @@
+import Chain
+import ChainAccess
+import JSON
+import Primitives
+import Synchronization
+
+/// Chooses the node that a `ChainClient` talks to.
+final class NodeSelector: Sendable {
+    private struct State {
+        var clients: [RPCClient]
+        var current: RPCClient
+        var detector = StallDetector()
+        /// Where the next search begins, so that all nodes get their turn.
+        var nextCandidate = 0
+    }
+
+    private let state: Mutex<State>
+    private let chainID: UInt64
+    private let timeout: Duration
+    private let start = ContinuousClock.now
+
+    static let nodesMax = 256
+    /// Nodes that are probed at once.
+    private static let candidatesMax = 4
+    private static let probeTimeout = Duration.seconds(2)
+
+    init(_ addresses: [RPCAddress], chainID: UInt64, current: Int, timeout: Duration) {
+        precondition(addresses.indices.contains(current), "a client has a node")
+        let clients = addresses.map { Self.client($0, timeout: timeout) }
+        (self.chainID, self.timeout) = (chainID, timeout)
+        state = Mutex(State(clients: clients, current: clients[current]))
+    }
+
+    var current: RPCClient { state.withLock(\.current) }
+    var addresses: [RPCAddress] { state.withLock { $0.clients.map(\.address) } }
+
+    func add(_ addresses: [RPCAddress]) {
+        state.withLock { state in
+            for address in addresses where state.clients.count < Self.nodesMax {
+                guard !state.clients.contains(where: { $0.endpoint == address.endpoint }) else { continue }
+                state.clients.append(Self.client(address, timeout: timeout))
+            }
+        }
+    }
+
+    /// The node for the next request. From time to time, this checks that the current one is up and follows the chain.
+    func checked() async -> RPCClient {
+        let (node, isDue) = state.withLock { state in
+            (state.current, state.clients.count > 1 && state.detector.beginCheck(at: .now - start))
+        }
+        guard isDue else { return node }
+        guard let own = await probe(node) else { return await replacement(for: [node.address]) ?? node }
+        guard state.withLock({ $0.detector.isStalled(own, at: .now - start) }) else { return node }
+        let others = await probe(candidates(besides: [node.address]))
+        return NodeHealth.best(of: others.map(\.health), toReplace: own).map { use(others[$0].client) } ?? node
+    }
+
+    /// Switches to the best node that responds. Nil if there is none besides `failed`.
+    func replacement(for failed: [RPCAddress]) async -> RPCClient? {
+        var tried = failed
+        while case let next = candidates(besides: tried), !next.isEmpty, !Task.isCancelled {
+            let found = await probe(next)
+            if let best = NodeHealth.best(of: found.map(\.health), toReplace: nil) { return use(found[best].client) }
+            tried += next.map(\.address)
+        }
+        return nil
+    }
+
+    private func use(_ client: RPCClient) -> RPCClient {
+        state.withLock { $0.current = client }
+        return client
+    }
+
+    private func candidates(besides excluded: [RPCAddress]) -> [RPCClient] {
+        state.withLock { state in
+            let first = state.nextCandidate % state.clients.count
+            state.nextCandidate = first + Self.candidatesMax
+            let rotated = state.clients[first...] + state.clients[..<first]
+            return Array(rotated.filter { !excluded.contains($0.address) }.prefix(Self.candidatesMax))
+        }
+    }
+
+    /// Those of `clients` that respond, in their order.
+    private func probe(_ clients: [RPCClient]) async -> [(client: RPCClient, health: NodeHealth)] {
+        await withTaskGroup(of: (Int, NodeHealth?).self) { group in
+            for (index, client) in clients.enumerated() { group.addTask { (index, await self.probe(client)) } }
+            var healths = [NodeHealth?](repeating: nil, count: clients.count)
+            for await (index, health) in group { healths[index] = health }
+            return zip(clients, healths).compactMap { client, health in health.map { (client, $0) } }
+        }
+    }
+
+    /// Nil if the node does not respond in time, or serves another chain: either way it cannot be used.
+    private func probe(_ node: RPCClient) async -> NodeHealth? {
+        // On a connection of its own, so that it neither waits behind a long request nor inherits its timeout.
+        let client = Self.client(node.address, timeout: min(timeout, Self.probeTimeout))
+        let calls = [
+            RPCRequest("eth_chainId"), RPCRequest("eth_blockNumber"), RPCRequest.latestRecovery,
+            RPCRequest("ranger_status"),
+        ]
+        guard let answers = try? await client.batch(calls).map({ try? $0.get() }), answers[0]?.unsigned == chainID,
+            let height = answers[1]?.unsigned
+        else { return nil }
+        return NodeHealth(
+            era: answers[2].flatMap { try? $0.recovery()?.era } ?? 0, height: height,
+            hasProvenFault: answers[3]?["stopped"]?.isNull == false)
+    }
+
+    /// The index of the first address that responds, and its chain id.
+    static func firstResponding(
+        of addresses: [RPCAddress], timeout: Duration
+    ) async throws(ChainError) -> (index: Int, chainID: UInt64) {
+        var failure: ChainError?
+        for (index, address) in addresses.enumerated() {
+            // A paused node accepts connections. It must not use up the whole timeout while others could respond.
+            let limit = index + 1 < addresses.count ? min(timeout, probeTimeout) : timeout
+            do throws(ChainError) {
+                let answer = try await client(address, timeout: limit).results(of: [RPCRequest("eth_chainId")])[0]
+                return (index, try answer.uint64())
+            } catch {
+                guard error.isUnavailable else { throw error }
+                failure = failure ?? error
+            }
+        }
+        throw failure ?? .unavailable(reason: "no node URL was given")
+    }
+
+    private static func client(_ address: RPCAddress, timeout: Duration) -> RPCClient {
+        var options = RPCClientOptions()
+        (options.timeout, options.takesPacked) = (timeout, false)
+        return RPCClient(address, options)
+    }
+}

@@ -1,0 +1,77 @@
+import Chain
+public import ChainAccess
+public import JSON
+public import Primitives
+
+// Strict readers for a node's responses. A missing or malformed value throws; it is never read as zero.
+extension JSONTree {
+    /// A field that must be present and not null.
+    public func field(_ name: String) throws(ChainError) -> JSONTree {
+        guard let value = self[name], !value.isNull else { throw unexpected("an object with \"\(name)\"") }
+        return value
+    }
+
+    /// Nil for null.
+    public var nonNull: JSONTree? { isNull ? nil : self }
+
+    public func elements() throws(ChainError) -> [JSONTree] {
+        guard let items else { throw unexpected("an array") }
+        return items
+    }
+
+    public func uint256() throws(ChainError) -> UInt256 {
+        try parsed("a hex quantity") { $0.hasPrefix("0x") && $0.utf8.count > 2 ? try UInt256(hex: $0) : nil }
+    }
+
+    /// A hex quantity, or a JSON number.
+    public func uint64() throws(ChainError) -> UInt64 {
+        guard let unsigned else { throw unexpected("a quantity of at most 64 bits") }
+        return unsigned
+    }
+
+    public func hexData() throws(ChainError) -> Bytes { try parsed("hex data") { try Bytes(hex: $0) } }
+    public func hash32() throws(ChainError) -> Hash32 { try parsed("a hash") { try Hash32(hex: $0) } }
+    public func accountAddress() throws(ChainError) -> Address { try parsed("an address") { try Address(hex: $0) } }
+
+    /// A value that is sent as the hex of its RLP.
+    public func decodedRLP<Value: RLPDecodable>(_ what: String) throws(ChainError) -> Value {
+        let bytes = try hexData()
+        do throws(RLPError) { return try Value(rlp: bytes) } catch {
+            throw .malformed("cannot decode \(what): \(error)")
+        }
+    }
+
+    /// The result of `RPCRequest.latestRecovery`.
+    func recovery() throws(ChainError) -> Continuation? {
+        isNull ? nil : (try decodedRLP("the recovery record") as Decision).continuation
+    }
+
+    func blockSummary() throws(ChainError) -> BlockSummary {
+        try BlockSummary(
+            height: field("number").uint64(), hash: field("hash").hash32(), timestamp: field("timestamp").uint64(),
+            gasLimit: field("gasLimit").uint64(), baseFee: self["baseFeePerGas"]?.nonNull?.uint256() ?? 0)
+    }
+
+    public func chainLog() throws(ChainError) -> ChainLog {
+        let topics = try field("topics").elements().map { (topic) throws(ChainError) in try topic.hash32() }
+        return try ChainLog(
+            Log(address: field("address").accountAddress(), topics: topics, data: field("data").hexData()),
+            height: field("blockNumber").uint64(), transaction: field("transactionHash").hash32())
+    }
+
+    public func chainReceipt() throws(ChainError) -> ChainReceipt {
+        try ChainReceipt(
+            transaction: field("transactionHash").hash32(), height: field("blockNumber").uint64(),
+            succeeded: field("status").uint64() == 1, gasUsed: field("gasUsed").uint64(),
+            gasPrice: field("effectiveGasPrice").uint256(),
+            createdContract: self["contractAddress"]?.nonNull?.accountAddress(),
+            logs: field("logs").elements().map { (log) throws(ChainError) in try log.chainLog().log })
+    }
+
+    private func parsed<Value>(_ expected: String, _ parse: (String) throws -> Value?) throws(ChainError) -> Value {
+        guard let text, let value = try? parse(text) else { throw unexpected(expected) }
+        return value
+    }
+
+    private func unexpected(_ expected: String) -> ChainError { .malformed("expected \(expected), found \(summary)") }
+}
