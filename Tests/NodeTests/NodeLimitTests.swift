@@ -87,7 +87,7 @@ import Testing
                 signature: MessageTests.signature)
             _ = node.handle(.received(Message.vote(vote).encoded, from: 1), at: .zero)
         }
-        #expect(node.waiting.count == Node<AnySignature>.waitingPerValidatorMax)
+        #expect(node.buffer.waiting.count == ConsensusBuffer.waitingPerValidatorMax)
     }
 
     @Test func `endpoints that peers tell of are remembered up to a limit`() throws {

@@ -105,16 +105,18 @@ import Testing
     @Test func `what clients sent and no block has taken is told again every half minute, a few at a time`() throws {
         var node = try node()
         _ = greet(&node, 1, council.members[1].publicKey)
-        let entries = (0..<UInt64(Node<NodeLimitTests.AnySignature>.reminderMax + 5)).map { entry($0) }
+        let entries = (0..<UInt64(Mempool.reminderMax + 5)).map { entry($0) }
         _ = node.handle(.admitted(entries, from: .client(ticket: 1)), at: .seconds(1))
         #expect(told(node.handle(.timer(.gossip), at: .seconds(1)))[1]?.count == entries.count)
         // Not yet half a minute old.
         #expect(told(node.handle(.timer(.maintenance), at: .seconds(30))).isEmpty)
         #expect(told(node.handle(.timer(.maintenance), at: .seconds(59))).isEmpty)
-        let first = entries.prefix(Node<NodeLimitTests.AnySignature>.reminderMax).map(\.sent.transaction.envelope)
+        let first = entries.prefix(Mempool.reminderMax).map(\.sent.transaction.envelope)
         #expect(told(node.handle(.timer(.maintenance), at: .seconds(61)))[1] == first)
         #expect(told(node.handle(.timer(.maintenance), at: .seconds(62))).isEmpty)
-        node.pool.update(accounts: [(key.address, Account(nonce: 2_000, balance: 1))])
+        let spent = StateChanges.AccountChange(
+            address: key.address, before: nil, after: Account(nonce: 2_000, balance: 1))
+        _ = node.mempool.update(after: StateChanges(accounts: [spent]))
         #expect(told(node.handle(.timer(.maintenance), at: .seconds(95))).isEmpty)
     }
 

@@ -85,7 +85,7 @@ struct `A validator that executes a proposal` {
     mutating func `lets nothing wait for a small block, or without a block time`(count: Int, time: Duration) throws {
         node = try Self.validator(of: chain, blockTime: time)
         try hearProposal(of: count)
-        #expect(node.proposals.count == 1)
+        #expect(node.buffer.proposal(of: try #require(block).hash) != nil)
         #expect(gossip([[1]]) == [[1]])
     }
 }

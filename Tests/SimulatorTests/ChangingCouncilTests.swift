@@ -104,7 +104,7 @@ struct ChangingCouncilTests {
             default: break
             }
         }
-        #expect(node.unplacedProofs.map(\.proof) == [proof])
+        #expect(node.proofQueue.early.map(\.proof) == [proof])
     }
 
     @Test func `a block sealed by those who have left is refused, and costs its sender the connection`() throws {

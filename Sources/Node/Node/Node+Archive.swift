@@ -57,18 +57,17 @@ extension Node {
     mutating func archive(_ verified: Verified<SignedVote>, isOwn: Bool = false) {
         let addition = ranger.archive.add(verified, head: followedHeight)
         if addition.isKept {
-            fresh.append((verified.value, isOwn))
+            voteQueue.addArchived(verified.value, isOwn: isOwn)
             let height = verified.value.vote.height
-            if forks.contains(where: { $0.height == height }) { forkToRevise = height }
+            if forks.hasFork(at: height) { forks.scheduleRevision(at: height) }
         }
         for proof in addition.proofs { verifyOwn(proof) }
     }
 
     /// Writes new votes to disk, some at a time: each time costs a sync. What they prove is written at once.
     mutating func storeVotes() {
-        guard !unstored.isEmpty else { return }
-        out.append(.archive(unstored))
-        unstored = []
+        let votes = voteQueue.takeUnstored()
+        if !votes.isEmpty { emit(.archive(votes)) }
     }
 
     /// What this event has brought: rangers are told, whoever said it, and a ranger will store it.
@@ -76,15 +75,10 @@ extension Node {
     /// Two statements that contradict each other may have gone to different validators, and a ranger may know a part
     /// of the council only. What is in an archive already is not told again, so this ends.
     mutating func handOnVotes(except source: PeerNumber?) {
-        if let height = forkToRevise { reviseFork(at: height) }
-        forkToRevise = nil
-        guard !fresh.isEmpty else { return }
-        let votes = fresh
-        fresh = []
-        out.append(.heard(votes.map(\.vote)))
-        if isRanger { unstored += votes.map(\.vote) }
-        if unstored.count >= Self.unstoredMax { storeVotes() }
-        let told = votes.filter { !$0.isOwn }.map(\.vote)
+        if let height = forks.takeHeightToRevise() { reviseFork(at: height) }
+        guard let (votes, told) = voteQueue.takeArchived() else { return }
+        emit(.heard(votes))
+        if isRanger, voteQueue.addUnstored(votes) { storeVotes() }
         let rangers = table.rangerNumbers.filter { $0 != source }
         for start in stride(from: 0, to: told.count, by: Message.votesMax) {
             send(.votes(Array(told[start..<min(start + Message.votesMax, told.count)])), to: rangers)

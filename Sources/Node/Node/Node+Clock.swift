@@ -5,7 +5,7 @@ import Validation
 // Clocks: what a new block's time may be, and when it is due.
 extension Node {
     /// Unix milliseconds now, as far as this node knows, or what the chain was told in their place.
-    var wallClock: UInt64 { UInt64(max(0, epoch + now.milliseconds)) &+ clock.aheadMilliseconds }
+    var wallClock: UInt64 { time.unixMilliseconds &+ clock.aheadMilliseconds }
 
     /// What the chain was told of its time; of most nothing.
     private var clock: ChainClock { tail.extension.clock }
@@ -13,11 +13,9 @@ extension Node {
     /// The head's time and what has passed since it came. A quorum has agreed on it, so it is no later than most clocks
     /// were: whoever is behind it has a clock that is wrong, or was put right.
     private var chainClock: UInt64 {
-        let sum = tail.extension.timestampMilliseconds.addingReportingOverflow(sinceHead)
+        let sum = tail.extension.timestampMilliseconds.addingReportingOverflow(time.millisecondsSinceHead)
         return sum.overflow ? .max : sum.partialValue
     }
-
-    private var sinceHead: UInt64 { UInt64(max(0, (now - pace.headSince).milliseconds)) }
 
     /// The latest time that a proposed block may bear.
     var timestampMax: UInt64 {
@@ -32,7 +30,8 @@ extension Node {
         if let due = clock.due(after: tail.extension.timestampMilliseconds) { return due }
         // Contract tests that have a block for each transaction expect a later second in each.
         let step = clock.rhythm.waits ? 1_000 - tail.extension.timestampMilliseconds % 1_000 : 1
-        let sum = tail.extension.timestampMilliseconds.addingReportingOverflow(max(step, sinceHead / 2))
+        let sum = tail.extension.timestampMilliseconds.addingReportingOverflow(
+            max(step, time.millisecondsSinceHead / 2))
         return max(wallClock, sum.overflow ? .max : sum.partialValue)
     }
 
@@ -40,7 +39,7 @@ extension Node {
     /// for them; nil where other transactions may come in as well.
     var ordersOnly: (transactions: [SentTransaction], timestamp: UInt64)? {
         guard let timekeeper = settings.chain.timekeeper, clock.blocksDue == 0 else { return nil }
-        let orders = pool.orders(baseFee: nextBaseFee)
+        let orders = mempool.pool.orders(baseFee: nextBaseFee)
         let wishes = orders.map { timekeeper.wish($0.transaction.data) }
         guard !orders.isEmpty, !wishes.contains(.block) else { return nil }
         let head = tail.extension.timestampMilliseconds
@@ -58,9 +57,7 @@ extension Node {
     mutating func timeUntilDue() -> Duration {
         if hasOrder { return .zero }
         guard blockTime > .zero, clock.nextTimestamp == 0 else { return hasWork ? .zero : idlePeriod }
-        let due = pace.due ?? now + restOfPeriodByClock
-        pace.expect(at: due)
-        return max(.zero, due - now)
+        return time.timeUntilBlockIsDue(estimate: restOfPeriodByClock)
     }
 
     /// After a start, and after catching up, only the head's own time tells when it came.
@@ -93,11 +90,11 @@ extension Node {
     private static var patienceWithoutRhythm: Duration { .seconds(86_400) }
 
     /// Whether somebody has ordered a block.
-    var hasOrder: Bool { clock.blocksDue > 0 || pool.hasOrder(baseFee: nextBaseFee) }
+    var hasOrder: Bool { clock.blocksDue > 0 || mempool.pool.hasOrder(baseFee: nextBaseFee) }
 
     /// Whether a transaction waits that the next block could hold, and blocks come for transactions.
     var hasWork: Bool {
-        clock.rhythm != .byHand && pool.hasCandidate(baseFee: nextBaseFee)
+        clock.rhythm != .byHand && mempool.pool.hasCandidate(baseFee: nextBaseFee)
     }
 
     /// Whether the next block should come now that a transaction is here.

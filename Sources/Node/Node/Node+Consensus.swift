@@ -10,18 +10,14 @@ package import Validation
 extension Node {
     /// Starts the height above the head.
     mutating func beginHeight() {
-        candidates = [:]
-        proposals = [:]
-        decided = nil
+        buffer.beginHeight()
         let height = tail.height + 1
         if takesPart, !isSettled(height) {
             let wait = timeUntilDue()
             perform(consensus.begin(height, committee: ancestry.committee, patience: wait))
-            out.append(.setTimer(.blockDue, after: wait))
+            emit(.setTimer(.blockDue, after: wait))
         }
-        let ready = waiting.filter { $0.signedVote.vote.height == height }
-        waiting.removeAll { $0.signedVote.vote.height <= height }
-        for message in ready { receive(message, from: nil) }
+        for message in buffer.takeWaiting(at: height) { receive(message, from: nil) }
         recollect()
     }
 
@@ -37,14 +33,9 @@ extension Node {
         let actions = consensus.timeout(round: consensus.round, height: consensus.height)
         if consensus.round > summary.round {
             note(.roundChanged(height: summary.height, round: summary.round, why: summary.verdict))
-            remember(summary)
+            buffer.record(summary)
         }
         perform(actions)
-    }
-
-    mutating func remember(_ summary: RoundSummary) {
-        rounds.append(summary)
-        if rounds.count > Self.roundsMax { rounds.removeFirst() }
     }
 
     /// Carries out what the protocol decided.
@@ -54,10 +45,10 @@ extension Node {
             switch action {
             case .build(let round): build(round: round)
             case .validate(let candidate): execute(candidate)
-            case .persist(let records): out.append(.persist(records))
-            case .sign(let vote): out.append(.sign(vote))
+            case .persist(let records): emit(.persist(records))
+            case .sign(let vote): emit(.sign(vote))
             case .send(let message): say(message)
-            case .startTimer(_, let after): out.append(.setTimer(.round, after: after))
+            case .startTimer(_, let after): emit(.setTimer(.round, after: after))
             case .decide(let certificate): decide(certificate)
             case .report(let conflict): report(conflict)
             }
@@ -73,11 +64,11 @@ extension Node {
         if let why = objection(toRulesOf: candidate.block) {
             return refuse(candidate.block, hash: candidate.hash, why: why)
         }
-        workPace.begin(candidate.hash, at: now)
+        time.beginWork(on: candidate.hash)
         givePrecedence(toBlockOf: candidate.block.transactions.count)
         let bound: RoundBound =
             candidate.isReproposal ? .reproposed(candidate.round) : .proposedFresh(candidate.round)
-        out.append(
+        emit(
             .validate(
                 ValidationRequest(
                     block: candidate.block, ancestry: ancestry, bound: bound, purpose: .candidate,
@@ -89,11 +80,13 @@ extension Node {
         switch outcome {
         case .valid(let validated):
             guard validated.block.header.parentHash == tail.hash else { return }
-            candidates[block] = validated
+            buffer.add(validated, as: block)
             perform(consensus.validated(block, isValid: true))
-            if let decided, decided.value.block == block { seal(validated, decided) }
+            if let decided = buffer.decided, decided.value.block == block { seal(validated, decided) }
         case .invalid(let fault, _):
-            guard let proposal = proposals[block] else { return perform(consensus.validated(block, isValid: false)) }
+            guard let proposal = buffer.proposal(of: block) else {
+                return perform(consensus.validated(block, isValid: false))
+            }
             refuse(proposal.block, hash: block, why: fault.description)
         case .unreadable(let reason):
             halt(because: "the state cannot be read: \(reason)")
@@ -104,8 +97,9 @@ extension Node {
 
     /// Refuses before Prepare, shows the signed proposal to the rangers, and asks for the next round.
     private mutating func refuse(_ block: Block, hash: Hash32, why: String) {
-        badBlocks.keep(.init(block, hash: hash, why: why, proposal: proposals[hash]?.vote))
-        if let proposal = proposals[hash] {
+        let proposal = buffer.proposal(of: hash)
+        investigations.record(.init(block, hash: hash, why: why, proposal: proposal?.vote))
+        if let proposal {
             let vote = proposal.vote
             note(.proposalRefused(height: vote.vote.height, round: vote.vote.round, proposer: vote.validator, why: why))
             send(.proposal(proposal), to: table.rangerNumbers)
@@ -115,15 +109,15 @@ extension Node {
 
     /// What a block has taken tells how long rounds must last.
     private mutating func endWork(on block: Hash32?) {
-        workPace.end(block, at: now)
-        consensus.work = workPace.longest
+        time.endWork(on: block)
+        consensus.work = time.longestWork
     }
 
     private mutating func build(round: UInt64) {
-        workPace.begin(nil, at: now)
+        time.beginWork(on: nil)
         let request = buildRequest
         givePrecedence(toBlockOf: request.candidates.count)
-        out.append(.build(request, round: round, by: RuleExecutor()))
+        emit(.build(request, round: round, by: RuleExecutor()))
     }
 
     /// What the next block is made of, if this node makes it now.
@@ -133,7 +127,7 @@ extension Node {
             ancestry: ancestry, beneficiary: consensus.committee.member(address)?.rewardAddress ?? .zero,
             timestampMilliseconds: orders?.timestamp ?? timestampForBuilding,
             candidates: orders?.transactions
-                ?? pool.candidates(baseFee: chain.baseFee(after: tail.header), max: candidatesMax),
+                ?? mempool.pool.candidates(baseFee: chain.baseFee(after: tail.header), max: candidatesMax),
             timeMax: settings.timeouts.base, rulesVersion: dueRulesVersion)
     }
 
@@ -143,8 +137,8 @@ extension Node {
     mutating func built(_ block: ValidatedBlock?, height: Height, round: UInt64) {
         endWork(on: nil)
         guard let block, height == tail.height + 1, block.block.header.parentHash == tail.hash else { return }
-        candidates[block.hash] = block
-        pace.saw(block.hash, at: now)
+        buffer.add(block, as: block.hash)
+        time.sawProposal(of: block.hash)
         perform(consensus.built(block.block, round: round))
     }
 
@@ -179,12 +173,12 @@ extension Node {
 
     private mutating func decide(_ seals: Verified<CommitCertificate>) {
         let certificate = seals.value
-        remember(consensus.summary(of: certificate.round))
-        out.append(.cancelTimer(.round))
-        out.append(.cancelTimer(.blockDue))
-        guard let validated = candidates[certificate.block] else {
+        buffer.record(consensus.summary(of: certificate.round))
+        emit(.cancelTimer(.round))
+        emit(.cancelTimer(.blockDue))
+        guard let validated = buffer.executedBlock(certificate.block) else {
             // Decided by others on a block that is not executed here: it comes by sync, or is being executed.
-            decided = seals
+            buffer.awaitBlock(of: seals)
             return requestDecided(seals)
         }
         seal(validated, seals)
@@ -195,22 +189,22 @@ extension Node {
         let certificate = seals.value
         guard validated.block.header.parentHash == tail.hash, !isFrozen else { return }
         do {
-            out.append(.append(try SealedBlock(validated, seals: seals)))
+            emit(.append(try SealedBlock(validated, seals: seals)))
         } catch {
             return halt(because: "a commit certificate does not match its block: \(error)")
         }
         tail = ChainHead(validated.block, certificate: certificate)
         heedCouncil(after: tail)
-        pace.sealed(tail.hash, at: now, blockTime: blockTime)
+        time.sealed(tail.hash, blockTime: blockTime)
         ranger.sealed(SealedHeader(tail.header, hash: tail.hash, certificate: certificate))
-        accessLists.keep(validated.accessList, of: tail.hash)
+        investigations.keep(validated.accessList, of: tail.hash)
         for commit in seals.commits where isUnheard(commit.value) { archive(commit) }
         note(
             .sealed(
                 height: tail.height, round: certificate.round, block: tail.hash,
                 transactions: validated.block.transactions.count))
         for remark in validated.remarks { note(.contractSaid(remark, height: tail.height)) }
-        settlePool(after: validated.changes)
+        announce(mempool.update(after: validated.changes))
         endPrecedence()
         let wasFull = sync.isFull
         sync.headMoved(to: tail.height)
@@ -263,17 +257,14 @@ extension Node {
         }
     }
 
-    /// Proposals of one height that are kept: a liar can sign many in one round.
-    private static var proposalsMax: Int { 64 }
-
     private mutating func count(_ message: ConsensusMessage, from number: PeerNumber?) throws(JustificationError) {
         let signed = message.signedVote
         switch message {
         case .proposal(let proposal):
-            if let known = proposals[signed.vote.block], known.vote.vote == signed.vote { return }
+            if let known = buffer.proposal(of: signed.vote.block), known.vote.vote == signed.vote { return }
             let verified = try VerifiedProposal(checking: proposal, in: consensus.context, scheme: scheme)
-            if proposals.count < Self.proposalsMax { proposals[verified.hash] = proposal }
-            pace.saw(verified.hash, at: now)
+            buffer.add(proposal, as: verified.hash)
+            time.sawProposal(of: verified.hash)
             archive(verified.vote)
             archiveGenuine(proposal.roundChanges + proposal.prepares)
             perform(consensus.receive(verified))
@@ -296,7 +287,7 @@ extension Node {
 
     /// Where the height is decided and its block is not here: others, who have not seen the commits, may bring it along.
     private mutating func settle(with block: Block?, from number: PeerNumber?) {
-        guard let decided else { return }
+        guard let decided = buffer.decided else { return }
         if let number { send(.sealed(decided.value), to: [number]) }
         if let block, block.hash == decided.value.block { requestDecided(decided, body: block) }
     }
@@ -326,7 +317,7 @@ extension Node {
 
     /// Whoever has no seat at this height may have had one below, and may get one above.
     private mutating func attend(_ message: ConsensusMessage, from number: PeerNumber) {
-        guard mayCouncilChange, halted == nil, !isFrozen else { return }
+        guard mayCouncilChange, !runState.isHalted, !isFrozen else { return }
         let height = message.signedVote.vote.height
         if height <= tail.height, let certificate = tail.certificate {
             // Those who stay may all wait for what only those who left have sealed.
@@ -343,21 +334,7 @@ extension Node {
     /// can fill another's place with forgeries.
     private mutating func keep(_ message: ConsensusMessage, from number: PeerNumber) {
         let signed = message.signedVote
-        guard signed.vote.height == tail.height + 2, table[number]?.address == signed.validator,
-            hasRoom(for: signed.validator),
-            waiting.count(where: { $0.signedVote.validator == signed.validator }) < Self.waitingPerValidatorMax,
-            !waiting.contains(where: {
-                $0.signedVote.vote == signed.vote && $0.signedVote.validator == signed.validator
-            })
-        else { return }
-        waiting.append(message)
-    }
-
-    /// Whoever has no seat yet has to share the room of newcomers.
-    private func hasRoom(for validator: Address) -> Bool {
-        let council = councils.council(at: tail.height + 1)
-        if council.member(validator) != nil { return true }
-        let newcomers = waiting.count { council.member($0.signedVote.validator) == nil }
-        return mayCouncilChange && newcomers < Self.newcomersWaitingMax
+        guard signed.vote.height == tail.height + 2, table[number]?.address == signed.validator else { return }
+        buffer.hold(message, council: councils.council(at: tail.height + 1), admitsNewcomers: mayCouncilChange)
     }
 }

@@ -10,13 +10,6 @@ import Validation
 // The council of a height is known once the block below is sealed. Others may be ahead of this node: on a chain whose
 // council changes they speak of heights, and for members, that it cannot check yet.
 extension Node {
-    /// Messages kept of peers that may have a seat in a council to come.
-    static var newcomersWaitingMax: Int { 16 }
-    /// Votes kept whose authors may have a seat in a council to come.
-    static var unplacedMax: Int { 1_024 }
-    /// Proofs kept of heights whose council is not known yet; the latest count.
-    static var unplacedProofsMax: Int { 16 }
-
     /// Whether this node has no seat in the council of the next height: it watches, and does not vote.
     public var isRanger: Bool { councils.council(at: tail.height + 1).member(address) == nil }
 
@@ -27,8 +20,7 @@ extension Node {
     public func council(at height: Height) -> Council {
         // What was decided holds against what blocks before have named.
         let first = eras.continuation(at: height).map { $0.height + 1 } ?? 0
-        let change = sync.councils.last { (first..<max(first, height)).contains($0.after) }
-        return change?.council ?? councils.council(at: height)
+        return sync.latestCouncil(namedIn: first..<max(first, height)) ?? councils.council(at: height)
     }
 
     /// The same; nil where blocks yet to come may change it.
@@ -68,7 +60,7 @@ extension Node {
         guard mayCouncilChange else { return false }
         let height = signed.vote.height
         guard knownCouncil(at: height) != nil else {
-            if unplaced.count < Self.unplacedMax, !unplaced.contains(signed) { unplaced.append(signed) }
+            voteQueue.holdEarly(signed)
             return true
         }
         let reach = min(height, VoteArchive.heightsAheadMax)
@@ -79,16 +71,13 @@ extension Node {
     mutating func comesEarly(_ proof: FaultProof, from number: PeerNumber?) -> Bool {
         // The host verifies by the councils of sealed and executed blocks.
         guard mayCouncilChange, proof.height > followedHeight + 1 else { return false }
-        guard !unplacedProofs.contains(where: { $0.proof == proof }) else { return true }
-        unplacedProofs.append((proof, number))
-        if unplacedProofs.count > Self.unplacedProofsMax { unplacedProofs.removeFirst() }
+        proofQueue.holdEarly(proof, from: number)
         return true
     }
 
     /// Looks again at votes and proofs whose council is known by now.
     mutating func placeEarlyComers() {
-        let (votes, proofs) = (unplaced, unplacedProofs)
-        (unplaced, unplacedProofs) = ([], [])
+        let (votes, proofs) = (voteQueue.takeEarly(), proofQueue.takeEarly())
         hear(votes, from: nil)
         for (proof, number) in proofs {
             if let number { receive(proof, from: number) } else { verifyOwn(proof) }

@@ -21,7 +21,7 @@ extension Node {
     func isSettled(_ height: Height) -> Bool { eras.latest.map { height <= $0.height } ?? false }
 
     /// Whether all peers have gone on by the same decision.
-    public var isOfOneEra: Bool { continuing == nil && table.peers.allSatisfy(isOfOurEra) }
+    public var isOfOneEra: Bool { !runState.isRollingBack && table.peers.allSatisfy(isOfOurEra) }
 
     func isOfOurEra(_ peer: Peer) -> Bool { peer.era == eras.identity.genesis }
 
@@ -34,7 +34,7 @@ extension Node {
     func isHeard(_ message: Message, from peer: Peer) -> Bool {
         switch message {
         case .hello, .decisions, .getDecisions, .getPeers, .peers: true
-        default: continuing == nil && isOfOurEra(peer)
+        default: !runState.isRollingBack && isOfOurEra(peer)
         }
     }
 
@@ -51,7 +51,7 @@ extension Node {
 
     /// Whoever commands this node has decided.
     mutating func decided(_ decision: Decision) {
-        guard continuing == nil, halted == nil, decision.continuation.previous == eras.identity.genesis else { return }
+        guard runState.isRunning, decision.continuation.previous == eras.identity.genesis else { return }
         var next = eras
         next.begin(decision)
         goOn(by: next)
@@ -59,7 +59,7 @@ extension Node {
 
     /// Whoever is in another era may have missed what it was told.
     mutating func remindOfEra() {
-        guard continuing == nil else { return }
+        guard !runState.isRollingBack else { return }
         for peer in table.peers where peer.hello != nil && !isOfOurEra(peer) {
             for message in greeting(isFirst: false) + [.getDecisions] { send(message, to: [peer.number]) }
         }
@@ -85,7 +85,7 @@ extension Node {
             }
             return
         }
-        guard continuing == nil, halted == nil, eras.isOutdated(by: latest) else { return }
+        guard runState.isRunning, eras.isOutdated(by: latest) else { return }
         var next = Eras(genesis.identity)
         if !areAll {
             guard latest.previous == eras.identity.genesis else { return send(.getDecisions, to: [number]) }
@@ -115,37 +115,29 @@ extension Node {
 
     /// What waits here and shall do so in the next era: read before `Event.continued`.
     public var transactionsToKeep: [Transaction] {
-        guard let decision = continuing?.latest else { return [] }
-        if decision.keepsTransactions { return pool.content.flatMap { $0.pending + $0.queued } + heldBack }
+        guard let decision = runState.pendingEras?.latest else { return [] }
+        if decision.keepsTransactions { return pool.content.flatMap { $0.pending + $0.queued } + runState.heldBack }
         // Whoever hears of a decision late has taken some since: only what came before is to be forgotten.
-        let decided = Duration.milliseconds(Int64(clamping: decision.decidedAt) - epoch)
+        let decided = time.sinceStart(unixMilliseconds: decision.decidedAt)
         return pool.transactions(arrivedAfter: decided + Self.clockTolerance)
     }
 
     private mutating func goOn(by eras: Eras) {
-        continuing = eras
-        (unstored, postponed) = ([], nil)
-        for timer in NodeTimer.allCases where timer != .maintenance { out.append(.cancelTimer(timer)) }
-        out.append(.goOn(by: eras))
+        runState.beginRollback(to: eras)
+        voteQueue.dropUnstored()
+        mempool.dropPostponed()
+        for timer in NodeTimer.allCases where timer != .maintenance { emit(.cancelTimer(timer)) }
+        emit(.goOn(by: eras))
     }
 
     /// The disk has gone back: this node begins anew after `tail`, with its peers and the faults that it knows.
     mutating func continued(after tail: ChainHead, _ councils: ProvenCouncils) {
-        guard let eras = continuing else { return }
+        guard let eras = runState.pendingEras else { return }
         var memory = NodeMemory(tail: tail)
         memory.councils = councils
         // Whoever has lost its votes may have been in this era before.
         memory.lacksVotes = recollection != nil
-        var next = Node(settings: settings.continued(by: eras), scheme: scheme, memory: memory)
-        (next.now, next.epoch, next.keyBook, next.retold) = (now, epoch, keyBook, retold)
-        // Time that passed here before belongs to blocks that are left.
-        next.pace = BlockPace(headSince: now)
-        next.table = table
-        next.table.seat { councils.council(at: tail.height + 1).member($0) != nil }
-        next.ranger = RangerState(
-            desk: ranger.desk, seals: RecentSeals(ranger.seals.headers.filter { $0.height <= tail.height }))
-        next.out = out
-        self = next
+        reset(to: memory, in: eras)
         note(.continued(height: tail.height, era: eras.latest?.era ?? 0))
         for message in greeting(isFirst: false) { send(message, to: table.numbers) }
         start()

@@ -5,35 +5,12 @@ import FaultProofs
 import Primitives
 import Ranger
 
-/// Two blocks of one height that the committee has sealed.
-struct ChainFork: Sendable {
-    /// The side that this node took.
-    let own: SealedHeader
-    let other: SealedHeader
-    let foundAt: Duration
-
-    var height: Height { own.height }
-}
-
-/// Another side of the chain that a peer has spoken of, and is asked for.
-struct RivalSearch: Sendable {
-    let peer: PeerNumber
-    let from: Height
-    let through: Height
-    let deadline: Duration
-}
-
 // Two certified blocks at one height, wherever they turn up: in an announcement, among blocks, in a proof.
 extension Node {
-    /// Forks that are remembered. The lowest is what matters; everything above it is a consequence.
-    static var forksMax: Int { 4 }
-    /// Peers that are asked about another side of the chain at the same time, each once.
-    static var rivalSearchesMax: Int { 8 }
-
     /// Somebody announces that a block is sealed. Returns whether it is another than the one this node took.
     mutating func isRival(_ certificate: CommitCertificate, from number: PeerNumber) -> Bool {
         guard let own = ranger.seals[certificate.height], own.hash != certificate.block else { return false }
-        guard !isKnownRival(certificate.block, at: certificate.height) else {
+        guard !forks.explains(certificate.block, at: certificate.height) else {
             // Other seals for the same block: they may convict more.
             archiveGenuine(certificate.votes)
             return true
@@ -53,29 +30,17 @@ extension Node {
         return true
     }
 
-    /// Whether a fork is known already that explains this block.
-    private func isKnownRival(_ block: Hash32, at height: Height) -> Bool {
-        forks.contains { $0.other.hash == block || $0.height < height }
-    }
-
     /// Asks a peer for its side of the chain, up to `height`.
     private mutating func search(through height: Height, at number: PeerNumber) {
-        guard let first = ranger.seals.headers.first?.height, first <= height else { return }
-        searches.removeAll { $0.deadline <= now }
-        guard searches.count < Self.rivalSearchesMax, !searches.contains(where: { $0.peer == number }) else { return }
-        let reach = Height(Message.blocksMax) - 1
-        let from = height - first > reach ? height - reach : first
-        searches.append(
-            RivalSearch(peer: number, from: from, through: height, deadline: now + SyncState.patience))
+        guard let lowest = ranger.seals.headers.first?.height, lowest <= height,
+            let from = forks.beginSearch(at: number, lowest: lowest, through: height, now: now)
+        else { return }
         send(.getBlocks(from: from, count: height - from + 1), to: [number])
     }
 
     /// Whether these blocks answer a search; what they show is taken up then.
     mutating func answersSearch(_ blocks: [CertifiedBlock], from number: PeerNumber) -> Bool {
-        guard let index = searches.firstIndex(where: { $0.peer == number }),
-            blocks.first.map({ $0.block.number == searches[index].from }) ?? true
-        else { return false }
-        searches.remove(at: index)
+        guard forks.endSearch(at: number, firstHeight: blocks.first?.block.number) else { return false }
         compare(blocks, from: number)
         return true
     }
@@ -86,7 +51,7 @@ extension Node {
             let height = block.block.number
             guard let own = ranger.seals[height] else { continue }
             let hash = block.block.hash
-            guard own.hash != hash, !isKnownRival(hash, at: height) else { continue }
+            guard own.hash != hash, !forks.explains(hash, at: height) else { continue }
             if let error = sealError(of: block) { return rejectUnsealed(block, error, from: number) }
             return lookForFork(
                 SealedHeader(block.block.header, hash: hash, certificate: block.certificate), from: number)
@@ -101,7 +66,7 @@ extension Node {
     /// A header and its seals, which hold. If it is the other side of a block of ours, that is a fork.
     mutating func lookForFork(_ other: SealedHeader, from number: PeerNumber?) {
         guard let own = ranger.seals[other.height], own.hash != other.hash,
-            !isKnownRival(other.hash, at: other.height)
+            !forks.explains(other.hash, at: other.height)
         else { return }
         let isSibling = own.header.parentHash == other.header.parentHash
         // What lies below is out of sight: then this is the lowest that can be shown.
@@ -110,8 +75,7 @@ extension Node {
             return
         }
         let fork = ChainFork(own: own, other: other, foundAt: now)
-        forks.append(fork)
-        if forks.count > Self.forksMax { forks.removeFirst() }
+        forks.add(fork)
         archiveGenuine(own.certificate.votes + other.certificate.votes)
         ranger.freeze(Standstill(cause: .fork, height: fork.height, block: min(own.hash, other.hash), rule: "fork"))
         stopIfFrozen()
@@ -123,7 +87,7 @@ extension Node {
 
     /// Proves the fork with all votes of its height that are here by now. Who else is convicted by them is news.
     mutating func reviseFork(at height: Height) {
-        for fork in forks where fork.height == height {
+        for fork in forks.all(at: height) {
             let proof = proveFork(
                 CertifiedHeader(header: fork.own.header, certificate: fork.own.certificate),
                 CertifiedHeader(header: fork.other.header, certificate: fork.other.certificate),
@@ -141,11 +105,10 @@ extension Node {
         }
         let height = sides[0].height
         archiveGenuine(sides.flatMap(\.certificate.votes) + evidence.votes)
-        guard !forks.contains(where: { $0.height == height }) else { return forkToRevise = height }
+        forks.scheduleRevision(at: height)
+        guard !forks.hasFork(at: height) else { return }
         let isOther = ranger.seals[height]?.hash == sides[1].hash
-        forks.append(ChainFork(own: sides[isOther ? 1 : 0], other: sides[isOther ? 0 : 1], foundAt: now))
-        if forks.count > Self.forksMax { forks.removeFirst() }
-        forkToRevise = height
+        forks.add(ChainFork(own: sides[isOther ? 1 : 0], other: sides[isOther ? 0 : 1], foundAt: now))
     }
 }
 

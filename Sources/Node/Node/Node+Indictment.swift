@@ -5,15 +5,6 @@ import Primitives
 import Ranger
 import Validation
 
-/// A sealed block that this node has found invalid, on the way to a proof.
-struct Indictment: Sendable {
-    let block: CertifiedBlock
-    let hash: Hash32
-    let ancestry: Ancestry
-    /// Peers that were asked for the access list and have not answered.
-    var asked: [PeerNumber]
-}
-
 // From "this sealed block is invalid" to the smallest proof of it (architecture.md D3).
 //
 // The proof about one transaction takes the block's access list, which only whoever executed the block as its
@@ -22,8 +13,6 @@ struct Indictment: Sendable {
 extension Node {
     /// How long the access list is waited for.
     static var accessListPatience: Duration { .milliseconds(300) }
-    /// Peers that are asked for it at the same time.
-    static var accessListAskedMax: Int { 3 }
     /// Lists that one peer is given; it has no use for one twice.
     static var accessListsServedMax: Int { 32 }
 
@@ -33,46 +22,36 @@ extension Node {
         let height = block.block.header.number
         let isSealer = { (peer: Peer) in block.certificate.signers.contains(peer.address) }
         let able = fault.isShownByAccessList ? table.peers.filter { $0.head >= height } : []
-        let asked = (able.filter(isSealer) + able.filter { !isSealer($0) }).prefix(Self.accessListAskedMax)
-        indictment = Indictment(block: block, hash: hash, ancestry: ancestry, asked: asked.map(\.number))
+        let peers = (able.filter(isSealer) + able.filter { !isSealer($0) }).map(\.number)
+        let asked = investigations.indict(block, hash: hash, after: ancestry, peers: peers)
         guard !asked.isEmpty else { return prove(with: nil) }
-        send(.getAccessList(height: height, block: hash), to: asked.map(\.number))
-        out.append(.setTimer(.accessList, after: Self.accessListPatience))
+        send(.getAccessList(height: height, block: hash), to: asked)
+        emit(.setTimer(.accessList, after: Self.accessListPatience))
     }
 
     mutating func prove(with list: BlockAccessList?) {
-        guard let indictment else { return }
-        self.indictment = nil
-        // It tells people later what the proof alone cannot name.
-        if let list { accessLists.keep(list, of: indictment.hash) }
-        out.append(.cancelTimer(.accessList))
-        out.append(
-            .prove(
-                ProofRequest(
-                    block: indictment.block.block, ancestry: indictment.ancestry,
-                    accusation: .sealed(indictment.block.certificate), accessList: list)))
+        guard let request = investigations.closeIndictment(with: list) else { return }
+        emit(.cancelTimer(.accessList))
+        emit(.prove(request))
     }
 
     /// What a peer says the transactions of a block touched. Only who was asked is listened to, and nobody is believed.
     mutating func receive(accessListOf block: Hash32, _ encoded: Bytes, from number: PeerNumber) {
         // An answer may come too late: that is nobody's fault.
-        guard let indictment, indictment.hash == block, indictment.asked.contains(number) else { return }
-        self.indictment?.asked.removeAll { $0 == number }
+        guard let indicted = investigations.indictedBlock(block), investigations.stopWaiting(for: number) else {
+            return
+        }
         if !encoded.isEmpty {
-            if let list = try? BlockAccessList(rlp: encoded),
-                list.root == indictment.block.block.extension.accessListRoot
-            {
+            if let list = try? BlockAccessList(rlp: encoded), list.root == indicted.extension.accessListRoot {
                 return prove(with: list)
             }
             penalise(number, because: "sent an access list that does not match block \(block)")
         }
-        if self.indictment?.asked.isEmpty == true { prove(with: nil) }
+        if investigations.isOutOfPeers { prove(with: nil) }
     }
 
     mutating func peerLeftIndictment(_ number: PeerNumber) {
-        guard indictment?.asked.contains(number) == true else { return }
-        indictment?.asked.removeAll { $0 == number }
-        if indictment?.asked.isEmpty == true { prove(with: nil) }
+        if investigations.stopWaiting(for: number), investigations.isOutOfPeers { prove(with: nil) }
     }
 
     /// The prover is done with a sealed block.
@@ -89,7 +68,7 @@ extension Node {
             $0.accessListsServed.append(block)
             if $0.accessListsServed.count > Self.accessListsServedMax { $0.accessListsServed.removeFirst() }
         }
-        let encoded = accessLists[block]?.rlp ?? []
+        let encoded = investigations.accessList(of: block)?.rlp ?? []
         send(.accessList(block: block, list: encoded.count <= Message.accessListBytesMax ? encoded : []), to: [number])
     }
 }

@@ -10,7 +10,7 @@ extension Node {
     mutating func peerUp(_ number: PeerNumber, key: NodePublicKey, isInbound: Bool) {
         let address = key.address
         if table.isBanned(address, at: now) {
-            out.append(.disconnect(number, because: "temporarily banned after a penalty"))
+            emit(.disconnect(number, because: "temporarily banned after a penalty"))
             return
         }
         let isCouncil = councils.council(at: followedHeight + 1).member(address) != nil
@@ -26,13 +26,7 @@ extension Node {
 
     /// Asks for other nodes: a question that everybody answers at once.
     mutating func askForPeers(_ numbers: [PeerNumber]) {
-        for number in numbers {
-            table.update(number) { peer in
-                // What has not come for so long was lost, with the question or without.
-                if now - peer.askedAt > Self.maintenancePeriod { peer.questionsOpen = 0 }
-                (peer.questionsOpen, peer.askedAt) = (peer.questionsOpen + 1, now)
-            }
-        }
+        for number in numbers { table.countQuestion(to: number, at: now, timeout: Self.maintenancePeriod) }
         send(.getPeers, to: numbers)
     }
 
@@ -57,8 +51,8 @@ extension Node {
     mutating func peerDown(_ number: PeerNumber) {
         guard let peer = table.remove(number) else { return }
         note(.peerDown(name: peer.name))
-        if sync.request?.peer == number { sync.request = nil }
-        searches.removeAll { $0.peer == number }
+        sync.cancelRequest(to: number)
+        forks.cancelSearch(at: number)
         peerLeftIndictment(number)
         requestBlocks()
     }
@@ -100,7 +94,7 @@ extension Node {
             remind(peer)
             send(.peers(endpointsToShare(except: peer)), to: [number])
         case .peers(let endpoints):
-            table.update(number) { $0.questionsOpen = max(0, $0.questionsOpen - 1) }
+            table.countAnswer(from: number)
             for endpoint in endpoints where endpoint != settings.listen { table.learn(endpoint) }
             if isOfOurEra(peer) { wasReminded(by: number) }
         case .votes(let votes): hear(votes, from: number)
@@ -132,13 +126,10 @@ extension Node {
         if isNew {
             note(.peerUp(name: hello.name, address: peer.address))
             tellLocals(to: peer)
-            for proof in retold.proofs { send(.fault(proof), to: [peer.number]) }
+            for proof in proofQueue.published.proofs { send(.fault(proof), to: [peer.number]) }
         }
-        if !hello.listen.isEmpty {
-            table.learn(hello.listen, key: peer.address)
-            if let before = keyBook.moved(peer.address, to: hello.listen) {
-                noteClash(of: peer.address, before, hello.listen)
-            }
+        if !hello.listen.isEmpty, let before = table.announced(hello.listen, by: peer.address) {
+            noteClash(of: peer.address, before, hello.listen)
         }
         requestBlocks()
     }
@@ -151,11 +142,11 @@ extension Node {
         guard let peer = table.peers.first(where: { $0.address == other }), peer.hello != nil,
             now - peer.since >= KeyBook.settlingTime
         else { return }
-        noteClash(of: other, keyBook.home(of: other) ?? peer.name, endpoint)
+        noteClash(of: other, table.keyBook.home(of: other) ?? peer.name, endpoint)
     }
 
     private mutating func noteClash(of other: Address, _ first: String, _ second: String) {
-        guard keyBook.clash(of: other, first, second, at: now) else { return }
+        guard table.countClash(of: other, first, second, at: now) else { return }
         note(.keyClash(address: other, first: first, second: second))
     }
 
@@ -169,23 +160,23 @@ extension Node {
         guard let peer = table.remove(number) else { return }
         note(.peerPenalised(address: peer.address, why: reason))
         if !peer.isCouncil { table.ban(peer.address, at: now) }
-        if sync.request?.peer == number { sync.request = nil }
-        searches.removeAll { $0.peer == number }
-        out.append(.disconnect(number, because: reason))
+        sync.cancelRequest(to: number)
+        forks.cancelSearch(at: number)
+        emit(.disconnect(number, because: reason))
         peerLeftIndictment(number)
     }
 
     /// Opens connections that are missing and gives up requests that nobody answers.
     mutating func maintain() {
-        out.append(.setTimer(.maintenance, after: Self.maintenancePeriod))
+        emit(.setTimer(.maintenance, after: Self.maintenancePeriod))
         for endpoint in table.due(
             own: settings.listen, ownKey: address, council: councils.council(at: tail.height + 1), at: now)
         {
-            out.append(.connect(endpoint: endpoint))
+            emit(.connect(endpoint: endpoint))
         }
         remindOfEra()
         reviseRequest()
-        for fork in forks { reviseFork(at: fork.height) }
+        for height in forks.heights { reviseFork(at: height) }
         storeVotes()
         askForVotes()
         maintainPool()

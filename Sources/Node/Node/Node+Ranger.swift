@@ -17,7 +17,7 @@ extension Node {
     mutating func verifyOwn(_ proof: FaultProof) {
         let proof = proof.inEra(of: eras.continuation(at: proof.height))
         guard !comesEarly(proof, from: nil), ranger.desk.admit(proof.id, isOwn: true) == .verify else { return }
-        out.append(.verify(proof, from: nil))
+        emit(.verify(proof, from: nil))
     }
 
     // MARK: Refused proposals
@@ -27,10 +27,8 @@ extension Node {
         let vote = proposal.vote.vote
         if isUnjustified(proposal) { return }
         guard proposal.block.hash == vote.block, proposal.block.header.number == vote.height,
-            !suspects.contains(where: { $0.vote.vote == vote }), suspects.count < Self.suspectsMax,
-            vote.height > tail.height, !isFrozen
+            vote.height > tail.height, !isFrozen, investigations.addSuspect(proposal)
         else { return }
-        suspects.append(proposal)
         executeSuspects()
     }
 
@@ -46,33 +44,28 @@ extension Node {
     }
 
     mutating func executeSuspects() {
-        let height = tail.height + 1
-        suspects.removeAll { $0.vote.vote.height < height }
-        for proposal in suspects where proposal.vote.vote.height == height {
+        for proposal in investigations.takeSuspects(at: tail.height + 1) {
             // Now its council is known for certain.
             if mayCouncilChange, isUnjustified(proposal) { continue }
             let vote = proposal.vote.vote
             let isReproposal = vote.round > 0
-            out.append(
+            emit(
                 .validate(
                     ValidationRequest(
                         block: proposal.block, ancestry: ancestry,
                         bound: isReproposal ? .reproposed(vote.round) : .proposedFresh(vote.round),
                         purpose: .suspect(proposal.vote), senders: senders(of: proposal.block),
                         accusation: .proposed(proposal.vote))))
-            executing.append(proposal)
+            investigations.beginExecuting(proposal)
         }
-        executing.removeFirst(max(0, executing.count - Self.suspectsMax))
-        suspects.removeAll { $0.vote.vote.height == height }
     }
 
     mutating func suspectValidated(_ vote: SignedVote, _ outcome: ValidationOutcome) {
-        let proposal = executing.first { $0.vote.vote == vote.vote }
-        executing.removeAll { $0.vote.vote == vote.vote }
+        let block = investigations.endExecuting(vote.vote)
         switch outcome {
         case .invalid(let fault, let proof):
-            if let block = proposal?.block {
-                badBlocks.keep(.init(block, hash: vote.vote.block, why: fault.description, proposal: vote))
+            if let block {
+                investigations.record(.init(block, hash: vote.vote.block, why: fault.description, proposal: vote))
             }
             if let proof { verifyOwn(proof) }
         case .valid: suspectIsValid(vote)
@@ -103,7 +96,7 @@ extension Node {
     mutating func receive(_ proof: FaultProof, from number: PeerNumber) {
         guard !comesEarly(proof, from: number) else { return }
         switch ranger.desk.admit(proof.id) {
-        case .verify: out.append(.verify(proof, from: number))
+        case .verify: emit(.verify(proof, from: number))
         case .known, .tooMany: break
         case .refusedBefore:
             if isJudgeable(proof) { penalise(number, because: "sent an invalid fault proof again") }
@@ -121,9 +114,9 @@ extension Node {
         case .proven(let fault):
             guard ranger.desk.accept(proof.id, showing: fault) else { return }
             note(.fault(id: proof.id, fault))
-            out.append(.record(proof, fault, isOwn: number == nil))
+            emit(.record(proof, fault, isOwn: number == nil))
             if number == nil, mayBeStolen(fault) {
-                finds.append(Find(proof: proof, fault: fault, secretFor: findSecrecy))
+                proofQueue.embargo(proof, showing: fault, forBlocks: findSecrecy)
             } else {
                 tell(proof, showing: fault, except: number)
             }
@@ -136,7 +129,7 @@ extension Node {
     }
 
     private mutating func tell(_ proof: FaultProof, showing fault: ProvenFault, except number: PeerNumber?) {
-        retold.keep(proof, showing: fault)
+        proofQueue.publish(proof, showing: fault)
         send(.fault(proof), to: table.numbers.filter { $0 != number })
     }
 
@@ -146,9 +139,9 @@ extension Node {
     mutating func recall(_ proofs: [(proof: FaultProof, fault: ProvenFault)]) {
         for (proof, fault) in proofs {
             if mayBeStolen(fault), proof.height + findSecrecy >= tail.height {
-                finds.append(Find(proof: proof, fault: fault, secretFor: findSecrecy))
+                proofQueue.embargo(proof, showing: fault, forBlocks: findSecrecy)
             } else {
-                retold.keep(proof, showing: fault)
+                proofQueue.publish(proof, showing: fault)
             }
         }
     }
@@ -163,17 +156,7 @@ extension Node {
     /// Tells of what was kept back for long enough. Blocks that it only catches up with do not count: nothing that it
     /// sends can be in them.
     mutating func tellFinds() {
-        guard !finds.isEmpty, sync.next == nil else { return }
-        for index in finds.indices { finds[index].secretFor -= 1 }
-        for find in finds where find.secretFor == 0 { tell(find.proof, showing: find.fault, except: nil) }
-        finds.removeAll { $0.secretFor == 0 }
+        guard sync.next == nil else { return }
+        for (proof, fault) in proofQueue.countBlock() { tell(proof, showing: fault, except: nil) }
     }
-}
-
-/// A fault that this node has found, and tells of later.
-struct Find: Sendable {
-    let proof: FaultProof
-    let fault: ProvenFault
-    /// Blocks until others hear of it; at least 1.
-    var secretFor: Height
 }

@@ -3,23 +3,6 @@ import Consensus
 public import Primitives
 import Ranger
 
-/// What a validator without its vote log has learned so far of what it may have signed (consensus.md 13).
-struct Recollection: Sendable {
-    /// Who has told all it knows of our votes.
-    private(set) var told: [Address] = []
-    /// The newest sealed height that any of them had then.
-    private(set) var head: Height = 0
-    /// The last height that may hold votes of ours; nil as long as nothing tells.
-    var silentThrough: Height?
-    /// Whether people were told that votes are lost. At the beginning of a chain none are.
-    var isNoted = false
-
-    mutating func add(_ address: Address, head: Height) {
-        self.head = max(self.head, head)
-        if !told.contains(address) { told.append(address) }
-    }
-}
-
 /// Why a validator does not vote.
 public struct VotingSilence: Sendable, Hashable {
     /// The last height at which it keeps silent, if nobody helps it out before.
@@ -45,7 +28,7 @@ extension Node {
         guard let recollection, recollection.isNoted else { return nil }
         return VotingSilence(
             through: recollection.silentThrough ?? max(tail.height, recollection.head) + 1,
-            waitsFor: otherMembers.filter { !recollection.told.contains($0) })
+            waitsFor: otherMembers.filter { !recollection.hasAnswer(from: $0) })
     }
 
     private var otherMembers: [Address] { nextCouncil.members.map(\.address).filter { $0 != address } }
@@ -54,21 +37,21 @@ extension Node {
     /// Tells a validator what is known here of its votes of open heights: it may have lost them.
     mutating func remind(_ peer: Peer) {
         let open = ranger.archive.votes(at: tail.height + 1) + ranger.archive.votes(at: tail.height + 2)
-        let votes = (open + unplaced).filter { $0.validator == peer.address }.suffix(Message.votesMax)
+        let votes = (open + voteQueue.early).filter { $0.validator == peer.address }.suffix(Message.votesMax)
         if !votes.isEmpty { send(.votes(Array(votes)), to: [peer.number]) }
     }
 
     /// A peer has answered our request for peers, and before that has reminded us.
     mutating func wasReminded(by number: PeerNumber) {
         guard recollection != nil, let peer = table[number], peer.head <= tail.height + Self.recallReach else { return }
-        recollection?.add(peer.address, head: peer.head)
+        recollection?.addAnswer(from: peer.address, head: peer.head)
         recollect()
     }
 
     /// Asks again whoever has not answered yet.
     mutating func askForVotes() {
         guard let recollection else { return }
-        let silent = table.peers.filter { $0.isCouncil && !recollection.told.contains($0.address) }
+        let silent = table.peers.filter { $0.isCouncil && !recollection.hasAnswer(from: $0.address) }
         askForPeers(silent.map(\.number))
         recollect()
     }
@@ -78,12 +61,11 @@ extension Node {
         guard let known = recollection else { return }
         guard !isRanger else { return recollectUnseated(known) }
         guard takesPart, consensus.height == tail.height + 1 else { return }
-        noteLoss()
+        if recollection?.noteLoss() == true { note(.votesLost) }
         if let last = known.silentThrough, tail.height >= last { return speak(recalling: [], from: 0) }
-        guard tail.height >= known.head, now >= Self.recallPatience, !isFetching || now >= Self.fetchPatience else {
-            return
-        }
-        let told = otherMembers.count(where: known.told.contains)
+        guard tail.height >= known.head, now >= Self.recallPatience, !sync.isFetching || now >= Self.fetchPatience
+        else { return }
+        let told = otherMembers.count(where: known.hasAnswer)
         let isBeginning = tail.height == 0 && known.silentThrough == nil
         if told == otherMembers.count {
             speakWithMemory()
@@ -94,13 +76,10 @@ extension Node {
         }
     }
 
-    /// Whether there are blocks above the head that this node is about to have.
-    private var isFetching: Bool { sync.request != nil || sync.next != nil }
-
     /// Whoever has no seat may get one: it learns meanwhile up to which height it may have voted, before it lost all.
     private mutating func recollectUnseated(_ known: Recollection) {
         guard let last = known.silentThrough else {
-            let told = nextCouncil.members.count { known.told.contains($0.address) }
+            let told = nextCouncil.members.count { known.hasAnswer(from: $0.address) }
             if told >= nextCouncil.whole.quorum { keepSilent(through: known.head + 2) }
             return
         }
@@ -109,14 +88,8 @@ extension Node {
 
     /// Whoever restarts before the chain is there would learn a later height, since the others have gone on.
     private mutating func keepSilent(through height: Height) {
-        recollection?.silentThrough = height
-        out.append(.keepSilent(through: height))
-    }
-
-    private mutating func noteLoss() {
-        guard let known = recollection, !known.isNoted, known.head > 0 || known.silentThrough != nil else { return }
-        recollection?.isNoted = true
-        note(.votesLost)
+        recollection?.keepSilent(through: height)
+        emit(.keepSilent(through: height))
     }
 
     private mutating func speakWithMemory() {
@@ -135,7 +108,7 @@ extension Node {
     private mutating func speak(recalling votes: [Vote], from round: UInt64) {
         if recollection?.isNoted == true { note(.votesAgain(height: tail.height + 1, recalled: votes.count)) }
         recollection = nil
-        out.append(.restoreVotes(votes.map { .vote($0) }))
+        emit(.restoreVotes(votes.map { .vote($0) }))
         perform(consensus.endSilence(recalling: votes, from: round))
     }
 }

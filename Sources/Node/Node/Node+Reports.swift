@@ -6,8 +6,15 @@ import Validation
 
 // What people ask of a running node. Nothing here changes anything.
 extension Node {
+    public var pool: TransactionPool { mempool.pool }
+    public var badBlocks: BadBlocks { investigations.badBlocks }
+    /// Why this node takes no part any more: its disk fails, or the sealed chain is not valid.
+    public var halted: String? { runState.haltReason }
+    /// The latest rounds of the latest heights, for whoever asks why one failed.
+    public var rounds: [RoundSummary] { buffer.rounds }
+
     /// The nonce a client should use next for `address`, where it has transactions waiting here.
-    public func pendingNonce(of address: Address) -> UInt64? { pool.nextNonce(of: address) }
+    public func pendingNonce(of address: Address) -> UInt64? { mempool.pool.nextNonce(of: address) }
 
     /// Who agrees on the block at `height`; nil above the head's successor.
     public func committee(at height: Height) -> Committee? {
@@ -55,10 +62,10 @@ extension Node {
     }
 
     /// All that a late sealed block says of its reads and writes, where this node has it.
-    public func accessList(of block: Hash32) -> BlockAccessList? { accessLists[block] }
+    public func accessList(of block: Hash32) -> BlockAccessList? { investigations.accessList(of: block) }
 
     /// Keys that were seen at two addresses.
-    public var keyClashes: [KeyClash] { keyBook.clashes }
+    public var keyClashes: [KeyClash] { table.keyBook.clashes }
 
     /// The nodes it is connected to.
     public var peers: [Peer] { table.peers }

@@ -17,7 +17,7 @@ extension Node {
     }
 
     /// Whether this node votes.
-    var takesPart: Bool { !isRanger && halted == nil && continuing == nil && !isFrozen }
+    var takesPart: Bool { !isRanger && runState.isRunning && !isFrozen }
 
     /// Reads back from proofs why this node had stopped.
     mutating func recallStandstill(_ memory: NodeMemory) {
@@ -53,9 +53,9 @@ extension Node {
 
     /// A peer goes on above the height that this node does not trust: the proof may have been lost on its way there.
     mutating func explainStandstill(to number: PeerNumber) {
-        guard let stop = ranger.frozen, let peer = table[number], let proof = retold.sealedProof(at: stop.height) else {
-            return
-        }
+        guard let stop = ranger.frozen, let peer = table[number],
+            let proof = proofQueue.published.sealedProof(at: stop.height)
+        else { return }
         let count = peer.untrustedBlocks + 1
         table.update(number) { $0.untrustedBlocks = count }
         // Whoever knows it and looks away is not told for ever.
@@ -64,13 +64,12 @@ extension Node {
 
     /// Goes no further, once: timers end, and what is sealed above is followed by its seals alone.
     mutating func stopIfFrozen() {
-        guard let (head, stop) = standstill, !hasStopped else { return }
-        hasStopped = true
+        guard let (head, stop) = standstill, runState.stopAtFault() else { return }
         note(.stopped(at: head, stop))
-        out.append(.cancelTimer(.round))
-        out.append(.cancelTimer(.blockDue))
-        decided = nil
-        let waiting = sync.queueBlocks
+        emit(.cancelTimer(.round))
+        emit(.cancelTimer(.blockDue))
+        buffer.stopAwaitingBlock()
+        let waiting = sync.queue.map(\.value)
         sync.drop()
         guard stop.cause == .invalidBlock else { return }
         for block in waiting where isNextToFollow(block) { followOne(block) }

@@ -14,21 +14,21 @@ extension Node {
 
     /// A peer has spoken of a height above the head: ask it.
     mutating func behind(_ number: PeerNumber, of height: Height) {
-        table.update(number) { $0.head = max($0.head, height) }
+        table.raiseHead(of: number, to: height)
         requestBlocks()
     }
 
     /// Asks the best peer for the next blocks, one request at a time.
     mutating func requestBlocks() {
-        guard halted == nil, continuing == nil, sync.request == nil, !sync.isFull, standstill?.1.cause != .fork else {
+        guard runState.isRunning, sync.request == nil, !sync.isFull, standstill?.1.cause != .fork else {
             return
         }
         let from = nextWanted
-        let willing = peers(having: from).filter { !sync.avoided.contains($0.number) }
+        let willing = peers(having: from).filter { !sync.avoids($0.number) }
         guard let peer = willing.first(where: { $0.isCouncil }) ?? willing.first else { return }
         let count = min(UInt64(Message.blocksMax), peer.head - from + 1)
         if count > 1 { note(.syncing(from: from, to: peer.head)) }
-        sync.request = SyncState.Request(peer: peer.number, from: from, deadline: now + SyncState.patience)
+        sync.beginRequest(to: peer.number, from: from, at: now)
         send(.getBlocks(from: from, count: count), to: [peer.number])
     }
 
@@ -51,12 +51,9 @@ extension Node {
 
     /// Gives up a request that nobody answers. Once all who have the next block have failed, all are asked again.
     mutating func reviseRequest() {
-        if let request = sync.request, request.deadline <= now {
-            sync.request = nil
-            sync.avoided.append(request.peer)
-        }
+        sync.expireRequest(at: now)
         guard sync.request == nil else { return }
-        if peers(having: nextWanted).allSatisfy({ sync.avoided.contains($0.number) }) { sync.avoided = [] }
+        sync.retryIfAllFailed(among: peers(having: nextWanted).map(\.number))
         requestBlocks()
     }
 
@@ -66,7 +63,7 @@ extension Node {
     /// sealers that have not seen all the commits wait for us instead, so they are told.
     mutating func requestDecided(_ seals: Verified<CommitCertificate>, body: Block? = nil) {
         let certificate = seals.value
-        let known = body ?? proposals[certificate.block]?.block ?? consensus.body(of: certificate.block)
+        let known = body ?? buffer.proposal(of: certificate.block)?.block ?? consensus.body(of: certificate.block)
         if let block = known, block.isWhole, let sealed = try? Verified(block, sealedBy: seals) {
             // It may wait there already.
             let isWanted = sync.wants(block.number, after: tail.height)
@@ -75,7 +72,7 @@ extension Node {
         }
         send(.sealed(certificate), to: table.councilNumbers)
         for peer in table.peers where certificate.signers.contains(peer.address) {
-            table.update(peer.number) { $0.head = max($0.head, certificate.height) }
+            table.raiseHead(of: peer.number, to: certificate.height)
         }
         requestBlocks()
     }
@@ -83,10 +80,7 @@ extension Node {
     mutating func receive(_ blocks: [CertifiedBlock], from number: PeerNumber) {
         if answersSearch(blocks, from: number) { return }
         compare(blocks, from: number)
-        if sync.request?.peer == number {
-            sync.request = nil
-            if blocks.isEmpty { sync.avoided.append(number) }
-        }
+        sync.endRequest(answeredBy: number, isEmpty: blocks.isEmpty)
         // It may have lost the connection by now, for what it sent.
         guard table[number] != nil else { return requestBlocks() }
         if isFrozen { follow(blocks, from: number) } else { enqueue(blocks, from: number) }
@@ -108,7 +102,7 @@ extension Node {
     /// Takes a sealed block for which no peer answers.
     mutating func take(_ block: CertifiedBlock) {
         let height = block.block.number
-        guard halted == nil, continuing == nil, !isFrozen, sync.wants(height, after: tail.height) else { return }
+        guard runState.isRunning, !isFrozen, sync.wants(height, after: tail.height) else { return }
         do throws(CertificateError) {
             if enqueue(try checked(block), from: nil) { _ = validateNextSealed() }
         } catch {
@@ -159,20 +153,22 @@ extension Node {
 
     /// Executes the next sealed block, if there is one. Returns whether there was.
     mutating func validateNextSealed() -> Bool {
-        guard halted == nil, !sync.isValidating, !isFrozen, let sealed = sync.next else { return sync.isValidating }
+        guard !runState.isHalted, !sync.isValidating, !isFrozen, let sealed = sync.next else {
+            return sync.isValidating
+        }
         let next = sealed.value
         guard next.block.header.number == tail.height + 1 else {
             sync.drop()
             return false
         }
         let hash = next.block.hash
-        if let validated = candidates[hash] {
+        if let validated = buffer.executedBlock(hash) {
             seal(validated, sealed.certificate)
             return true
         }
-        sync.isValidating = true
+        sync.beginValidation()
         let bound = RoundBound.sealed(next.certificate.round)
-        out.append(
+        emit(
             .validate(
                 ValidationRequest(
                     block: next.block, ancestry: ancestry, bound: bound, purpose: .sealed(next.certificate),
@@ -182,8 +178,7 @@ extension Node {
     }
 
     mutating func sealedValidated(_ certificate: CommitCertificate, _ outcome: ValidationOutcome) {
-        guard sync.isValidating, let sealed = sync.next, sealed.value.certificate == certificate else { return }
-        sync.isValidating = false
+        guard let sealed = sync.endValidation(of: certificate) else { return }
         switch outcome {
         case .valid(let validated):
             guard validated.block.header.parentHash == tail.hash else { return sync.drop() }
@@ -201,7 +196,7 @@ extension Node {
     private mutating func sealedIsInvalid(_ block: CertifiedBlock, _ fault: BlockFault) {
         let height = block.block.header.number
         let hash = block.block.hash
-        badBlocks.keep(.init(block.block, hash: hash, why: fault.description))
+        investigations.record(.init(block.block, hash: hash, why: fault.description))
         note(.blockRefused(height: height, why: "sealed, but invalid: \(fault.description)"))
         archiveGenuine(block.certificate.votes)
         ranger.freeze(
@@ -219,7 +214,7 @@ extension Node {
             if let error = sealError(of: block) { return rejectUnsealed(block, error, from: number) }
             guard isNextToFollow(block) else {
                 // Of another branch. Asked again at once, this peer would say the same again and again.
-                sync.avoided.append(number)
+                sync.avoid(number)
                 return
             }
             followOne(block)
@@ -235,7 +230,7 @@ extension Node {
         ranger.follow(block)
         archiveGenuine(block.certificate.votes)
         heedCouncil(after: ChainHead(block.block, certificate: block.certificate))
-        out.append(.follow(block))
+        emit(.follow(block))
         send(.sealed(block.certificate), to: table.rangerNumbers)
     }
 
@@ -244,7 +239,7 @@ extension Node {
         guard count > 0, count <= UInt64(Message.blocksMax) else {
             return penalise(number, because: "requested \(count.grouped) blocks, the maximum is \(Message.blocksMax)")
         }
-        out.append(.serveBlocks(from: from, count: count, to: number))
+        emit(.serveBlocks(from: from, count: count, to: number))
     }
 
     /// A validator that speaks of an old height gets the sealed block, once a height (consensus.md 19).
@@ -258,12 +253,12 @@ extension Node {
     mutating func heard(_ certificate: CommitCertificate, from number: PeerNumber) {
         if isFrozen { explainStandstill(to: number) }
         guard certificate.height > followedHeight else {
-            table.update(number) { $0.head = max($0.head, certificate.height) }
+            table.raiseHead(of: number, to: certificate.height)
             _ = isRival(certificate, from: number)
             return
         }
-        guard halted == nil, !isFrozen, certificate.height == tail.height + 1,
-            let validated = candidates[certificate.block]
+        guard !runState.isHalted, !isFrozen, certificate.height == tail.height + 1,
+            let validated = buffer.executedBlock(certificate.block)
         else {
             return behind(number, of: certificate.height)
         }
@@ -276,8 +271,4 @@ extension Node {
             penalise(number, because: "block \(certificate.height) announced without valid seals: \(error)")
         }
     }
-}
-
-extension SyncState {
-    var queueBlocks: [CertifiedBlock] { queue.map(\.value) }
 }

@@ -12,94 +12,36 @@ import Validation
 /// A validator at heights whose council its key is in, a ranger at others. The host and the simulator run this same
 /// value.
 /// Signatures are checked here, at the edge; `QBFT` sees only verified statements.
+///
+/// Each field owns one part of the state and keeps that part's limits and invariants. The extensions coordinate the
+/// fields and emit the actions.
 public struct Node<Scheme: SignatureScheme>: Sendable {
-    /// Messages of the next height that wait until this one is sealed, for each validator.
-    static var waitingPerValidatorMax: Int { 8 }
-    /// Proposals refused by somebody that wait until this ranger has the block below them.
-    static var suspectsMax: Int { 8 }
-
     let settings: NodeSettings
     package let scheme: Scheme
-    package let address: Address
 
     public internal(set) var tail: ChainHead
     /// The councils of all heights up to that above the newest sealed block.
     public internal(set) var councils: ProvenCouncils
     public internal(set) var consensus: QBFT
-    public internal(set) var pool: TransactionPool
     public internal(set) var ranger: RangerState
+    var buffer = ConsensusBuffer()
+    var mempool: Mempool
     var table: PeerTable
     var sync = SyncState()
-    var waiting: [ConsensusMessage] = []
-    /// Votes of heights whose council is not known yet.
-    var unplaced: [SignedVote] = []
-    /// Proofs about such heights.
-    var unplacedProofs: [(proof: FaultProof, from: PeerNumber?)] = []
-    /// Executed blocks of the current height.
-    var candidates: [Hash32: ValidatedBlock] = [:]
-    /// The proposals of the current height, by block, in case one has to be shown to rangers.
-    var proposals: [Hash32: Proposal] = [:]
-    var suspects: [Proposal] = []
-    /// Those of them that are being executed.
-    var executing: [Proposal] = []
-    public internal(set) var badBlocks = BadBlocks()
-    /// Votes that this event has put into the archive, and whether they are our own.
-    var fresh: [(vote: SignedVote, isOwn: Bool)] = []
-    /// Votes that are not on disk yet: until the next maintenance, or there are many.
-    var unstored: [SignedVote] = []
-    static var unstoredMax: Int { 1_024 }
-    var forks: [ChainFork] = []
-    var searches: [RivalSearch] = []
-    /// A forked height of which new votes have come.
-    var forkToRevise: Height?
-    /// Whether it was said that this node goes no further.
-    var hasStopped = false
-    /// The sealed block that is being proven wrong.
-    var indictment: Indictment?
-    var accessLists = AccessListCache()
-    var keyBook = KeyBook()
-    /// A decided block of the current height whose body is not here yet.
-    var decided: Verified<CommitCertificate>?
-    /// Transactions to send on at the next gossip tick, and who sent each.
-    var gossip: [(envelope: Bytes, from: PeerNumber?)] = []
-    /// When the next batch of them may go.
-    var gossipDue: Duration = .zero
-    /// Nil unless a large block goes first.
-    var postponed: PostponedGossip?
-    /// The decisions by which the chain goes on, while the disk goes back for them.
-    var continuing: Eras?
-    /// What was to be taken in again meanwhile: it waits for the next era. No more than a journal holds.
-    var heldBack: [Transaction] = []
-    /// Why this node takes no part any more: its disk fails, or the sealed chain is not valid.
-    public internal(set) var halted: String?
-    /// The latest rounds of the latest heights, for whoever asks why one failed.
-    public internal(set) var rounds: [RoundSummary] = []
-    static var roundsMax: Int { 64 }
-
-    /// Proofs that are told again to each new peer.
-    var retold = RetoldProofs()
-    /// What this node has found and not told yet; no more than the desk takes.
-    var finds: [Find] = []
-
-    var lateChanges = LateChanges()
-    /// When clients' transactions are told again, and when queued ones are looked through.
-    var reminderDue = Self.reminderPeriod
-    var expiryDue = Self.expiryPeriod
-
+    var voteQueue = VoteQueue()
+    var proofQueue = ProofQueue()
+    var forks = ForkTracker()
+    var investigations = BlockInvestigations()
     /// What a validator without its vote log knows again; nil where the log is whole.
     var recollection: Recollection?
-
-    var now: Duration = .zero
-    /// Unix milliseconds when `now` was zero, by the clock as it stands.
-    var epoch: Int64
-    var pace = BlockPace()
-    var workPace = WorkPace()
-    var out: [Action] = []
+    var runState = RunState()
+    var time: NodeTime
+    /// What the current event has caused so far.
+    private var actions: [Action] = []
 
     public init(settings: NodeSettings, scheme: Scheme, memory: NodeMemory) {
         self.settings = settings
         self.scheme = scheme
-        address = settings.publicKey.address
         tail = memory.tail
         councils = memory.councils ?? ProvenCouncils(settings.chain.genesis)
         let rules = settings.chain.genesis.rules
@@ -110,15 +52,16 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
                 at: next, parent: memory.tail.hash, sizeMax: rules.committeeSizeMax),
             chain: settings.chain.eras.identity, timeouts: settings.timeouts, restored: memory.votes,
             isSilent: memory.lacksVotes)
-        epoch = Int64(clamping: settings.wallClockStart)
-        pool = TransactionPool(rules: rules, limits: settings.pool)
+        time = NodeTime(wallClockStart: settings.wallClockStart)
+        mempool = Mempool(rules: rules, limits: settings.pool)
         ranger = RangerState(desk: FaultDesk(known: memory.faults), seals: RecentSeals(memory.seals))
         table = PeerTable(bootstrap: settings.bootstrap)
         if let followed = memory.followed { ranger.follow(followed) }
         recallStandstill(memory)
         recall(memory.proofs)
         archiveGenuine(memory.archive)
-        fresh = []
+        // These votes come from the disk, so they are neither stored nor relayed again.
+        _ = voteQueue.takeArchived()
         if memory.lacksVotes, !isRanger || mayCouncilChange {
             recollection = Recollection(silentThrough: memory.silentThrough)
         }
@@ -128,8 +71,8 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     ///
     /// - Parameter now: Time since start. Nothing in here reads a clock.
     public mutating func handle(_ event: Event, at now: Duration) -> [Action] {
-        self.now = max(self.now, now)
-        guard continuing == nil || event.outlivesEra else { return [] }
+        time.advance(to: now)
+        guard !runState.isRollingBack || event.outlivesEra else { return [] }
         var source: PeerNumber?
         switch event {
         case .started: start()
@@ -157,15 +100,28 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .decided(let decision): decided(decision)
         case .survey: askForPeers(table.numbers)
         case .continued(let tail, let councils): continued(after: tail, councils)
-        case .clockSet(let milliseconds): epoch = Int64(clamping: milliseconds) - self.now.milliseconds
+        case .clockSet(let milliseconds): time.setWallClock(unixMilliseconds: milliseconds)
         }
         handOnVotes(except: source)
-        defer { out = [] }
-        return out
+        defer { actions = [] }
+        return actions
+    }
+
+    /// Starts over from `memory` after a rollback. Only the clocks, the peers and the known faults carry over.
+    mutating func reset(to memory: NodeMemory, in eras: Eras) {
+        var next = Node(settings: settings.continued(by: eras), scheme: scheme, memory: memory)
+        (next.time, next.proofQueue, next.table, next.actions) = (time, proofQueue, table, actions)
+        next.time.rolledBack()
+        next.proofQueue.rolledBack()
+        let council = next.councils.council(at: memory.tail.height + 1)
+        next.table.seat { council.member($0) != nil }
+        next.ranger = RangerState(
+            desk: ranger.desk, seals: RecentSeals(ranger.seals.headers.filter { $0.height <= memory.tail.height }))
+        self = next
     }
 
     mutating func start() {
-        out.append(.setTimer(.maintenance, after: .zero))
+        emit(.setTimer(.maintenance, after: .zero))
         haltIfRulesAreUnknown()
         stopIfFrozen()
         beginHeight()
@@ -184,33 +140,38 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
 
     // MARK: What everything else needs
 
+    package var address: Address { settings.publicKey.address }
+    var now: Duration { time.now }
     var genesis: Genesis { settings.chain.genesis }
     /// What the chain is above the head.
     var chain: ChainSpec { settings.chain.inForce(after: tail.extension) }
     package var rules: ChainRules { chain.rules }
 
+    mutating func emit(_ action: Action) {
+        actions.append(action)
+    }
+
     mutating func note(_ note: Note) {
-        out.append(.note(note))
+        emit(.note(note))
     }
 
     mutating func send(_ message: Message, to numbers: [PeerNumber]) {
         guard !numbers.isEmpty else { return }
-        out.append(.send(message, to: numbers))
+        emit(.send(message, to: numbers))
     }
 
     mutating func halt(because reason: String) {
-        guard halted == nil else { return }
-        halted = reason
+        guard runState.halt(because: reason) else { return }
         note(.halted(why: reason))
-        out.append(.cancelTimer(.round))
-        out.append(.cancelTimer(.blockDue))
+        emit(.cancelTimer(.round))
+        emit(.cancelTimer(.blockDue))
     }
 
     /// What the pool has recovered of the signatures in a block.
     func senders(of block: Block) -> [Hash32: Address] {
         var known: [Hash32: Address] = [:]
         for transaction in block.transactions {
-            guard let pooled = pool.transaction(transaction.hash) else { continue }
+            guard let pooled = mempool.pool.transaction(transaction.hash) else { continue }
             known[transaction.hash] = pooled.sender
             transaction.adoptSigners(of: pooled.transaction)
         }

@@ -1,6 +1,7 @@
 import Chain
 public import Crypto
 public import Primitives
+import Ranger
 
 /// What a node knows of one connection.
 public struct Peer: Sendable {
@@ -56,6 +57,7 @@ struct PeerTable: Sendable {
 
     private(set) var peers: [Peer] = []
     private(set) var known: [Known] = []
+    private(set) var keyBook = KeyBook()
     private var bans: [(key: Address, until: Duration)] = []
 
     init(bootstrap: [String]) {
@@ -91,6 +93,23 @@ struct PeerTable: Sendable {
         change(&peers[index])
     }
 
+    /// The peer has shown that it has the blocks up to `height`.
+    mutating func raiseHead(of number: PeerNumber, to height: Height) {
+        update(number) { $0.head = max($0.head, height) }
+    }
+
+    /// Counts a request for peers. Earlier ones count as lost if the last was sent more than `timeout` ago.
+    mutating func countQuestion(to number: PeerNumber, at now: Duration, timeout: Duration) {
+        update(number) { peer in
+            if now - peer.askedAt > timeout { peer.questionsOpen = 0 }
+            (peer.questionsOpen, peer.askedAt) = (peer.questionsOpen + 1, now)
+        }
+    }
+
+    mutating func countAnswer(from number: PeerNumber) {
+        update(number) { $0.questionsOpen = max(0, $0.questionsOpen - 1) }
+    }
+
     /// Another council is in force.
     mutating func seat(_ hasSeat: (Address) -> Bool) {
         for index in peers.indices { peers[index].isCouncil = hasSeat(peers[index].address) }
@@ -106,6 +125,17 @@ struct PeerTable: Sendable {
         }
         guard known.count < Self.endpointsMax else { return }
         known.append(Known(endpoint: endpoint, isBootstrap: false, key: key))
+    }
+
+    /// A peer's hello says where it listens. Returns where its key listened before, if that was elsewhere.
+    mutating func announced(_ endpoint: String, by key: Address) -> String? {
+        learn(endpoint, key: key)
+        return keyBook.moved(key, to: endpoint)
+    }
+
+    /// Records that a key is in use at two endpoints. Returns whether that should be logged now.
+    mutating func countClash(of key: Address, _ first: String, _ second: String, at now: Duration) -> Bool {
+        keyBook.clash(of: key, first, second, at: now)
     }
 
     /// - Parameter isMember: Whether the owner of a key has a seat in the council.

@@ -17,15 +17,22 @@ struct SyncState: Sendable {
     /// In the order of heights, without gaps, the first right above the head.
     private(set) var queue: [Verified<CertifiedBlock>] = []
     /// What blocks of the queue name for the heights above them.
-    private(set) var councils: [(after: Height, council: Council)] = []
-    var request: Request?
+    private var councils: [(after: Height, council: Council)] = []
+    private(set) var request: Request?
     /// The block at the head of the queue is being executed.
-    var isValidating = false
+    private(set) var isValidating = false
     /// Peers that did not answer or had nothing, while there are others to ask.
-    var avoided: [PeerNumber] = []
+    private var avoided: [PeerNumber] = []
 
     var next: Verified<CertifiedBlock>? { queue.first }
     var isFull: Bool { queue.count + Message.blocksMax > Self.queueMax }
+    /// Whether blocks above the head are requested or queued.
+    var isFetching: Bool { request != nil || !queue.isEmpty }
+
+    /// The newest council that a queued block of these heights names.
+    func latestCouncil(namedIn heights: Range<Height>) -> Council? {
+        councils.last { heights.contains($0.after) }?.council
+    }
 
     /// The height that should be asked for next, given the head.
     func wanted(after head: Height) -> Height {
@@ -55,5 +62,54 @@ struct SyncState: Sendable {
     mutating func drop() {
         (queue, councils) = ([], [])
         isValidating = false
+    }
+
+    // MARK: Execution
+
+    mutating func beginValidation() {
+        precondition(!isValidating && !queue.isEmpty, "queued blocks are executed one at a time")
+        isValidating = true
+    }
+
+    /// Returns the block that was executed; nil for a late result, whose block is no longer being executed.
+    mutating func endValidation(of certificate: CommitCertificate) -> Verified<CertifiedBlock>? {
+        guard isValidating, let next, next.value.certificate == certificate else { return nil }
+        isValidating = false
+        return next
+    }
+
+    // MARK: Requests
+
+    mutating func beginRequest(to peer: PeerNumber, from height: Height, at now: Duration) {
+        precondition(request == nil && !isFull, "one request is open at a time, and only with room for its answer")
+        request = Request(peer: peer, from: height, deadline: now + Self.patience)
+    }
+
+    /// Blocks from a peer that was not asked leave the request open.
+    mutating func endRequest(answeredBy peer: PeerNumber, isEmpty: Bool) {
+        guard request?.peer == peer else { return }
+        request = nil
+        if isEmpty { avoid(peer) }
+    }
+
+    mutating func cancelRequest(to peer: PeerNumber) {
+        if request?.peer == peer { request = nil }
+    }
+
+    mutating func expireRequest(at now: Duration) {
+        guard let open = request, open.deadline <= now else { return }
+        request = nil
+        avoid(open.peer)
+    }
+
+    func avoids(_ peer: PeerNumber) -> Bool { avoided.contains(peer) }
+
+    mutating func avoid(_ peer: PeerNumber) {
+        avoided.append(peer)
+    }
+
+    /// Once all `peers` that have the next block have failed, every peer may be asked again.
+    mutating func retryIfAllFailed(among peers: [PeerNumber]) {
+        if peers.allSatisfy(avoided.contains) { avoided = [] }
     }
 }

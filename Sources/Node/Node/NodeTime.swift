@@ -1,0 +1,71 @@
+import Primitives
+
+/// A node's view of time: the time since it started, the wall clock, and the pace of blocks.
+///
+/// All of it derives from what the host reports. Nothing here reads a clock.
+struct NodeTime: Sendable {
+    /// Time since the start. It never decreases.
+    private(set) var now: Duration = .zero
+    /// Unix milliseconds when `now` was zero, by the current setting of the wall clock.
+    private var epoch: Int64
+    private var pace = BlockPace()
+    private var workPace = WorkPace()
+
+    init(wallClockStart: UInt64) {
+        epoch = Int64(clamping: wallClockStart)
+    }
+
+    var unixMilliseconds: UInt64 { UInt64(max(0, epoch + now.milliseconds)) }
+    var millisecondsSinceHead: UInt64 { UInt64(max(0, (now - pace.headSince).milliseconds)) }
+
+    /// Converts a wall clock time to time since the start; negative for an earlier one.
+    func sinceStart(unixMilliseconds: UInt64) -> Duration {
+        .milliseconds(Int64(clamping: unixMilliseconds) - epoch)
+    }
+
+    mutating func advance(to time: Duration) {
+        now = max(now, time)
+    }
+
+    /// The wall clock was set. Timers and the pace of blocks are not affected.
+    mutating func setWallClock(unixMilliseconds: UInt64) {
+        epoch = Int64(clamping: unixMilliseconds) - now.milliseconds
+    }
+
+    /// Keeps the clocks and forgets the pace, which was measured on discarded blocks.
+    mutating func rolledBack() {
+        pace = BlockPace(headSince: now)
+        workPace = WorkPace()
+    }
+
+    // MARK: When the next block is due
+
+    mutating func sawProposal(of block: Hash32) {
+        pace.saw(block, at: now)
+    }
+
+    mutating func sealed(_ block: Hash32, blockTime: Duration) {
+        pace.sealed(block, at: now, blockTime: blockTime)
+    }
+
+    /// - Parameter estimate: Used, and remembered, if the head's proposal was not seen here.
+    mutating func timeUntilBlockIsDue(estimate: Duration) -> Duration {
+        let due = pace.due ?? now + estimate
+        pace.expect(at: due)
+        return max(.zero, due - now)
+    }
+
+    // MARK: How long blocks take
+
+    /// The longest time that building or executing a recent block took.
+    var longestWork: Duration { workPace.longest }
+
+    /// - Parameter block: The block that is executed; nil for the one that is built.
+    mutating func beginWork(on block: Hash32?) {
+        workPace.begin(block, at: now)
+    }
+
+    mutating func endWork(on block: Hash32?) {
+        workPace.end(block, at: now)
+    }
+}

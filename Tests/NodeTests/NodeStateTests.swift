@@ -1,0 +1,175 @@
+import Chain
+import Consensus
+import Crypto
+import FaultProofs
+import Primitives
+import Ranger
+import SampleChain
+import Testing
+import Validation
+
+@testable import Node
+
+/// The rules that the parts of a node's state keep by themselves.
+@Suite struct NodeStateTests {
+    let chain: SampleChain
+
+    init() throws {
+        chain = try SampleChain()
+    }
+
+    private func vote(height: Height = 2, round: UInt64 = 0, by validator: Address = .zero) -> SignedVote {
+        SignedVote(
+            vote: .prepare(height: height, round: round, block: .zero), validator: validator,
+            signature: MessageTests.signature)
+    }
+
+    @Test func `time never decreases, and setting the wall clock does not move the next block`() {
+        var time = NodeTime(wallClockStart: 1_000)
+        time.advance(to: .seconds(2))
+        time.advance(to: .seconds(1))
+        #expect(time.unixMilliseconds == 3_000)
+        #expect(time.timeUntilBlockIsDue(estimate: .seconds(1)) == .seconds(1))
+        time.setWallClock(unixMilliseconds: 500)
+        #expect(time.unixMilliseconds == 500)
+        #expect(time.sinceStart(unixMilliseconds: 500) == .seconds(2))
+        #expect(time.timeUntilBlockIsDue(estimate: .seconds(9)) == .seconds(1))
+    }
+
+    @Test func `a rollback keeps the clocks and forgets the pace`() {
+        var time = NodeTime(wallClockStart: 1_000)
+        time.beginWork(on: nil)
+        time.advance(to: .seconds(2))
+        time.endWork(on: nil)
+        #expect(time.longestWork == .seconds(2))
+        time.rolledBack()
+        #expect(time.longestWork == .zero)
+        #expect(time.millisecondsSinceHead == 0)
+        #expect(time.unixMilliseconds == 3_000)
+    }
+
+    @Test func `a node halts once and keeps the first reason`() {
+        var state = RunState()
+        let stops = [state.stopAtFault(), state.stopAtFault()]
+        #expect(stops == [true, false])
+        #expect(state.isRunning)
+        let halts = [state.halt(because: "first"), state.halt(because: "second")]
+        #expect(halts == [true, false])
+        #expect(state.haltReason == "first")
+        #expect(!state.isRunning)
+    }
+
+    @Test func `newcomers share one quota of early messages and cannot displace a validator`() {
+        var buffer = ConsensusBuffer()
+        let council = chain.genesis.council
+        buffer.hold(.vote(vote()), council: council, admitsNewcomers: false)
+        #expect(buffer.waiting.isEmpty)
+        for index in UInt8(0)..<100 {
+            let newcomer = Address(lastBytesOf: keccak256([index]))
+            buffer.hold(.vote(vote(by: newcomer)), council: council, admitsNewcomers: true)
+        }
+        let member = vote(by: council.members[0].address)
+        for _ in 0..<2 { buffer.hold(.vote(member), council: council, admitsNewcomers: true) }
+        let ready = buffer.takeWaiting(at: 2)
+        #expect(ready.count == ConsensusBuffer.newcomersWaitingMax + 1)
+        #expect(ready.last?.signedVote == member)
+        #expect(buffer.waiting.isEmpty)
+    }
+
+    @Test func `archived votes are handed on once, and own votes are not relayed`() {
+        var queue = VoteQueue()
+        queue.addArchived(vote(round: 0), isOwn: true)
+        queue.addArchived(vote(round: 1), isOwn: false)
+        let (first, second) = (queue.takeArchived(), queue.takeArchived())
+        #expect(first?.all == [vote(round: 0), vote(round: 1)])
+        #expect(first?.ofOthers == [vote(round: 1)])
+        #expect(second?.all == nil)
+    }
+
+    @Test func `an embargo ends after its number of blocks, and only published proofs survive a rollback`() throws {
+        let votes = [UInt8(1), 2].map {
+            SignedVote(
+                .commit(height: 1, round: 0, block: keccak256([$0])), by: chain.nodeKeys[0],
+                chain: chain.genesis.identity)
+        }
+        let proof = try #require(proveContradiction(votes[0], votes[1]))
+        let fault = try verify(proof, on: chain.spec, scheme: P256())
+        var queue = ProofQueue()
+        queue.embargo(proof, showing: fault, forBlocks: 2)
+        let released = (0..<3).map { _ in queue.countBlock().count }
+        #expect(released == [0, 1, 0])
+
+        queue.embargo(proof, showing: fault, forBlocks: 1)
+        queue.holdEarly(proof, from: 1)
+        queue.publish(proof, showing: fault)
+        queue.rolledBack()
+        let afterRollback = queue.countBlock()
+        #expect(afterRollback.isEmpty)
+        #expect(queue.early.isEmpty)
+        #expect(queue.published.proofs == [proof])
+    }
+
+    @Test func `a peer has one fork search at a time, until it answers or the search expires`() {
+        var forks = ForkTracker()
+        let starts = [Duration.zero, .seconds(1), SyncState.patience].map {
+            forks.beginSearch(at: 1, lowest: 1, through: 100, now: $0)
+        }
+        let from = 101 - Height(Message.blocksMax)
+        #expect(starts == [from, nil, from])
+        let answers = [from + 1, from, from].map { forks.endSearch(at: 1, firstHeight: $0) }
+        #expect(answers == [false, true, false])
+    }
+
+    @Test func `a suspect waits once for its height and is dropped when that has passed`() {
+        var investigations = BlockInvestigations()
+        let added = [1, 2, 2, 3].map { investigations.addSuspect(Proposal(vote: vote(height: $0), block: chain.head)) }
+        #expect(added == [true, true, false, true])
+        let taken = [2, 1, 3].map { investigations.takeSuspects(at: $0).count }
+        #expect(taken == [1, 0, 1])
+    }
+
+    @Test func `an indictment waits only for the peers that were asked, and closes once`() {
+        var investigations = BlockInvestigations()
+        let block = CertifiedBlock(block: chain.head, certificate: MessageTests.certificate)
+        let asked = investigations.indict(block, hash: chain.head.hash, after: chain.ancestry, peers: [4, 3, 2, 1])
+        #expect(asked == [4, 3, 2])
+        let awaited = [1, 2, 2, 3, 4].map { investigations.stopWaiting(for: $0) }
+        #expect(awaited == [false, true, false, true, true])
+        #expect(investigations.isOutOfPeers)
+        let requests = (0..<2).compactMap { _ in investigations.closeIndictment(with: nil) }
+        #expect(requests.count == 1)
+    }
+
+    @Test func `only the first transaction of a batch starts the gossip timer`() throws {
+        var mempool = Mempool(rules: chain.rules, limits: PoolLimits())
+        let transaction = try chain.transfer(from: 0, nonce: 0).transaction
+        let delays = (0..<2).map { _ in mempool.queueGossip(of: transaction, from: nil, at: .zero) }
+        #expect(delays == [.zero, nil])
+        let batch = mempool.takeGossip(at: .zero)
+        #expect(batch.count == 2)
+        let next = mempool.queueGossip(of: transaction, from: nil, at: .zero)
+        #expect(next == Mempool.gossipDelay)
+    }
+
+    @Test func `a peer that does not answer is avoided until all have failed`() {
+        var sync = SyncState()
+        sync.beginRequest(to: 1, from: 1, at: .zero)
+        sync.endRequest(answeredBy: 2, isEmpty: true)
+        #expect(sync.isFetching)
+        sync.expireRequest(at: SyncState.patience)
+        sync.retryIfAllFailed(among: [1, 2])
+        #expect(sync.avoids(1))
+        sync.retryIfAllFailed(among: [1])
+        #expect(!sync.avoids(1))
+    }
+
+    @Test func `lost votes are noted once, and not at the beginning of a chain`() {
+        var recollection = Recollection(silentThrough: nil)
+        let noted = [0, 5, 3].map { (head: Height) in
+            recollection.addAnswer(from: .zero, head: head)
+            return recollection.noteLoss()
+        }
+        #expect(noted == [false, true, false])
+        #expect(recollection.head == 5)
+    }
+}
