@@ -49,16 +49,33 @@ let contracts: [Target] = [
     pure("Wasm", uses: ["Primitives", "Crypto"]),
     // What agents and commands see of a chain, and the sender of their transactions.
     pure("ChainAccess", uses: ["Primitives", "Crypto", "ABI", "Chain", "FaultProofs"]),
+    // The machinery of native contracts: dispatch, gas, storage, logs, and what a feature adds to a chain.
+    pure("NativeCalls", uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs"]),
+    // Council votes, block rewards, cheat codes, and Klaytn's account keys and precompiles.
+    pure("Governance", uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "NativeCalls"]),
 ]
 
 // The deterministic part of each feature: its native contracts and its agents.
-let featureRules: [Target] = []
+let featureRules: [Target] = [
+    pure(
+        "EconomyContracts",
+        uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "NativeCalls", "Governance"]),
+    pure(
+        "ChildChainContracts",
+        uses: ["Primitives", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "NativeCalls"]),
+    pure(
+        "CourtContracts",
+        uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "Wasm", "NativeCalls"]),
+]
 
-// The contracts of rules versions 2 to 10, and the assembly of a chain from its genesis.
+// The assembly of a chain from its genesis and its features.
 let assembly: [Target] = [
     pure(
         "SystemContracts",
-        uses: ["Primitives", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "Wasm"])
+        uses: [
+            "Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "NativeCalls", "Governance",
+            "EconomyContracts", "ChildChainContracts", "CourtContracts",
+        ])
 ]
 
 // How nodes agree on blocks and watch each other: one whole node as a value.
@@ -242,8 +259,9 @@ let tests: [Target] = [
     tests(
         "SystemContractsTests",
         uses: [
-            "Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "FaultProofs", "Wasm", "SystemContracts",
-            "Stewardship", "Misconduct", "SampleChain",
+            "Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "FaultProofs", "Wasm", "NativeCalls",
+            "Governance", "EconomyContracts", "ChildChainContracts", "SystemContracts", "Stewardship", "Misconduct",
+            "SampleChain",
         ]),
     tests(
         "CourtTests",

@@ -57,7 +57,11 @@ PATTERNS = [
 ]
 
 # Revert strings of native contracts can reach the state, so they are part of the chain rules.
-FROZEN_DIRECTORY = REPOSITORY / "Sources/Contracts/SystemContracts"
+FROZEN_DIRECTORIES = [
+    REPOSITORY / "Sources/Contracts/NativeCalls",
+    REPOSITORY / "Sources/Contracts/Governance",
+    *REPOSITORY.glob("Sources/Features/*/*Contracts"),
+]
 # Other string literals that must not change, by file name and a part of their text.
 FROZEN_TEXTS = [
     ("ChainParameter.swift", "hundredths of "),  # revert strings
@@ -196,7 +200,7 @@ class WordingTests(unittest.TestCase):
     def test_messages_use_standard_terms(self):
         problems, frozen_seen, count = [], set(), 0
         for file in sorted((REPOSITORY / "Sources").rglob("*.swift")):
-            if file.is_relative_to(FROZEN_DIRECTORY):
+            if any(file.is_relative_to(directory) for directory in FROZEN_DIRECTORIES):
                 continue
             for line, text in messages(read(file)):
                 count += 1

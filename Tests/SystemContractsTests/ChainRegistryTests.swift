@@ -8,6 +8,7 @@ import SampleChain
 import Testing
 import Validation
 
+@testable import ChildChainContracts
 @testable import SystemContracts
 
 struct `The registry of chains below a chain` {

@@ -5,6 +5,7 @@ import Primitives
 import Testing
 import Validation
 
+@testable import Governance
 @testable import SystemContracts
 
 /// The contract of a council, called again and again on one state.
@@ -28,7 +29,7 @@ final class Chamber {
         if hasEconomy { rules.economy = EconomyRules() }
         let genesis = try Genesis(
             rules: rules, council: try Council(seats), timestampMilliseconds: 0, accounts: [])
-        natives = SystemContracts.contracts(under: rules)
+        natives = genesis.spec.natives
         self.rules = rules
         voters = genesis.council.members.map(\.rewardAddress)
         var state = PlainState()

@@ -5,6 +5,7 @@ import FaultProofs
 import Primitives
 import Testing
 
+@testable import EconomyContracts
 @testable import SystemContracts
 
 struct `The economy of a chain` {

@@ -8,6 +8,7 @@ import SampleChain
 import Testing
 import Validation
 
+@testable import ChildChainContracts
 @testable import SystemContracts
 
 /// A child whose whole council has sealed a forged balance, after two letters: one has come, one has not.

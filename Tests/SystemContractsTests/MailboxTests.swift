@@ -6,6 +6,7 @@ import SampleChain
 import Testing
 import Validation
 
+@testable import ChildChainContracts
 @testable import SystemContracts
 
 /// A parent and its child, each a whole chain, and somebody who carries letters.

@@ -6,6 +6,8 @@ import Primitives
 import Testing
 import Validation
 
+@testable import EconomyContracts
+@testable import Governance
 @testable import SystemContracts
 
 /// The economy of a chain without its blocks: calls of its contracts one after another, and what the chain does at the
@@ -44,7 +46,7 @@ final class Market {
             hasCouncilVotes: true, hasParameterVotes: true, economy: economy)
         let known = accounts.map { GenesisAccount(address: $0, balance: balance) }
         genesis = try Genesis(rules: rules, council: try Council(seats), timestampMilliseconds: 0, accounts: known)
-        natives = SystemContracts.contracts(of: genesis)
+        natives = genesis.spec.natives
         var state = PlainState()
         sum = 0
         for account in genesis.accounts {

@@ -2,6 +2,7 @@ import Crypto
 import EVM
 import Primitives
 
+@testable import NativeCalls
 @testable import SystemContracts
 
 /// A state in memory that counts what is read, and can refuse to be.
@@ -49,16 +50,15 @@ struct Notebook: SystemContract {
 
     func functions<State: StateReader>() -> [SystemFunction<State>] {
         [
-            .view("read", Named<UInt256>("slot"), returns: Named<UInt256>("word"), body: read),
-            .nonpayable("write", Named<UInt256>("slot"), Named<[UInt256]>("words"), body: write),
-            .view("writeInView", Named<UInt256>("slot")) { call, slot throws(NativeFailure<State.Failure>) in
+            SystemFunction(NotebookABI.read, body: read),
+            SystemFunction(NotebookABI.write, body: write),
+            SystemFunction(NotebookABI.writeInView) { call, slot throws(NativeFailure<State.Failure>) in
                 try call.setStorage(slot, to: 1)
             },
-            .nonpayable("writeAndFail", Named<UInt256>("slot"), body: writeAndFail),
-            .nonpayable(
-                "note", Named<String>("title"), Named<UInt256>("page"), Named<Bytes>("text"), body: note),
-            .payable("deposit", returns: Named<UInt256>("balance"), Named<Bool>("isFirst"), body: deposit),
-            .nonpayable("pay", Named<Address>("recipient"), Named<UInt256>("amount"), body: pay),
+            SystemFunction(NotebookABI.writeAndFail, body: writeAndFail),
+            SystemFunction(NotebookABI.note, body: note),
+            SystemFunction(NotebookABI.deposit, body: deposit),
+            SystemFunction(NotebookABI.pay, body: pay),
         ]
     }
 
@@ -140,4 +140,14 @@ extension Journal<PlainState> {
             in: Environment(block: block, origin: caller, natives: natives), on: machine)
         return Ending(status: outcome.status, gasUsed: gas - outcome.gasLeft, output: machine.output)
     }
+}
+
+private enum NotebookABI {
+    static let read = ABIMethod<UInt256, UInt256>.view("read", "slot", returns: "word")
+    static let write = ABIMethod<(UInt256, [UInt256]), Void>.nonpayable("write", "slot", "words")
+    static let writeInView = ABIMethod<UInt256, Void>.view("writeInView", "slot")
+    static let writeAndFail = ABIMethod<UInt256, Void>.nonpayable("writeAndFail", "slot")
+    static let note = ABIMethod<(String, UInt256, Bytes), Void>.nonpayable("note", "title", "page", "text")
+    static let deposit = ABIMethod<Void, (UInt256, Bool)>.payable("deposit", returns: "balance", "isFirst")
+    static let pay = ABIMethod<(Address, UInt256), Void>.nonpayable("pay", "recipient", "amount")
 }

@@ -21,7 +21,7 @@ final class ParentChain {
 
     init() throws {
         let rules = ChainRules(chainID: 1, pocFund: .zero, kirFund: .zero, canHaveChildren: true)
-        natives = SystemContracts.contracts(of: try SampleChain(changingRules: { $0 = rules }).genesis)
+        natives = try SampleChain(changingRules: { $0 = rules }).genesis.spec.natives
         var state = PlainState()
         state.put(SystemAddress.chainRegistry, code: SystemAddress.nativeCode)
         for account in [Self.finder, Notebook.someone] { state.put(account, balance: 1_000 * Self.klay) }

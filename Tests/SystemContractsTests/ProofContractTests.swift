@@ -8,6 +8,7 @@ import SampleChain
 import Testing
 import Validation
 
+@testable import NativeCalls
 @testable import SystemContracts
 
 /// A contract that has fault proofs checked, and keeps how many it was shown.
@@ -19,7 +20,7 @@ private struct ProofCounter: SystemContract {
     let genesis: Genesis
 
     func functions<State: StateReader>() -> [SystemFunction<State>] {
-        [.nonpayable("count", Named<Bytes>("proof"), returns: Named<UInt256>("guilty"), body: count)]
+        [SystemFunction(ProofCounterABI.count, body: count)]
     }
 
     private func count<State: StateReader>(
@@ -33,7 +34,7 @@ private struct ProofCounter: SystemContract {
     }
 
     static func call(with proof: FaultProof) -> Bytes {
-        abiSelector(of: "count(bytes)").selectorBytes + ABIValue.encode([.bytes(proof.rlp)])
+        ProofCounterABI.count.data(proof.rlp)
     }
 }
 
@@ -110,4 +111,8 @@ struct `A contract that has proofs checked` {
             try chain.grow()
         }
     }
+}
+
+private enum ProofCounterABI {
+    static let count = ABIMethod<Bytes, UInt256>.nonpayable("count", "proof", returns: "guilty")
 }

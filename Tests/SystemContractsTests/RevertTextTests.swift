@@ -23,7 +23,7 @@ struct `The revert reasons of native contracts` {
     /// Covers the reasons that are written where they are thrown. In the file, `{}` stands for an interpolation.
     @Test func `keep every released string literal`() throws {
         var literals: Set<String> = []
-        for folder in ["Sources/Basics/", "Sources/Blocks/", "Sources/Contracts/"] {
+        for folder in ["Sources/Basics/", "Sources/Blocks/", "Sources/Contracts/", "Sources/Features/"] {
             let base = Self.root.appending(path: folder).path(percentEncoded: false)
             for path in try FileManager.default.subpathsOfDirectory(atPath: base) where path.hasSuffix(".swift") {
                 for line in try Self.lines(of: folder + path) where line.utf8.contains(UInt8(ascii: "\"")) {

@@ -3,6 +3,7 @@ import Crypto
 import EVM
 import Primitives
 import Testing
+import Validation
 
 @testable import SystemContracts
 
@@ -22,7 +23,7 @@ struct `The rewards contract` {
         if let gas { message.gas = gas }
         let machine = Machine()
         let environment = Environment(
-            block: .sample, origin: message.caller, natives: SystemContracts.contracts(under: rules))
+            block: .sample, origin: message.caller, natives: try genesis(under: rules).spec.natives)
         let outcome = try journal.run(message, in: environment, on: machine)
         let ending = Ending(
             status: outcome.status, gasUsed: message.gas - outcome.gasLeft, output: machine.output)
@@ -33,7 +34,7 @@ struct `The rewards contract` {
         var journal = Journal(PlainState())
         return try journal.call(
             SystemAddress.rewards, Notebook.data(signature, values), isStatic: true,
-            natives: SystemContracts.contracts(under: rules))
+            natives: try genesis(under: rules).spec.natives)
     }
 
     @Test(arguments: UInt64(0)...100)
@@ -102,7 +103,7 @@ struct `The rewards contract` {
         var journal = Journal(PlainState())
         let ending = try journal.call(
             SystemAddress.rewards, Rewards.distribution(to: Self.proposer).input, from: caller,
-            natives: SystemContracts.contracts(under: rules()))
+            natives: try genesis(under: rules()).spec.natives)
         #expect(ending.status == .reverted)
         #expect(RevertReason(ending.output) == .message("Rewards: only the chain itself distributes"))
         _ = journal.closeTransaction()
@@ -131,16 +132,11 @@ struct `The rewards contract` {
 struct `The registry` {
     let rules = ChainRules(chainID: 1, pocFund: .zero, kirFund: .zero)
 
-    private func genesis(under rules: ChainRules) throws -> Genesis {
-        let member = CouncilMember(publicKey: Chamber.keys[0], rewardAddress: .zero)
-        return try Genesis(rules: rules, council: try Council([member]), timestampMilliseconds: 0, accounts: [])
-    }
-
     @Test
     func `has a contract at each native address, in the documented range, and nowhere else`() throws {
-        let natives = SystemContracts.contracts(under: rules)
+        let natives = try genesis(under: rules).spec.natives
         #expect(natives.addresses == SystemAddress.natives)
-        #expect(try SystemContracts.interfaces(of: genesis(under: rules)).map(\.address) == SystemAddress.natives)
+        #expect(try genesis(under: rules).spec.interfaces.map(\.address) == SystemAddress.natives)
         for address in natives.addresses {
             #expect((0x400...0x4ff).contains(UInt256(address)))
             #expect(natives[address] != nil)
@@ -154,7 +150,7 @@ struct `The registry` {
 
     @Test
     func `describes a contract in the JSON that solc writes`() throws {
-        let interface = try SystemContracts.interfaces(of: genesis(under: rules))[0]
+        let interface = try genesis(under: rules).spec.interfaces[0]
         #expect(interface.name == "Rewards")
         #expect(
             interface.json == """
@@ -198,4 +194,9 @@ struct `The registry` {
                 "stateMutability":"payable"}]
                 """)
     }
+}
+
+private func genesis(under rules: ChainRules) throws -> Genesis {
+    let member = CouncilMember(publicKey: Chamber.keys[0], rewardAddress: .zero)
+    return try Genesis(rules: rules, council: try Council([member]), timestampMilliseconds: 0, accounts: [])
 }

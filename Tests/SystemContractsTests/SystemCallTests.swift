@@ -3,6 +3,7 @@ import EVM
 import Primitives
 import Testing
 
+@testable import NativeCalls
 @testable import SystemContracts
 
 struct `A native contract` {

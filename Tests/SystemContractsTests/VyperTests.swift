@@ -1,7 +1,9 @@
 import Chain
 import EVM
 import Primitives
+import SampleChain
 import Testing
+import Validation
 
 @testable import SystemContracts
 
@@ -56,7 +58,8 @@ struct `A contract of Vyper` {
         if hasCode { state.put(SystemAddress.rewards, code: SystemAddress.nativeCode) }
         var journal = Journal(state)
         return try journal.call(
-            Self.address, Notebook.data(signature, values), natives: SystemContracts.contracts(under: rules))
+            Self.address, Notebook.data(signature, values),
+            natives: try SampleChain(changingRules: { $0 = rules }).spec.natives)
     }
 
     @Test

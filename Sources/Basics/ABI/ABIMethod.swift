@@ -52,6 +52,11 @@ public struct ABIMethod<Input, Output>: Sendable {
     /// The results in the return data of a successful call.
     public func decode(_ returnData: Bytes) throws(ABIError) -> Output { try output.decode(returnData[...]) }
 
+    /// The arguments in `callData`, or nil if it is not a well-formed call of this function.
+    public func arguments(ofCall callData: Bytes) -> Input? {
+        callData.starts(with: selector) ? try? arguments(in: callData.dropFirst(selector.count)) : nil
+    }
+
     // MARK: For the contract
 
     /// The arguments of a call.
@@ -75,7 +80,7 @@ public struct Named<Value: ABICodable>: Sendable, ExpressibleByStringLiteral {
     public init(_ name: String) { self.name = name }
     public init(stringLiteral name: String) { self.name = name }
 
-    package var declaration: ABIParameter { ABIParameter(name, Value.abiType) }
+    fileprivate var declaration: ABIParameter { ABIParameter(name, Value.abiType) }
 }
 
 /// Converts between a Swift tuple and a list of ABI values. Closures hide the parameter pack, because a generic type can

@@ -25,6 +25,13 @@ public struct ContractEvent<each Field: ABICodable>: Sendable {
         var values = DecodedValues(try declaration.values(topics: topics.dropFirst(), data: data))
         return (repeat try values.next(as: (each Field).self))
     }
+
+    /// The fields in the data of a log that is known to be of this event. The indexed fields are returned as zero.
+    public func decode(data: Bytes) throws(ABIError) -> (repeat each Field) {
+        let zeros = declaration.fields.filter(\.isIndexed).map { _ in Hash32.zero }
+        var values = DecodedValues(try declaration.values(topics: zeros[...], data: data))
+        return (repeat try values.next(as: (each Field).self))
+    }
 }
 
 /// A field of an event, and whether clients can search by it.

@@ -41,7 +41,7 @@ func councilMethods(_ context: RPCContext) -> [RPCMethod] {
             result: "array of objects",
             .immediate { _, writer in
                 guard case .own(let chain) = context.profile.rules else { return writer.array([Int]()) { _, _ in } }
-                writer.array(SystemContracts.interfaces(of: chain.genesis)) { writer, contract in
+                writer.array(chain.interfaces) { writer, contract in
                     writer.object { writer in
                         writer.name("name")
                         writer.string(contract.name)

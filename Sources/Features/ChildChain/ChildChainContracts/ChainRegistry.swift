@@ -1,0 +1,264 @@
+import ABI
+import Chain
+import Crypto
+import EVM
+import FaultProofs
+import NativeCalls
+import Primitives
+import Validation
+
+/// The chains below this one. Each commits to its blocks here, under the seals of its council; whoever proves that a quorum
+/// has sealed something wrong sends it back to its last good commitment, and its next council is without them.
+///
+/// A commitment is final once `window` blocks of this chain have followed it. What a child says counts here from then on,
+/// so nobody has to take anything back.
+struct ChainRegistry: SystemContract {
+    static let name = "ChainRegistry"
+    static let address = SystemAddress.chainRegistry
+    static let events = [
+        registered.declaration, committed.declaration, announced.declaration, wentBack.declaration, frozen.declaration,
+        demanded.declaration, shown.declaration, transactionsShown.declaration, closed.declaration,
+    ]
+
+    private static let registered = ContractEvent<UInt64, Address, Hash32, UInt256>(
+        "Registered", .indexed("child"), .indexed("owner"), .plain("genesis"), .plain("bond"))
+    private static let committed = ContractEvent<UInt64, UInt64, Hash32>(
+        "Committed", .indexed("child"), .plain("height"), .plain("block"))
+    private static let announced = ContractEvent<Address, Hash32>("Announced", .indexed("finder"), .plain("hash"))
+    /// With what a node of the child needs to follow: the RLP of a `Continuation`.
+    static let wentBack = ContractEvent<UInt64, Address, UInt64, [Address], UInt256, Bytes>(
+        "WentBack", .indexed("child"), .indexed("finder"), .plain("height"), .plain("guilty"), .plain("toFinder"),
+        .plain("continuation"))
+    static let frozen = ContractEvent<UInt64, UInt64>("Frozen", .indexed("child"), .plain("height"))
+
+    private static let closed = ContractEvent<UInt64, Address, UInt256>(
+        "Closed", .indexed("child"), .indexed("owner"), .plain("bond"))
+
+    /// The least that a child has at stake.
+    static let bondMin = UInt256(100) * UInt256(1_000_000_000_000_000_000)
+
+    let context: ChainContext
+    var rules: ChainRules { context.rules }
+    var scheme: any SignatureScheme { context.scheme }
+
+    init(_ context: ChainContext) { self.context = context }
+
+    func functions<State: StateReader>() -> [SystemFunction<State>] {
+        [
+            SystemFunction(RegistryABI.register, body: register),
+            SystemFunction(RegistryABI.commit, body: commit),
+            SystemFunction(RegistryABI.announce, body: announce),
+            SystemFunction(RegistryABI.refute, body: refute),
+            SystemFunction(RegistryABI.close, body: close),
+        ] + views() + demands()
+    }
+
+    private func views<State: StateReader>() -> [SystemFunction<State>] {
+        [
+            SystemFunction(RegistryABI.children) {
+                (call: inout SystemCall<State>, first: UInt64) throws(NativeFailure<State.Failure>) in
+                try ChildChain.list(from: first, &call)
+            },
+            SystemFunction(RegistryABI.child) {
+                (call: inout SystemCall<State>, id: UInt64) throws(NativeFailure<State.Failure>) in
+                let child = try ChildChain(id, &call)
+                let owner = Address(lastBytesOf: try call.storage(child.slot(.owner)).hash)
+                return (
+                    owner, try call.storage(child.slot(.bond)), child.terms.window, child.terms.era,
+                    try call.storage(child.slot(.identity)).hash, child.terms.isFrozen
+                )
+            },
+            SystemFunction(RegistryABI.latest) {
+                (call: inout SystemCall<State>, id: UInt64) throws(NativeFailure<State.Failure>) in
+                let child = try ChildChain(id, &call)
+                let last = try child.commitment(child.terms.count - 1, &call)
+                return (last.height, last.block, last.since.height)
+            },
+            SystemFunction(RegistryABI.finalized) {
+                (call: inout SystemCall<State>, id: UInt64) throws(NativeFailure<State.Failure>) in
+                let (child, now) = (try ChildChain(id, &call), call.moment)
+                let last = try child.newest(&call) { child.isFinal($0, at: now) }?.commitment
+                return (last?.height ?? 0, last?.block ?? .zero, last?.since.height ?? 0)
+            },
+            SystemFunction(RegistryABI.isSealed) {
+                (call: inout SystemCall<State>, id: UInt64, header: Bytes, council: Bytes)
+                    throws(NativeFailure<State.Failure>) in
+                let child = try ChildChain(id, &call)
+                _ = try sealed(header, by: council, of: child, &call)
+                return true
+            },
+        ]
+    }
+
+    // MARK: Who is there
+
+    private func register<State: StateReader>(
+        _ call: inout SystemCall<State>, _ encoded: Bytes, window: UInt64
+    ) throws(NativeFailure<State.Failure>) {
+        let genesis = try call.genesis(encoded)
+        let id = genesis.rules.chainID
+        try call.require(
+            id != rules.chainID && id != rules.parent?.chainID && rules.parent?.line.contains(id) != true,
+            "chain id \(id) is that of this chain, or of one above it")
+        let isTaken = try ChildChain.exists(id, &call)
+        try call.require(!isTaken, "there is a child with chain id \(id) already")
+        try call.require(
+            ChildChain.windows.contains(window),
+            "a window has \(ChildChain.windows.lowerBound) to \(ChildChain.windows.upperBound) blocks, and not \(window)"
+        )
+        try call.require(
+            call.value >= Self.bondMin,
+            "a child has at least \(Self.bondMin.inKLAY) at stake, and not \(call.value.inKLAY)")
+        try ChildChain.create(genesis, window: window, &call)
+        try call.emit(Self.registered, id, call.caller, genesis.hash, call.value)
+    }
+
+    /// Ends a child, and gives back what its council has at stake. Whoever has registered it may do that once nobody has KLAY
+    /// there, and nothing that it has sealed can turn out to be wrong.
+    private func close<State: StateReader>(
+        _ call: inout SystemCall<State>, _ id: UInt64
+    ) throws(NativeFailure<State.Failure>) {
+        var child = try ChildChain(id, &call)
+        let owner = Address(lastBytesOf: try call.storage(child.slot(.owner)).hash)
+        try call.require(call.caller == owner, "only \(owner), who has registered chain \(id), can close it")
+        let held = try call.inside(Mailbox.self) { (call) throws(NativeFailure<State.Failure>) in
+            try call.storage(Lane(to: id).slot(.held))
+        }
+        try call.require(held.isZero, "people still have \(held.inKLAY) on chain \(id)")
+        let last = try child.commitment(child.terms.count - 1, &call)
+        try call.require(
+            child.isFinal(last, at: call.moment), "block \(last.height) of chain \(id) is not final yet")
+        let bond = try call.storage(child.slot(.bond))
+        try call.setStorage(child.slot(.bond), to: 0)
+        try child.freeze(after: child.terms.count - 1, &call)
+        try call.transfer(bond, to: owner)
+        try call.emit(Self.closed, id, owner, bond)
+    }
+
+    // MARK: Commitments
+
+    private func commit<State: StateReader>(
+        _ call: inout SystemCall<State>, to id: UInt64, _ header: Bytes, _ extensionBytes: Bytes, _ council: Bytes
+    ) throws(NativeFailure<State.Failure>) {
+        var child = try ChildChain(id, &call)
+        try call.require(!child.terms.isFrozen, "chain \(id) is frozen")
+        let last = try child.commitment(child.terms.count - 1, &call)
+        let block = try sealed(header, by: council, of: child, &call)
+        let height = block.header.number
+        try call.require(height > last.height, "chain \(id) has committed to block \(last.height) already")
+        let blockExtension = try call.blockExtension(extensionBytes, of: block.header)
+        try child.add(
+            ChildCommitment(
+                height: height, block: block.certificate.block, council: blockExtension.nextCouncilHash,
+                since: call.moment), &call)
+        try call.emit(Self.committed, id, height, block.certificate.block)
+    }
+
+    /// A header of `child` with the seals of a quorum of the council that its last commitment names.
+    private func sealed<State: StateReader>(
+        _ encoded: Bytes, by council: Bytes, of child: ChildChain, _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) -> CertifiedHeader {
+        try lightClient(of: child, council: try child.councilHash(&call), &call).check(encoded, by: council, &call)
+    }
+
+    /// - Parameter council: The hash of the one that has to have sealed.
+    func lightClient<State: StateReader>(
+        of child: ChildChain, council: Hash32, _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) -> LightClient {
+        LightClient(
+            chainID: child.id, identity: try call.storage(child.slot(.identity)).hash, council: council,
+            committeeSizeMax: child.terms.committeeSizeMax, scheme: scheme)
+    }
+
+    // MARK: Faults
+
+    /// Whoever has a proof says so before it shows it: a copy out of the pool comes too late.
+    private func announce<State: StateReader>(
+        _ call: inout SystemCall<State>, _ hash: Hash32
+    ) throws(NativeFailure<State.Failure>) {
+        let slot = RangerCommitment.slot(of: call.caller, hash)
+        try call.require(try call.storage(slot).isZero, "\(call.caller) has announced that already")
+        try call.setStorage(slot, to: UInt256(call.block.number))
+        try call.emit(Self.announced, call.caller, hash)
+    }
+
+    private func refute<State: StateReader>(
+        _ call: inout SystemCall<State>, _ id: UInt64, _ genesis: Bytes, _ encoded: Bytes, _ council: Bytes
+    ) throws(NativeFailure<State.Failure>) {
+        var child = try ChildChain(id, &call)
+        let slot = RangerCommitment.slot(
+            of: call.caller, RangerCommitment.hash(of: keccak256(encoded), by: call.caller))
+        let announced = try call.storage(slot).asUInt64 ?? 0
+        try call.require(
+            announced > 0 && announced < call.block.number,
+            "\(call.caller) has not announced this proof in an earlier block")
+        let genesis = try call.genesis(genesis)
+        let (fault, judged, good) = try judge(encoded, council, of: &child, genesis, &call)
+        let reward = try seize(fault.guilty, of: judged, child, &call)
+        try dropDemand(of: &child, above: good.commitment.height, &call)
+        let remaining = judged.members.filter { !fault.guilty.contains($0.address) }
+        guard let next = try? Council(remaining, committeeSize: judged.committeeSize) else {
+            try child.freeze(after: good.index, &call)
+            return try call.emit(Self.frozen, id, good.commitment.height)
+        }
+        let continuation = Continuation(
+            era: child.terms.era + 1, height: good.commitment.height, block: good.commitment.block, council: next,
+            decidedAt: call.block.timestamp &* 1_000, keepsTransactions: true,
+            previous: try call.storage(child.slot(.identity)).hash)
+        try child.goOn(by: continuation, of: genesis.identity, after: good.index, &call)
+        try call.emit(
+            Self.wentBack, id, call.caller, good.commitment.height, fault.guilty, reward, continuation.rlp)
+    }
+
+    /// What a proof shows of a chain that had sealed something wrong, and the last commitment below that.
+    private func judge<State: StateReader>(
+        _ encoded: Bytes, _ council: Bytes, of child: inout ChildChain, _ genesis: Genesis,
+        _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) -> (ProvenFault, Council, ChildChain.Found) {
+        let proof: FaultProof
+        do throws(ProofRejection) {
+            proof = try FaultProof(checking: encoded)
+        } catch {
+            throw call.reverted(error.revertText)
+        }
+        let (own, identity) = (genesis.identity, try call.storage(child.slot(.identity)))
+        let cast = proof.continuation?.identity(of: own) ?? own
+        try call.require(
+            UInt256(cast.genesis) == identity && cast.chainID == child.id,
+            "the votes were cast on another chain, or before chain \(child.id) went back")
+        guard let good = try child.newest(&call, where: { $0.height < proof.height }) else {
+            throw call.reverted("block \(proof.height) is final")
+        }
+        if good.index + 1 < child.terms.count {
+            let first = try child.commitment(good.index + 1, &call)
+            try call.require(!child.isFinal(first, at: call.moment), "block \(first.height) is final")
+        }
+        guard let judged = try? Council(rlp: council), judged.hash == good.commitment.council else {
+            throw call.reverted("this is not the council of height \(proof.height)")
+        }
+        let outcome = try call.verify(
+            proof, on: context.spec(genesis, scheme), councils: ProvenCouncils(of: judged, in: proof.continuation),
+            scheme: scheme)
+        switch outcome {
+        case .failure(let reason): throw call.reverted("the proof shows nothing: \(reason.revertText)")
+        case .success(let fault):
+            try call.require(
+                (fault.isSealed || fault.kind == .fork) && !fault.guilty.isEmpty,
+                "the chain itself is not at fault: it has sealed nothing wrong")
+            return (fault, judged, good)
+        }
+    }
+
+    /// Takes the part of the guilty of what the council has at stake: half is the caller's, half is burnt.
+    private func seize<State: StateReader>(
+        _ guilty: [Address], of council: Council, _ child: ChildChain, _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) -> UInt256 {
+        let bond = try call.storage(child.slot(.bond))
+        let lost = bond &* UInt256(UInt64(guilty.count)) / UInt256(UInt64(council.members.count))
+        let reward = lost >> 1
+        try call.setStorage(child.slot(.bond), to: bond - lost)
+        try call.transfer(reward, to: call.caller)
+        try call.burn(lost - reward)
+        return reward
+    }
+}

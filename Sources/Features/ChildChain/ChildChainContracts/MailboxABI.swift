@@ -1,0 +1,26 @@
+public import ABI
+public import Primitives
+
+/// The functions of the Mailbox contract at `SystemAddress.mailbox`.
+public enum MailboxABI {
+    public static let send = ABIMethod<(UInt64, Address, UInt64, Bytes), UInt64>.payable(
+        "send", "chain", "to", "gas", "data", returns: "number")
+    public static let deliver = ABIMethod<(UInt64, UInt64, Bytes, Bytes, [Bytes], [Bytes]), Void>.nonpayable(
+        "deliver", "chain", "first", "header", "council", "witness", "letters")
+    public static let follow = ABIMethod<(Bytes, Bytes, Bytes), Void>.nonpayable(
+        "follow", "header", "extension", "council")
+    public static let sender = ABIMethod<Void, (UInt64, Address)>.view("sender", returns: "chain", "account")
+    public static let lane = ABIMethod<UInt64, (UInt64, UInt64, UInt256)>.view(
+        "lane", "chain", returns: "sent", "received", "held")
+
+    public static let leave = ABIMethod<(UInt64, Address, Bytes, [Bytes]), Void>.nonpayable(
+        "leave", "chain", "account", "header", "witness")
+    public static let takeBack = ABIMethod<(UInt64, Bytes, [Bytes], [Bytes]), Void>.nonpayable(
+        "takeBack", "chain", "header", "witness", "letters")
+    public static let lastWord = ABIMethod<(UInt64, Address, UInt256, Bytes, [Bytes]), (Bool, UInt256)>.view(
+        "lastWord", "chain", "account", "slot", "header", "witness", returns: "isContract", "word")
+
+    /// Not a function of the mailbox: it calls this on the sender of a message that failed on the other chain.
+    public static let letterReturned = ABIMethod<(UInt64, UInt64, Bytes), Void>.payable(
+        "letterReturned", "chain", "number", "reason")
+}

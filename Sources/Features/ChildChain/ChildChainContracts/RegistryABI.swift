@@ -1,0 +1,32 @@
+public import ABI
+public import Primitives
+
+/// The functions of the ChainRegistry contract at `SystemAddress.chainRegistry`.
+public enum RegistryABI {
+    public static let register = ABIMethod<(Bytes, UInt64), Void>.payable("register", "genesis", "window")
+    public static let commit = ABIMethod<(UInt64, Bytes, Bytes, Bytes), Void>.nonpayable(
+        "commit", "child", "header", "extension", "council")
+    public static let announce = ABIMethod<Hash32, Void>.nonpayable("announce", "hash")
+    public static let refute = ABIMethod<(UInt64, Bytes, Bytes, Bytes), Void>.nonpayable(
+        "refute", "child", "genesis", "proof", "council")
+    public static let close = ABIMethod<UInt64, Void>.nonpayable("close", "child")
+    public static let children = ABIMethod<UInt64, [UInt64]>.view("children", "first", returns: "chainIds")
+    public static let child = ABIMethod<UInt64, (Address, UInt256, UInt64, UInt64, Hash32, Bool)>.view(
+        "child", "chainId", returns: "owner", "bond", "window", "era", "identity", "isFrozen")
+    public static let latest = ABIMethod<UInt64, (UInt64, Hash32, UInt64)>.view(
+        "latest", "child", returns: "height", "block", "since")
+    public static let finalized = ABIMethod<UInt64, (UInt64, Hash32, UInt64)>.view(
+        "finalized", "child", returns: "height", "block", "since")
+    public static let isSealed = ABIMethod<(UInt64, Bytes, Bytes), Bool>.view(
+        "isSealed", "child", "header", "council", returns: "holds")
+
+    public static let demand = ABIMethod<(UInt64, UInt64), Void>.payable("demand", "child", "height")
+    public static let showHeaders = ABIMethod<(UInt64, [Bytes]), Void>.nonpayable("showHeaders", "child", "headers")
+    public static let showBlock = ABIMethod<(UInt64, Bytes, Bytes, Bytes), Void>.nonpayable(
+        "showBlock", "child", "header", "extension", "council")
+    public static let showTransactions = ABIMethod<(UInt64, [Bytes]), Void>.nonpayable(
+        "showTransactions", "child", "nodes")
+    public static let freeze = ABIMethod<UInt64, Void>.nonpayable("freeze", "child")
+    public static let demanded = ABIMethod<UInt64, (UInt64, UInt64, Hash32, Bool, UInt64)>.view(
+        "demanded", "child", returns: "height", "since", "awaited", "isBlockShown", "transactions")
+}

@@ -1,0 +1,113 @@
+import ABI
+import Chain
+import Crypto
+import EVM
+import NativeCalls
+import Primitives
+import Validation
+
+// Services: contracts that people use, and whoever has built them.
+extension Contributions {
+    /// Services that can be registered. Each is looked at when an epoch ends.
+    static let servicesMax: UInt64 = 256
+
+    private static let countSlot: UInt256 = 2
+    private static func serviceSlot(_ index: UInt64) -> UInt256 {
+        UInt256(keccak256([22] + UInt256(index).bigEndianBytes))
+    }
+    private static func payeeSlot(_ service: Address) -> UInt256 { UInt256(keccak256([23] + service.bytes)) }
+
+    func serviceFunctions<State: StateReader>() -> [SystemFunction<State>] {
+        [
+            SystemFunction(ContributionsABI.registerService) {
+                (call: inout SystemCall<State>, service: Address, nonce: UInt64) throws(NativeFailure<State.Failure>) in
+                let author = call.caller
+                try call.require(
+                    createAddress(sender: author, nonce: nonce) == service,
+                    "\(author) has not deployed \(service) with its transaction \(nonce)")
+                try register(service, paying: author, &call)
+            },
+            // For contracts that others have deployed, such as factories: they speak for themselves.
+            SystemFunction(ContributionsABI.registerMyself) {
+                (call: inout SystemCall<State>, payee: Address) throws(NativeFailure<State.Failure>) in
+                try register(call.caller, paying: payee, &call)
+            },
+            SystemFunction(ContributionsABI.services, body: services),
+            SystemFunction(ContributionsABI.service) {
+                (call: inout SystemCall<State>, service: Address) throws(NativeFailure<State.Failure>) in
+                let payee = Address(truncating: try call.storage(Self.payeeSlot(service)))
+                let (users, fees) = try tally(of: service, in: economy.epoch(of: call.block.number), &call)
+                return (payee, users, fees)
+            },
+        ]
+    }
+
+    private func register<State: StateReader>(
+        _ service: Address, paying payee: Address, _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) {
+        try call.require(payee != .zero, "the payee is zero")
+        try call.require(try call.hasCode(service), "\(service) is no contract")
+        if try call.storage(ServiceSlots.place(of: service)).isZero {
+            let index = try freePlace(&call)
+            try call.setStorage(Self.serviceSlot(index), to: UInt256(service))
+            try call.setStorage(ServiceSlots.place(of: service), to: UInt256(index + 1))
+        }
+        try call.setStorage(Self.payeeSlot(service), to: UInt256(payee))
+        try call.emit(Self.serviceRegistered, service, payee)
+    }
+
+    /// A place for a new service: where all are taken, that of one which nobody has used in this epoch or the one before.
+    private func freePlace<State: StateReader>(
+        _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) -> UInt64 {
+        let count = try call.storage(Self.countSlot).asUInt64 ?? 0
+        guard count == Self.servicesMax else {
+            try call.setStorage(Self.countSlot, to: UInt256(count + 1))
+            return count
+        }
+        let current = economy.epoch(of: call.block.number)
+        for (index, service) in try services(&call).enumerated() {
+            let word = try call.storage(ServiceSlots.users(of: service))
+            guard word.isZero || ServiceSlots.epoch(in: word) + 1 < current else { continue }
+            try call.setStorage(ServiceSlots.place(of: service), to: 0)
+            return UInt64(index)
+        }
+        throw call.reverted("there are \(count) services, which is the most, and all of them are used")
+    }
+
+    private func tally<State: StateReader>(
+        of service: Address, in epoch: UInt64, _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) -> (users: UInt64, fees: UInt256) {
+        let word = try call.storage(ServiceSlots.users(of: service))
+        guard ServiceSlots.epoch(in: word) == epoch else { return (0, 0) }
+        return (ServiceSlots.users(in: word), try call.storage(ServiceSlots.fees(of: service)))
+    }
+
+    private func services<State: StateReader>(
+        _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) -> [Address] {
+        var services: [Address] = []
+        for index in 0..<(try call.storage(Self.countSlot).asUInt64 ?? 0) {
+            services.append(Address(truncating: try call.storage(Self.serviceSlot(index))))
+        }
+        return services
+    }
+
+    /// Each service gets its part by the number of its users, but never more than was burnt of what they have paid for
+    /// gas: whoever uses his own service gains nothing by it, with however many accounts.
+    func servicePayments<State: StateReader>(
+        for epoch: UInt64, from pot: UInt256, _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) -> [Payment] {
+        var found: [(payee: Address, users: UInt64, fees: UInt256)] = []
+        for service in try services(&call) {
+            let (users, fees) = try tally(of: service, in: epoch, &call)
+            guard users > 0 else { continue }
+            found.append((Address(truncating: try call.storage(Self.payeeSlot(service))), users, fees))
+        }
+        let all = UInt256(found.reduce(0) { $0 + $1.users })
+        return found.map { payee, users, fees in
+            let users = UInt256(users)
+            return Payment(account: payee, main: users, other: fees, amount: min(pot &* users / all, fees >> 1))
+        }
+    }
+}
