@@ -122,6 +122,14 @@ let process: [Target] = [
             "Primitives", "Compression", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess", "Network", "RPC",
             "Configuration", .nio, .nioPosix, .nioHTTP1,
         ]),
+    // A running node: performs the decisions of `Node` on sockets, disk and clock.
+    shell(
+        "NodeHost",
+        uses: [
+            "CMachine", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain",
+            "Calls", "FaultProofs", "SystemContracts", "Consensus", "Ranger", "Node", "Stewardship", "Misconduct",
+            "Network", "Storage", "RPC", "Configuration", "ChainClient", .nio, .nioPosix, .logging,
+        ]),
 ]
 
 // What features add to a running node: JSON-RPC methods and background agents.
@@ -161,19 +169,32 @@ let tools: [Target] = [
     shell(
         "Commands",
         uses: [
-            "CMachine", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain",
-            "Seals", "Calls", "FaultProofs", "Wasm", "SystemContracts", "Consensus", "Ranger", "Node", "Stewardship",
-            "Misconduct", "Network", "Storage", "RPC", "Follower", "Configuration", "ChainClient", "Lab", "Simulator",
-            "Scenarios", "ClientProfiles", "Launcher", "Bridge", "Examples", .nio, .nioPosix, .logging, .arguments,
+            "Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
+            "FaultProofs", "Wasm", "SystemContracts", "Node", "Stewardship", "Misconduct", "Storage", "RPC", "Follower",
+            "Configuration", "ChainClient", "NodeHost", "Lab", "Simulator", "Scenarios", "ClientProfiles", "Launcher",
+            "Bridge", "Examples", .nio, .nioPosix, .logging, .arguments,
         ]),
 ]
 
 // The commands of each feature.
-let featureCommands: [Target] = []
+let featureCommands: [Target] = [
+    shell("EconomyCommands", uses: ["Launcher", "Commands"]),
+
+    shell(
+        "ChildChainCommands",
+        uses: [
+            "Primitives", "Crypto", "Chain", "Validation", "SystemContracts", "RPC", "Configuration", "ChainClient",
+            "NodeHost", "Launcher", "Commands", .logging,
+        ]),
+
+    shell("CourtCommands", uses: ["Configuration", "ChainClient", "NodeHost", "Launcher", "Commands", .logging]),
+]
 
 // The executable, with the list of its features.
 let executable: [Target] = [
-    program("NodeCommand", in: "Sources/NodeCommand", uses: ["Commands"])
+    program(
+        "NodeCommand", in: "Sources/NodeCommand",
+        uses: ["Commands", "EconomyCommands", "ChildChainCommands", "CourtCommands"])
 ]
 
 // What several tests share.
@@ -291,8 +312,8 @@ let tests: [Target] = [
         "FollowerTests",
         uses: [
             "Primitives", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs",
-            "SystemContracts", "Misconduct", "Storage", "RPC", "Follower", "ClientProfiles", "Commands", "SampleChain",
-            "SealMaker", .nio, .nioPosix,
+            "SystemContracts", "Misconduct", "Storage", "RPC", "Follower", "NodeHost", "ClientProfiles", "Commands",
+            "SampleChain", "SealMaker", .nio, .nioPosix,
         ]),
     tests("LabTests", uses: ["Primitives", "Configuration", "Lab", "Scenarios"]),
     tests(
@@ -317,8 +338,9 @@ let tests: [Target] = [
         "ProcessTests",
         uses: [
             "Primitives", "Compression", "Crypto", "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs",
-            "SystemContracts", "Node", "Misconduct", "Storage", "RPC", "Configuration", "ChainClient", "ClientProfiles",
-            "Launcher", "Commands", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
+            "SystemContracts", "Node", "Misconduct", "Storage", "RPC", "Configuration", "ChainClient", "NodeHost",
+            "ClientProfiles", "Launcher", "Commands", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
+            .nioWebSocket, .logging,
         ]),
     tests("TidyTests", uses: []),
 ]

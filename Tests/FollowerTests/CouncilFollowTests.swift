@@ -12,6 +12,7 @@ import Testing
 import Validation
 
 @testable import Commands
+@testable import NodeHost
 @testable import Follower
 
 /// Networks of this project's own, followed from outside.
@@ -46,7 +47,7 @@ struct CouncilFollowTests {
             return NearbyNode(
                 serving: LocalRPC(
                     RPCConfiguration(port: 0, clientVersion: "test", chain: chain.spec),
-                    chain: StoredChain(chain: chain.spec, readers: readers) { head },
+                    chain: readers.reader(of: chain.spec) { head },
                     node: FollowedNode(board: FollowBoard())))
         }
     }

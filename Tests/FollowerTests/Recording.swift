@@ -7,6 +7,7 @@ import RPC
 import Testing
 
 @testable import Commands
+@testable import NodeHost
 @testable import Follower
 
 /// A network that was recorded from a running client. It is read in place, from `clients/networks` beside the fixtures.

@@ -1,7 +1,7 @@
 import Synchronization
 import Testing
 
-@testable import Commands
+@testable import NodeHost
 
 struct `Who waits for blocks to reach the disk` {
     @Test func `waits for those that were ordered before, and for no later one`() {

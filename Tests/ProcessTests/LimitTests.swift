@@ -5,7 +5,7 @@ import Primitives
 import RPC
 import Testing
 
-@testable import Commands
+@testable import NodeHost
 
 extension Processes {
     /// What a configuration's limits do to a node.

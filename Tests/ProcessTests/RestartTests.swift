@@ -13,7 +13,7 @@ import SystemContracts
 import Testing
 import Validation
 
-@testable import Commands
+@testable import NodeHost
 
 extension Processes {
     /// What a node makes of its disk before it takes part.

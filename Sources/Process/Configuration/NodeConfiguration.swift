@@ -279,3 +279,8 @@ extension JSONField {
         return text
     }
 }
+
+extension NodeConfiguration {
+    /// Starts the reason that a node reports for a halt which ends by itself. The launcher then suggests no restart.
+    public static let waitingPrefix = "waiting: "
+}

@@ -6,27 +6,13 @@ import Launcher
 struct DemoCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "demo", abstract: "Run a guided demo on a temporary network and explain each step.",
-        discussion: Story.allCases.map { "\($0.rawValue): \($0.summary)\n\n" }.joined() + """
+        discussion: Demo.all.map { "\($0.name): \($0.summary)\n\n" }.joined() + """
             On a terminal, the network keeps running after the last step until you press Enter or Ctrl-C. Otherwise it \
             is removed when the demo ends.
             """)
 
-    enum Story: String, ExpressibleByArgument, CaseIterable {
-        case economy
-        case serviceChain = "service-chain"
-        case truebit
-
-        var summary: String {
-            switch self {
-            case .economy: "Staking, contribution rewards, slashing and a drill for rangers. Under two minutes."
-            case .serviceChain: "A child chain forges KLAY and is rolled back; no user loses any. Under two minutes."
-            case .truebit: "False off-chain results are refuted by replay and by a bisection game. About a minute."
-            }
-        }
-    }
-
     @Argument(help: ArgumentHelp("The demo to run. Omit it to list the demos.", valueName: "name"))
-    var story: Story?
+    var story: Demo?
     @Flag(help: "Wait for Enter before each step.")
     var step = false
     @Flag(help: "Exit after the demo and leave the network running.")
@@ -43,8 +29,9 @@ struct DemoCommand: AsyncParsableCommand {
         let narrator = DemoNarrator(waitsBeforeSteps: step)
         try await untilInterrupted { () -> Result<Void, any Error> in
             var outcome = Result<Void, any Error>.success(())
-            do throws(TestnetError) {
-                try await Self.play(story, in: folder, executable, port, narrator)
+            do {
+                try await story.run(
+                    Demo.Stage(folder: folder, executable: executable, basePort: port, narrator: narrator))
                 if !keep, DemoNarrator.isInteractive {
                     await narrator.waitUntilDismissed(from: try LocalNetwork(folder))
                 }
@@ -61,25 +48,9 @@ struct DemoCommand: AsyncParsableCommand {
 
     private func list() {
         var table = Table("DEMO", "WHAT IT SHOWS")
-        for story in Story.allCases { table.add(story.rawValue, story.summary) }
+        for story in Demo.all { table.add(story.name, story.summary) }
         for line in table.lines { say(line) }
         say("\nRun one with `\(Invocation.testnet("demo NAME"))`. Add --step to wait for Enter before each step.")
-    }
-
-    private static func play(
-        _ story: Story, in folder: NetworkFolder, _ executable: String, _ port: Int, _ narrator: DemoNarrator
-    ) async throws(TestnetError) {
-        switch story {
-        case .economy:
-            var wishes = Up.Wishes()
-            (wishes.manifest, wishes.basePort) = (EconomyDemo.manifest, port)
-            let (network, _) = try await Up(folder, executable: executable).run(wishes) { _ in }
-            try await EconomyDemo(network, narrator: narrator).run()
-        case .serviceChain:
-            try await ServiceChainDemo(folder, executable: executable, narrator: narrator).run(basePort: port)
-        case .truebit:
-            try await TruebitDemo(folder, executable: executable, basePort: port, narrator: narrator).run()
-        }
     }
 
     private static func end(_ folder: NetworkFolder, keep: Bool) async throws {
@@ -91,5 +62,17 @@ struct DemoCommand: AsyncParsableCommand {
             try await folder.reset()
             say("The demo network was stopped and removed.")
         }
+    }
+}
+
+extension Demo: ExpressibleByArgument {
+    fileprivate static var all: [Demo] { Feature.installed.flatMap(\.demos) }
+
+    package static var allValueStrings: [String] { all.map(\.name) }
+    package var defaultValueDescription: String { name }
+
+    package init?(argument: String) {
+        guard let demo = Self.all.first(where: { $0.name == argument }) else { return nil }
+        self = demo
     }
 }

@@ -1,6 +1,7 @@
 import Chain
 import EVM
 import Launcher
+import NodeHost
 import Primitives
 import Stewardship
 import Storage

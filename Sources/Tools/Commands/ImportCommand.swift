@@ -7,6 +7,7 @@ import Crypto
 import EthereumChain
 import Launcher
 import Logging
+import NodeHost
 import Primitives
 import RPC
 

@@ -4,6 +4,7 @@ import Crypto
 import Launcher
 import Logging
 import Node
+import NodeHost
 import Primitives
 import Storage
 import SystemContracts

@@ -1,6 +1,7 @@
 package import ArgumentParser
 import ChainClient
 import Launcher
+import NodeHost
 
 /// `firetower`, which is built as `node`: one binary for every process of a network and for every tool around it.
 
@@ -18,25 +19,40 @@ package struct RootCommand: AsyncParsableCommand {
                 Stop the network and delete its data.
             """,
         version: RunningNode.version,
-        groupedSubcommands: [
+        groupedSubcommands: coreGroups + featureGroups + [otherGroup])
+
+    private static var coreGroups: [CommandGroup] {
+        [
             CommandGroup(name: "Network", subcommands: TestnetCommand.forNetworks),
             CommandGroup(name: "Node", subcommands: TestnetCommand.forNodes),
             CommandGroup(name: "Fault", subcommands: TestnetCommand.forFaults + [VerifyFaultCommand.self]),
             CommandGroup(name: "Lab", subcommands: TestnetCommand.forTheLab + [SimulateCommand.self]),
             CommandGroup(name: "Bridge", subcommands: [BridgeCommand.self]),
+
             CommandGroup(name: "Court", subcommands: [TaskCommand.self, SolverCommand.self, ChallengerCommand.self]),
-            CommandGroup(
-                name: "Other",
-                subcommands: [
-                    ExampleCommand.self, RunCommand.self, ContinueCommand.self, ReadyCommand.self, ImportCommand.self,
-                    FollowCommand.self, RegisterCommand.self, RelayCommand.self, LeaveCommand.self,
-                    BenchCommand.self, TestnetCommand.self,
-                ]),
-        ])
+        ]
+    }
+
+    /// The sections that features start, in the order of the feature list.
+    private static var featureGroups: [CommandGroup] {
+        var names = Set((coreGroups + [otherGroup]).map(\.name))
+        return Feature.installed.flatMap(\.commands).map(\.section).filter { names.insert($0).inserted }
+            .map { CommandGroup(name: $0, subcommands: Feature.commands(in: $0)) }
+    }
+
+    private static var otherGroup: CommandGroup {
+        CommandGroup(
+            name: "Other",
+            subcommands: [
+                ExampleCommand.self, RunCommand.self, ContinueCommand.self, ReadyCommand.self, ImportCommand.self,
+                FollowCommand.self, RegisterCommand.self, RelayCommand.self, LeaveCommand.self,
+            ] + Feature.commands(in: "Other") + [BenchCommand.self, TestnetCommand.self])
+    }
 
     package init() {}
 
-    package static func main() async {
+    package static func main(features: [Feature]) async {
+        Feature.install(features)
         Invocation.begin(CommandLine.arguments.first)
         OpenFiles.raiseLimit()
         do {

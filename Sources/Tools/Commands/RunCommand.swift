@@ -4,6 +4,7 @@ import Configuration
 import Crypto
 import Launcher
 import Logging
+import NodeHost
 
 /// `node run --config FILE`: one validator or ranger, in the foreground until it is told to stop.
 struct RunCommand: AsyncParsableCommand {
@@ -28,7 +29,9 @@ struct RunCommand: AsyncParsableCommand {
         let signals = StopSignals()
         let start = Task { [log] in
             try requireDigests()
-            return try await RunningNode.start(settings, log: log)
+            return try await RunningNode.start(
+                settings, features: Feature.installed.compactMap(\.node),
+                neighbours: HostNeighbours(name: settings.name, keyPath: settings.keyPath), log: log)
         }
         let end = Task {
             let signal = await signals.first()

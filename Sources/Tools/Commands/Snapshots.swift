@@ -1,6 +1,7 @@
 import Configuration
 import FoundationEssentials
 import Launcher
+import NodeHost
 import Primitives
 import Storage
 

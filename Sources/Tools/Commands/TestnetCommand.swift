@@ -10,22 +10,26 @@ struct TestnetCommand: AsyncParsableCommand {
         abstract: "The long form of the network commands: `testnet up` is the same as `up`.",
         subcommands: forNetworks + forNodes + forFaults + forTheLab)
 
-    static let forNetworks: [any ParsableCommand.Type] = [
-        UpCommand.self, StatusCommand.self, WatchCommand.self, LogsCommand.self, LoadCommand.self, FundCommand.self,
-        VoteCommand.self, DownCommand.self, RewindCommand.self, SnapshotCommand.self, ResetCommand.self,
-        PrepareCommand.self,
-    ]
-    static let forNodes: [any ParsableCommand.Type] = [
-        AddCommand.self, RemoveCommand.self, StopCommand.self, StartCommand.self, RestartCommand.self,
-        KillCommand.self, PauseCommand.self, ResumeCommand.self, ResyncCommand.self,
-    ]
-    static let forFaults: [any ParsableCommand.Type] = [
-        InjectCommand.self, FaultsCommand.self, RecoverCommand.self, PartitionCommand.self, DelayCommand.self,
-        HealCommand.self, DrillCommand.self,
-    ]
-    static let forTheLab: [any ParsableCommand.Type] = [
-        LabCommand.self, RunScenarioCommand.self, DemoCommand.self, ContributionsCommand.self,
-    ]
+    static let forNetworks: [any ParsableCommand.Type] =
+        [
+            UpCommand.self, StatusCommand.self, WatchCommand.self, LogsCommand.self, LoadCommand.self, FundCommand.self,
+            VoteCommand.self, DownCommand.self, RewindCommand.self, SnapshotCommand.self, ResetCommand.self,
+            PrepareCommand.self,
+        ] + Feature.commands(in: "Network")
+    static let forNodes: [any ParsableCommand.Type] =
+        [
+            AddCommand.self, RemoveCommand.self, StopCommand.self, StartCommand.self, RestartCommand.self,
+            KillCommand.self, PauseCommand.self, ResumeCommand.self, ResyncCommand.self,
+        ] + Feature.commands(in: "Node")
+    static let forFaults: [any ParsableCommand.Type] =
+        [
+            InjectCommand.self, FaultsCommand.self, RecoverCommand.self, PartitionCommand.self, DelayCommand.self,
+            HealCommand.self, DrillCommand.self,
+        ] + Feature.commands(in: "Fault")
+    static let forTheLab: [any ParsableCommand.Type] =
+        [
+            LabCommand.self, RunScenarioCommand.self, DemoCommand.self, ContributionsCommand.self,
+        ] + Feature.commands(in: "Lab")
 }
 
 /// Where the network is.

@@ -31,13 +31,22 @@ public struct LogFollow: Sendable {
         await untilInterrupted { await self.follow(from: start) }
     }
 
-    /// A line for people: with the names of nodes, and without the module that logs, which is always the same.
+    /// A line for people: with the names of nodes, and without the module that logs.
     private func show(_ line: String, of node: NodeRecord) {
         let prefix = nodes.count > 1 ? "\(node.name) | " : ""
         let named = network.record.nodes.reduce(network.record.nodes.naming(line)) { line, node in
             line.replacing(node.address.checksummed, with: node.name)
         }
-        Console.print(prefix + named.replacing(" [NodeCommand] ", with: " "))
+        Console.print(prefix + Self.withoutModule(named))
+    }
+
+    /// "TIME info cn1: [NodeHost] text" becomes "TIME info cn1: text".
+    static func withoutModule(_ line: String) -> String {
+        guard let start = line.firstRange(of: ": ["), line[..<start.lowerBound].count(where: { $0 == " " }) <= 2,
+            case let module = line[start.upperBound...].prefix(while: \.isLetter),
+            line[module.endIndex...].hasPrefix("] ")
+        else { return line }
+        return String(line[...start.lowerBound] + line[module.endIndex...].dropFirst())
     }
 
     private func follow(from start: [UInt64]) async {

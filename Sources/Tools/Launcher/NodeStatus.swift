@@ -48,7 +48,7 @@ public struct NodeStatus: Sendable {
     /// Why the node itself can go on no more, such as a disk that fails.
     public var halted: String?
     /// `halted` starts with this if the node will resume without a restart.
-    public static let waitingPrefix = "waiting: "
+    public static let waitingPrefix = NodeConfiguration.waitingPrefix
     /// A validator that has lost the record of its votes signs none up to this height; nil for all others.
     public var silentThrough: Height?
     /// Node keys that it has seen at two addresses: their own addresses in the council or among rangers.

@@ -8,6 +8,7 @@ import Launcher
 import Logging
 import NIOCore
 import NIOPosix
+import NodeHost
 import Primitives
 import RPC
 import Storage
@@ -108,7 +109,7 @@ actor FollowRun {
         let board = board
         return switch subject.network {
         case .ethereum(let network): FollowedChain(network: network, board: board, readers: readers)
-        case .council(let chain): StoredChain(chain: chain, readers: readers) { board.written }
+        case .council(let chain): readers.reader(of: chain) { board.written }
         }
     }
 

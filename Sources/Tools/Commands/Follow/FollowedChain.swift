@@ -2,6 +2,7 @@ import Calls
 import Chain
 import EthereumChain
 import Follower
+import NodeHost
 import Primitives
 import RPC
 import Seals

@@ -1,21 +1,21 @@
-import Calls
-import Chain
-import EVM
-import EthereumChain
-import Primitives
-import RPC
-import Storage
+package import Calls
+package import Chain
+package import EVM
+package import EthereumChain
+package import Primitives
+package import RPC
+package import Storage
 import Validation
 
 /// A block of the store as it was before it was written.
-struct BlockAtHand: Sendable {
+package struct BlockAtHand: Sendable {
     let block: Block
     let receipts: [Receipt]
     let senders: [Address]
 }
 
 /// A chain in a store's tables, this project's or another's: what both are asked in the same way.
-protocol FiledChain: ChainReader {
+package protocol FiledChain: ChainReader {
     var readers: StoreReaderPool { get }
     /// What need not be read.
     var atHand: [BlockAtHand] { get }
@@ -25,11 +25,11 @@ protocol FiledChain: ChainReader {
 }
 
 extension FiledChain {
-    var atHand: [BlockAtHand] { [] }
+    package var atHand: [BlockAtHand] { [] }
 
-    func checkState(at height: Height) throws(ChainReadError) {}
+    package func checkState(at height: Height) throws(ChainReadError) {}
 
-    func read<Answer: Sendable>(
+    package func read<Answer: Sendable>(
         _ body: @Sendable (StoreView) throws(StorageError) -> Answer
     ) throws(ChainReadError) -> Answer {
         do {
@@ -40,7 +40,7 @@ extension FiledChain {
     }
 
     /// What needs the tries of a past block.
-    func readFarBack<Answer: Sendable>(
+    package func readFarBack<Answer: Sendable>(
         _ body: @Sendable (StoreView) throws(StorageError) -> Answer
     ) throws(ChainReadError) -> Answer {
         do {
@@ -52,15 +52,15 @@ extension FiledChain {
         }
     }
 
-    func hash(ofBlockAt height: Height) throws(ChainReadError) -> Hash32? {
+    package func hash(ofBlockAt height: Height) throws(ChainReadError) -> Hash32? {
         try read { (view) throws(StorageError) in try view.hash(at: height) }
     }
 
-    func height(ofBlock hash: Hash32) throws(ChainReadError) -> Height? {
+    package func height(ofBlock hash: Hash32) throws(ChainReadError) -> Height? {
         try read { (view) throws(StorageError) in try view.height(of: hash) }
     }
 
-    func receipts(at height: Height) throws(ChainReadError) -> [Receipt]? {
+    package func receipts(at height: Height) throws(ChainReadError) -> [Receipt]? {
         if let known = atHand.first(where: { $0.block.number == height }) { return known.receipts }
         do throws(ChainReadError) {
             // They come of executing the block.
@@ -72,7 +72,7 @@ extension FiledChain {
     }
 
     /// As they were recovered when the block was validated.
-    func senders(of block: EthereumBlock) throws(ChainReadError) -> [Address] {
+    package func senders(of block: EthereumBlock) throws(ChainReadError) -> [Address] {
         if let known = atHand.first(where: { $0.block.hash == block.hash }) { return known.senders }
         guard let senders = try read({ (view) throws(StorageError) in try view.senders(at: block.header.number) })
         else {
@@ -81,7 +81,7 @@ extension FiledChain {
         return senders
     }
 
-    func location(ofTransaction hash: Hash32) throws(ChainReadError) -> TransactionLocation? {
+    package func location(ofTransaction hash: Hash32) throws(ChainReadError) -> TransactionLocation? {
         try read { (view) throws(StorageError) in
             try view.place(ofTransaction: hash, atHand: atHand.map(\.block)).map {
                 TransactionLocation(height: $0.height, index: $0.position)
@@ -89,29 +89,29 @@ extension FiledChain {
         }
     }
 
-    func account(_ address: Address, at height: Height) throws(ChainReadError) -> Account? {
+    package func account(_ address: Address, at height: Height) throws(ChainReadError) -> Account? {
         try checkState(at: height)
         return try read { (view) throws(StorageError) in try view.account(address, at: height) }
     }
 
-    func storage(_ address: Address, _ slot: UInt256, at height: Height) throws(ChainReadError) -> UInt256 {
+    package func storage(_ address: Address, _ slot: UInt256, at height: Height) throws(ChainReadError) -> UInt256 {
         try checkState(at: height)
         return try read { (view) throws(StorageError) in try view.storage(address, slot, at: height) }
     }
 
-    func hasStorage(_ address: Address, at height: Height) throws(ChainReadError) -> Bool {
+    package func hasStorage(_ address: Address, at height: Height) throws(ChainReadError) -> Bool {
         try checkState(at: height)
         return try readFarBack { (view) throws(StorageError) in try view.hasStorage(address, at: height) }
     }
 
-    func slots(of address: Address, at height: Height, countMax: Int) throws(ChainReadError) -> [UInt256] {
+    package func slots(of address: Address, at height: Height, countMax: Int) throws(ChainReadError) -> [UInt256] {
         try checkState(at: height)
         return try readFarBack { (view) throws(StorageError) in
             try view.slots(of: address, at: height, countMax: countMax)
         }
     }
 
-    func stateRoot(
+    package func stateRoot(
         at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
     ) throws(ChainReadError) -> Hash32 {
         try checkState(at: height)
@@ -120,11 +120,12 @@ extension FiledChain {
         }
     }
 
-    func code(_ hash: Hash32) throws(ChainReadError) -> Bytes {
+    package func code(_ hash: Hash32) throws(ChainReadError) -> Bytes {
         try read { (view) throws(StorageError) in try view.code(hash) }
     }
 
-    func proof(of address: Address, slots: [UInt256], at height: Height) throws(ChainReadError) -> AccountProof {
+    package func proof(of address: Address, slots: [UInt256], at height: Height) throws(ChainReadError) -> AccountProof
+    {
         try checkState(at: height)
         let stored = try readFarBack { (view) throws(StorageError) in
             try view.proof(of: address, slots: slots, at: height)

@@ -1,26 +1,26 @@
-import Chain
+package import Chain
 import ChainClient
-import Configuration
+package import Configuration
 import Consensus
-import Crypto
+package import Crypto
 import FaultProofs
 import FoundationEssentials
 import Journals
-import Logging
-import Node
+package import Logging
+package import Node
 import Primitives
 import RPC
 import Ranger
-import Storage
-import Validation
+package import Storage
+package import Validation
 
 /// What a node finds in its data folder.
-struct NodeDisk {
-    let store: ChainStore
+package struct NodeDisk {
+    package let store: ChainStore
     /// The chain, by the decisions on how it goes on.
-    let chain: ChainSpec
+    package let chain: ChainSpec
     let voteLog: VoteLog?
-    let memory: NodeMemory
+    package let memory: NodeMemory
     let faults: [FaultRecord]
     /// nil where the disk refuses one.
     let journal: TransactionJournal?
@@ -32,7 +32,7 @@ struct NodeDisk {
     /// Opens chain and vote log, executes again the blocks whose state was not written before a crash.
     ///
     /// - Throws: Also `CancellationError`, where the task ends before the disk is ready.
-    static func open(
+    package static func open(
         _ settings: NodeConfiguration, chain: ChainSpec, key: NodeKey, log: Logger
     ) throws -> NodeDisk {
         let patience = DiskPatiences(log)
@@ -70,7 +70,7 @@ struct NodeDisk {
     }
 
     /// Takes the chain to the last of `eras`, while the node does not run.
-    func goOn(by eras: Eras) throws {
+    package func goOn(by eras: Eras) throws {
         _ = try store.goOn(by: eras)
         try voteLog?.begin(era: eras.identity.genesis)
     }

@@ -1,11 +1,12 @@
 import ChainClient
 import Configuration
 import Launcher
+import NodeHost
 import Primitives
 import RPC
 
 /// The test network that a node was launched in, as JSON-RPC asks for it.
-struct HostNeighbours: NetworkService {
+struct HostNeighbours: LaunchedNetwork {
     private let begun: LocalNetwork
     private let name: String
     private let commands: CommandRun

@@ -62,7 +62,7 @@ struct HostEras: EraService {
     /// What the network's nodes trust.
     let key: NodeKey
     /// nil where no launcher has started this node.
-    let neighbours: HostNeighbours?
+    let neighbours: (any LaunchedNetwork)?
 
     /// Peers that are slower than this are left to follow when they can.
     private static let patience = Duration.seconds(5)

@@ -1,18 +1,18 @@
 import Chain
 import EVM
-import Primitives
-import Storage
+package import Primitives
+package import Storage
 import Trie
 import Validation
 
 /// The flat state after a block of the past: enough to run calls and blocks, not to prove anything.
-struct PastState: LedgerReader {
+package struct PastState: LedgerReader {
     private let view: StoreView
     private let height: Height
     // Nobody asks a state without tries for its root.
     let stateRoot = Hash32.zero
 
-    init(_ view: StoreView, after height: Height) { (self.view, self.height) = (view, height) }
+    package init(_ view: StoreView, after height: Height) { (self.view, self.height) = (view, height) }
 
     func account(_ address: Address) throws(StorageError) -> Account? { try view.account(address, at: height) }
     func storage(_ address: Address, _ slot: UInt256) throws(StorageError) -> UInt256 {

@@ -1,17 +1,20 @@
 import Chain
 import ChainClient
+import Configuration
 import Crypto
 import Launcher
 import Logging
-import Node
+import NodeHost
 import Primitives
 import RPC
+import Synchronization
 import SystemContracts
+import Validation
 
 /// What a node does at the chain above its own: it goes on as the registry there says, and carries letters and commitments
 /// where it has an account for that.
-struct ParentLink: Sendable {
-    let host: Host
+final class ParentLink: Sendable {
+    let host: NodeContext
     let chain: ChainIdentity
     /// Nodes of both chains.
     let parent, child: RPCAddress
@@ -19,7 +22,7 @@ struct ParentLink: Sendable {
     /// Signs what the registry has decided, for peers that have not asked it yet.
     let decider: NodeKey?
     /// Where clients hear of what is wrong.
-    let board: Board
+    private let problem = Mutex<String?>(nil)
     let log: Logger
 
     private static let interval = Duration.milliseconds(250)
@@ -27,6 +30,20 @@ struct ParentLink: Sendable {
     private static let failurePause = Duration.seconds(2)
     /// Blocks of this chain from one commitment to the next, where no letter waits.
     let period: Height = 10
+
+    /// Nil if the node has no parent chain.
+    init?(in node: NodeContext) throws {
+        guard let url = node.settings.parentNode else { return nil }
+        do throws(RPCAddressError) {
+            parent = try RPCAddress(parsing: url)
+        } catch {
+            throw TestnetError.operation(
+                "\"parentNode\" in the configuration is not a valid URL of a parent chain node",
+                reason: error.readableDescription)
+        }
+        (host, chain, child, log) = (node, node.chain.genesis.identity, RPCAddress(node.settings.rpc), node.log)
+        (relayKey, decider) = (try node.settings.relayKey.map { try AccountKey($0) }, node.settings.decider)
+    }
 
     func run() async {
         var (relay, told): (Relay?, String) = (nil, "")
@@ -45,11 +62,13 @@ struct ParentLink: Sendable {
                         parent: above, child: try await ChainEnd(child, key: relayKey), period: period, gap: gap)
                 }
                 if let relay { try await step(relay) }
-                (told, board.parentTrouble) = ("", nil)
+                told = ""
+                problem.withLock { $0 = nil }
             } catch {
                 // The parent is down, or another relay was quicker: once is enough for the same news.
                 if told != error.description, !Task.isCancelled { log.warning("parent chain: \(error)") }
-                (told, pause, board.parentTrouble) = (error.description, Self.failurePause, error.description)
+                (told, pause) = (error.description, Self.failurePause)
+                problem.withLock { $0 = error.description }
                 (relay, turn) = (nil, turn + 1)
             }
             // It fails only where this task is cancelled, which ends the loop.
@@ -58,7 +77,7 @@ struct ParentLink: Sendable {
     }
 
     private func step(_ relay: Relay) async throws(TestnetError) {
-        let (identity, height) = (await host.moment { $0.eras.identity.genesis }.answer, try await relay.finalHeight())
+        let (identity, height) = (await host.eraIdentity(), try await relay.finalHeight())
         if let judged = try await relay.parent.standing(of: chain.chainID, at: height), judged.identity != identity {
             let verdict = try await relay.parent.verdict(on: chain.chainID, ending: identity, through: height)
             guard let next = verdict?.continuation else {
@@ -68,7 +87,7 @@ struct ParentLink: Sendable {
             }
             log.warning("the parent chain rolls this chain back to block \(next.height)")
             let decision = decider.map { Decision(next, of: chain, by: [$0]) } ?? Decision(next, seals: [])
-            return await host.handle(.decided(decision))
+            return await host.rollBack(by: decision)
         }
         // Until somebody registers it, the chain stands alone.
         guard let standing = try await relay.parent.standing(of: chain.chainID) else { return }
@@ -83,7 +102,7 @@ struct ParentLink: Sendable {
         }
         if let missing = try await relay.missingBlock(), let block = try await relay.shownBlock(missing) {
             log.info("block \(missing) was published on the parent chain")
-            await host.handle(.found(block))
+            await host.offer(block)
         }
         guard relayKey != nil else { return }
         for line in try await relay.step() { log.info("\(line)") }
@@ -93,7 +112,7 @@ struct ParentLink: Sendable {
 extension ParentLink: ParentService {
     /// Without what it may have of paths and passwords.
     var node: String { parent.description }
-    var trouble: String? { board.parentTrouble }
+    var trouble: String? { problem.withLock { $0 } }
     var relayAccount: Address? { relayKey?.address }
 
     func committedHeight() async throws -> Height { try await ChainEnd(parent).committedHeight(of: chain.chainID) }

@@ -1,12 +1,11 @@
 import Chain
 import ChainClient
-import Configuration
+package import Configuration
 import Consensus
-import Crypto
+package import Crypto
 import FaultProofs
 import FoundationEssentials
-import Launcher
-import Logging
+package import Logging
 import NIOCore
 import NIOPosix
 import Network
@@ -24,7 +23,6 @@ enum StartError: Error, CustomStringConvertible {
     case inCouncil(name: String, address: Address)
     case badRecord(path: String, reason: String)
     case replay(height: Height, reason: String)
-    case badParent(reason: String)
 
     var description: String {
         switch self {
@@ -34,16 +32,14 @@ enum StartError: Error, CustomStringConvertible {
             "\(name) is configured as a ranger, but its key (\(address)) is in the genesis council"
         case .badRecord(let path, let reason):
             "the vote log \(path) contains a record that this version cannot read: \(reason)"
-        case .badParent(let reason):
-            "\"parentNode\" in the configuration is not a valid URL of a parent chain node: \(reason)"
         case .replay(let height, let reason): "stored block \(height) cannot be re-executed: \(reason)"
         }
     }
 }
 
 /// Everything that runs in one node's process, put together and taken apart in the right order.
-struct RunningNode {
-    static let version = "0.1.0"
+package struct RunningNode {
+    package static let version = "0.1.0"
 
     private let group: MultiThreadedEventLoopGroup
     private let host: Host
@@ -56,15 +52,16 @@ struct RunningNode {
     private let log: Logger
     // The network holds it weakly.
     private let events: HostNetwork
-    /// nil where there is no chain above.
-    private var parentLink: Task<Void, Never>?
-    /// nil unless this is a ranger that challenges.
-    private var challenger: Task<Void, Never>?
+    /// The background agents of the features.
+    private var agents: [Task<Void, Never>] = []
 
     /// Opens the disk, catches up with it, listens, and begins.
     ///
+    /// - Parameter neighbours: The launcher's view of this node's network. Nil if no launcher has started the node.
     /// - Throws: Also `CancellationError`, where the task is cancelled before the disk is ready.
-    static func start(_ settings: NodeConfiguration, log: Logger) async throws -> RunningNode {
+    package static func start(
+        _ settings: NodeConfiguration, features: [NodeFeature], neighbours: (any LaunchedNetwork)?, log: Logger
+    ) async throws -> RunningNode {
         let genesis = try GenesisFile(file: settings.genesisPath).genesis.spec
         let key = try NodeKeyFile.read(settings.keyPath)
         try check(settings, key, genesis)
@@ -83,7 +80,8 @@ struct RunningNode {
         var process = assemble(settings, chain, key, disk, board, readers, log)
         do {
             try await process.begin(
-                settings, chain, key, recalling: disk.recalled, disk.memory.proofs, board, rpcReaders)
+                settings, chain, key, recalling: disk.recalled, disk.memory.proofs, board, rpcReaders, features,
+                neighbours)
             return process
         } catch {
             // A port is taken, say: whatever runs already ends in order.
@@ -134,7 +132,8 @@ struct RunningNode {
 
     private mutating func begin(
         _ settings: NodeConfiguration, _ chain: ChainSpec, _ key: NodeKey, recalling envelopes: [Bytes],
-        _ knownProofs: [(proof: FaultProof, fault: ProvenFault)], _ board: Board, _ readers: StoreReaderPool
+        _ knownProofs: [(proof: FaultProof, fault: ProvenFault)], _ board: Board, _ readers: StoreReaderPool,
+        _ features: [NodeFeature], _ neighbours: (any LaunchedNetwork)?
     ) async throws {
         let listening = try await network.start()
         if let economy = chain.rules.economy, let secret = settings.account {
@@ -143,47 +142,16 @@ struct RunningNode {
         }
         await host.start(on: network)
         await host.recall(envelopes)
-        let link = try parentLink(settings, chain, board)
+        let context = NodeContext(settings: settings, chain: chain, key: key, log: log, host: host)
+        let extensions = try features.map { try $0(context) }
         // Clients come last: whoever gets an answer talks to a node that has begun.
-        server = try await Self.serve(settings, chain, key, host, board, readers, below: link)
-        let neighbours = HostNeighbours(name: settings.name, keyPath: settings.keyPath)
+        server = try await Self.serve(settings, chain, key, host, board, readers, extensions, neighbours)
         if settings.recoverByItself, let eras = Self.eras(settings, host, board, neighbours) {
             await host.recover(by: SelfRecovery(eras: eras, readers: readers, log: log))
         }
-        if let link { parentLink = Task { await link.run() } }
-        if settings.role == .ranger, settings.rangersChallenge { challenger = challenge(at: settings.rpc, key) }
+        agents = extensions.flatMap(\.agents).map { agent in Task { await agent() } }
         log.info(
             "\(settings.role.rawValue) \(key.publicKey.address) listens on \(listening), JSON-RPC on \(settings.rpc)")
-    }
-
-    /// The challenger asks this node alone, so it acts only on blocks that the ranger has checked.
-    private func challenge(at rpc: Endpoint, _ key: NodeKey) -> Task<Void, Never> {
-        Task { [log] in
-            do throws(TestnetError) {
-                try await CourtParty(
-                    [RPCAddress(rpc)], key: CourtParty.account(ofRanger: key), tell: { log.info("challenger: \($0)") },
-                    complain: { log.warning("challenger: \($0)") }
-                ).run()
-            } catch {
-                log.error("challenger: cannot start: \(error.readableDescription)")
-            }
-        }
-    }
-
-    private func parentLink(
-        _ settings: NodeConfiguration, _ chain: ChainSpec, _ board: Board
-    ) throws -> ParentLink? {
-        guard let url = settings.parentNode else { return nil }
-        let parent: RPCAddress
-        do throws(RPCAddressError) {
-            parent = try RPCAddress(parsing: url)
-        } catch {
-            throw StartError.badParent(reason: "\(error.readableDescription)")
-        }
-        return ParentLink(
-            host: host, chain: chain.genesis.identity, parent: parent, child: RPCAddress(settings.rpc),
-            relayKey: try settings.relayKey.map { try AccountKey($0) }, decider: settings.decider,
-            board: board, log: log)
     }
 
     private static func journal(of disk: NodeDisk, on loop: any EventLoop, _ log: Logger) -> JournalWorker? {
@@ -214,7 +182,7 @@ struct RunningNode {
 
     /// What takes the whole network back; nil where this node may not.
     private static func eras(
-        _ settings: NodeConfiguration, _ host: Host, _ board: Board, _ neighbours: HostNeighbours?
+        _ settings: NodeConfiguration, _ host: Host, _ board: Board, _ neighbours: (any LaunchedNetwork)?
     ) -> HostEras? {
         // The parent of a chain would take no commitment any more.
         guard settings.allowFaultInjection, settings.parentNode == nil, let key = settings.decider else { return nil }
@@ -223,7 +191,7 @@ struct RunningNode {
 
     private static func serve(
         _ settings: NodeConfiguration, _ chain: ChainSpec, _ key: NodeKey, _ host: Host, _ board: Board,
-        _ readers: StoreReaderPool, below parent: ParentLink?
+        _ readers: StoreReaderPool, _ extensions: [NodeExtension], _ neighbours: (any LaunchedNetwork)?
     ) async throws -> RPCServer {
         var configuration = RPCConfiguration(
             port: settings.rpc.port, clientVersion: "Firetower/\(version)/\(settings.name)", chain: chain)
@@ -239,11 +207,11 @@ struct RunningNode {
         configuration.rhythm = BlockRhythm(
             blockTime: .milliseconds(settings.blockTimeMilliseconds),
             idlePeriod: .milliseconds(settings.idlePeriodMilliseconds))
-        let neighbours = HostNeighbours(name: settings.name, keyPath: settings.keyPath)
         configuration.network = neighbours
         configuration.identity = NodeIdentity(
             address: key.publicKey.address, protocolVersion: ChainProtocol.version)
-        configuration.parent = parent
+        configuration.parent = extensions.compactMap(\.parent).first
+        configuration.featureMethods = extensions.compactMap(\.methods)
         configuration.eras = eras(settings, host, board, neighbours)
         configuration.developmentAccounts = try settings.developmentAccounts?.keys ?? []
         if let wallet = settings.developmentAccounts {
@@ -257,11 +225,9 @@ struct RunningNode {
     }
 
     /// Ends everything, outside first, so that nothing is lost: clients, peers, decisions, disk.
-    func stop() async {
-        parentLink?.cancel()
-        challenger?.cancel()
-        await parentLink?.value
-        await challenger?.value
+    package func stop() async {
+        for agent in agents { agent.cancel() }
+        for agent in agents { await agent.value }
         await server?.stop()
         await host.stop()
         await network.shutdown()
@@ -293,7 +259,7 @@ struct RunningNode {
 
 extension NodeConfiguration {
     /// Who may take the network back, where this node may.
-    var decider: NodeKey? { decisionKey.flatMap { try? NodeKey($0) } }
+    package var decider: NodeKey? { decisionKey.flatMap { try? NodeKey($0) } }
 }
 
 extension DevelopmentWallet {

@@ -1,14 +1,14 @@
-import Chain
+package import Chain
 import EVM
 import Node
 import Primitives
 import RPC
-import Storage
+package import Storage
 import Synchronization
 import Validation
 
 /// A few read-only connections to the chain's file, for threads that must not wait for each other.
-final class StoreReaderPool: Sendable {
+package final class StoreReaderPool: Sendable {
     private let readers: [StoreReader]
     private let rules: ChainRules?
     private let signers: SignerMemo?
@@ -18,7 +18,7 @@ final class StoreReaderPool: Sendable {
     /// - Parameters:
     ///   - rules: Say whose word counts for the sender of a transaction; nil: only its signature does.
     ///   - report: Told what went wrong where the answer has no room for it.
-    init(
+    package init(
         readers: [StoreReader], rules: ChainRules? = nil, signers: SignerMemo? = nil,
         report: @escaping @Sendable (StorageError) -> Void
     ) {

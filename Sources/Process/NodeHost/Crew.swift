@@ -6,9 +6,9 @@ import Primitives
 import Storage
 
 /// A few threads for work that needs neither the host nor the ledger: signatures, proofs, reading the disk.
-final class Crew: Sendable {
+package final class Crew: Sendable {
     /// Two: a machine of two cores has no use for more.
-    static let threadCount = 2
+    package static let threadCount = 2
 
     private let pool: NIOThreadPool
     private let reader: StoreReaderPool

@@ -24,8 +24,6 @@ final class Board: Sendable {
         var penalisedPeers = 0
         /// The last block below a fork; nil where there is none.
         var trusted: Height?
-        /// What is wrong between the chain and the one above it.
-        var parentTrouble: String?
     }
 
     private let state: Mutex<State>
@@ -36,11 +34,6 @@ final class Board: Sendable {
 
     /// The newest block that can be read from disk and that this node vouches for: of two sealed blocks it shows neither.
     var head: Height { state.withLock { min($0.head, $0.trusted ?? .max) } }
-
-    var parentTrouble: String? {
-        get { state.withLock(\.parentTrouble) }
-        set { state.withLock { $0.parentTrouble = newValue } }
-    }
 
     func moved(to head: Height) {
         let isNew = state.withLock { state in

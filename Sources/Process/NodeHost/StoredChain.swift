@@ -3,10 +3,10 @@ import Chain
 import ChainClient
 import EVM
 import EthereumChain
-import Primitives
-import RPC
+package import Primitives
+package import RPC
 import Storage
-import Validation
+package import Validation
 
 /// The sealed chain as JSON-RPC reads it, from the disk of this node.
 struct StoredChain: FiledChain {
@@ -72,5 +72,12 @@ struct StoredChain: FiledChain {
         } catch {
             throw .unreadable("sealed block \(height) cannot be executed: \(error.readableDescription)")
         }
+    }
+}
+
+extension StoreReaderPool {
+    /// The chain in this store, if no node of this process writes it.
+    package func reader(of chain: ChainSpec, head: @escaping @Sendable () -> Height) -> any ChainReader {
+        StoredChain(chain: chain, readers: self, head: head)
     }
 }

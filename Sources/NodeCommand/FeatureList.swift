@@ -1,0 +1,7 @@
+import ChildChainCommands
+import Commands
+import CourtCommands
+import EconomyCommands
+
+/// The features of the program. This list and Package.swift are the only places outside a feature's folder that name it.
+let features: [Feature] = [.economy, .childChains, .court]

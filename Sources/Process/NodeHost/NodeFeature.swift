@@ -1,0 +1,47 @@
+package import Chain
+package import Configuration
+package import Crypto
+package import Logging
+import Node
+package import Primitives
+package import RPC
+package import Validation
+
+/// What a feature adds to a running node. It is called once, when the node has started and before it serves JSON-RPC.
+///
+/// It returns an empty extension if the feature has nothing to do on this chain or this node.
+package typealias NodeFeature = @Sendable (NodeContext) throws -> NodeExtension
+
+/// The JSON-RPC methods and background agents of one feature on one node.
+package struct NodeExtension: Sendable {
+    /// Nil if the feature has no methods.
+    package var methods: (@Sendable (RPCContext) -> [RPCMethod])?
+    /// Each runs in a task of its own once JSON-RPC is served. It must return soon after that task is cancelled.
+    package var agents: [@Sendable () async -> Void]
+    /// Temporary, until the methods that use it have moved to their feature.
+    package var parent: (any ParentService)?
+
+    package init(
+        methods: (@Sendable (RPCContext) -> [RPCMethod])? = nil, agents: [@Sendable () async -> Void] = []
+    ) {
+        (self.methods, self.agents) = (methods, agents)
+    }
+}
+
+/// What a feature may know of the node that it runs in, and do to it.
+package struct NodeContext: Sendable {
+    package let settings: NodeConfiguration
+    package let chain: ChainSpec
+    package let key: NodeKey
+    package let log: Logger
+    let host: Host
+
+    /// The hash that votes are signed for in the current era.
+    package func eraIdentity() async -> Hash32 { await host.moment { $0.eras.identity.genesis }.answer }
+
+    /// Rolls the chain back as `decision` says. The caller must have verified it.
+    package func rollBack(by decision: Decision) async { await host.handle(.decided(decision)) }
+
+    /// Gives the node a sealed block that did not come from a peer. The node verifies it.
+    package func offer(_ block: CertifiedBlock) async { await host.handle(.found(block)) }
+}

@@ -1,0 +1,58 @@
+package import ArgumentParser
+package import Launcher
+package import NodeHost
+import Synchronization
+
+/// Everything that one feature adds to the program, as plain values.
+package struct Feature: Sendable {
+    package var node: NodeFeature?
+    package var commands: [FeatureCommand]
+    package var demos: [Demo]
+
+    package init(node: NodeFeature? = nil, commands: [FeatureCommand] = [], demos: [Demo] = []) {
+        (self.node, self.commands, self.demos) = (node, commands, demos)
+    }
+
+    /// The features of this program. The argument parser reads its commands from static properties, so the list is global.
+    static var installed: [Feature] { list.withLock { $0 } }
+    private static let list = Mutex<[Feature]>([])
+
+    /// Must be called before the first command is parsed.
+    static func install(_ features: [Feature]) { list.withLock { $0 = features } }
+
+    /// The installed features' commands in one section of `--help`.
+    static func commands(in section: String) -> [any ParsableCommand.Type] {
+        installed.flatMap(\.commands).filter { $0.section == section }.map(\.command)
+    }
+}
+
+/// A top-level command, and the section of `--help` that lists it.
+package struct FeatureCommand: Sendable {
+    let command: any (ParsableCommand & SendableMetatype).Type
+    let section: String
+
+    /// - Parameter section: A new name starts a new section. The commands in "Network", "Node", "Fault" and "Lab" also
+    ///   exist in the long form, such as `testnet drill`.
+    package init(_ command: any (ParsableCommand & SendableMetatype).Type, in section: String) {
+        (self.command, self.section) = (command, section)
+    }
+}
+
+/// A guided demo, run by `firetower demo NAME`.
+package struct Demo: Sendable {
+    /// Where and how a demo starts its network. The command removes the network afterwards.
+    package struct Stage: Sendable {
+        package let folder: NetworkFolder
+        package let executable: String
+        package let basePort: Int
+        package let narrator: DemoNarrator
+    }
+
+    let name: String
+    let summary: String
+    let run: @Sendable (Stage) async throws -> Void
+
+    package init(_ name: String, summary: String, run: @escaping @Sendable (Stage) async throws -> Void) {
+        (self.name, self.summary, self.run) = (name, summary, run)
+    }
+}
