@@ -101,18 +101,39 @@ let process: [Target] = [
     shell("Storage", uses: ["CSQLite", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation"]),
     // What people see who open a node's address in a browser: the files as they are.
     shell("Page", uses: [], plugins: ["EmbedFiles"], excluding: ["Files"]),
+    // JSON-RPC over HTTP and WebSocket: transport, dispatch, subscriptions, rpc.discover, metrics. It knows no chain.
     shell(
-        "RPC",
+        "RPCServer", uses: ["CZlib", "Primitives", "Crypto", "JSON", "Page", .nio, .nioPosix, .nioHTTP1, .nioWebSocket]),
+    // Reads blocks, transactions and receipts from the JSON of other nodes.
+    shell("EthJSON", uses: ["Primitives", "Crypto", "JSON", "Chain", "EthereumChain"]),
+    // eth_ and net_, with the context and the JSON formats that all methods share.
+    shell(
+        "EthRPC",
         uses: [
-            "CZlib", "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
-            "FaultProofs", "SystemContracts", "Consensus", "Ranger", "Page", .nio, .nioPosix, .nioHTTP1, .nioWebSocket,
+            "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs",
+            "SystemContracts", "Consensus", "Ranger", "RPCServer",
         ]),
+    // Methods for developers' tools: debug_, txpool_, ots_, anvil_, eth_simulateV1.
+    shell(
+        "DebugRPC",
+        uses: [
+            "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls", "SystemContracts",
+            "RPCServer", "EthRPC",
+        ]),
+    // council_, ranger_, klay_, testnet_. Assembles the method table and starts the server.
+    shell(
+        "ChainRPC",
+        uses: [
+            "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs",
+            "SystemContracts", "Consensus", "Ranger", "RPCServer", "EthRPC", "DebugRPC", .nio, .nioPosix,
+        ]),
+    shell("RPC", uses: ["JSON", "RPCServer", "EthJSON", "EthRPC", "ChainRPC"]),
     // Goes over the chains of networks that others run, which it knows by their JSON-RPC alone.
     shell(
         "Follower",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs",
-            "Storage", "RPC",
+            "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
+            "FaultProofs", "Storage", "EthJSON",
         ]),
     shell("Configuration", uses: ["Primitives", "Crypto", "JSON", "Chain"], plugins: ["EmbedFiles"]),
     // Asks nodes by JSON-RPC: one call, or thousands a second.
@@ -232,7 +253,7 @@ let trials: [Target] = [
         uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain", "Fixtures", .arguments]),
     program(
         "conversations", in: "Tests/Conversations",
-        uses: ["Primitives", "RPC", "Configuration", "ChainClient", "Launcher", "Fixtures", .arguments]),
+        uses: ["Primitives", "JSON", "Configuration", "ChainClient", "Launcher", "Fixtures", .arguments]),
     program(
         "fuzz", in: "Tests/Fuzz",
         uses: ["Primitives", "EVM", "FuzzCases", "CourtCases", "ProofCases", "RPCCases", .arguments],
@@ -304,9 +325,9 @@ let tests: [Target] = [
     tests(
         "RPCTests",
         uses: [
-            "Primitives", "Compression", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
-            "FaultProofs", "SystemContracts", "Consensus", "Ranger", "RPC", "SampleChain", "RPCCases", .nio, .nioPosix,
-            .nioHTTP1,
+            "Primitives", "Compression", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain",
+            "Calls", "FaultProofs", "SystemContracts", "Consensus", "Ranger", "RPCServer", "EthJSON", "EthRPC",
+            "DebugRPC", "ChainRPC", "RPC", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
         ]),
     tests(
         "FollowerTests",

@@ -1,6 +1,6 @@
 import Foundation
 import Primitives
-import RPC
+import JSON
 
 /// One recorded file: requests, each with the answer that it got.
 struct Conversation {

@@ -1,6 +1,6 @@
 import ArgumentParser
 import Foundation
-import RPC
+import JSON
 
 /// Plays recorded JSON-RPC conversations against `node import`.
 @main

@@ -1,4 +1,4 @@
-import RPC
+import JSON
 
 /// Where two answers part: a path such as `result.logs[2].data`, and both values.
 struct Difference {

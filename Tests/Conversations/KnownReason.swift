@@ -1,4 +1,4 @@
-import RPC
+import JSON
 
 /// Why an answer of ours is meant to be another than the recorded one.
 ///

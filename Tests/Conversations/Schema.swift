@@ -1,7 +1,7 @@
 import Fixtures
 import Foundation
 import Primitives
-import RPC
+import JSON
 
 /// The part of JSON Schema that the OpenRPC document of execution-apis uses.
 struct Schema {

@@ -3,7 +3,7 @@ import Configuration
 import Foundation
 import Launcher
 import Primitives
-import RPC
+import JSON
 
 /// `node import` as a child process that serves one chain.
 final class ServedChain {

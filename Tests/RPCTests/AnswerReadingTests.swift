@@ -8,7 +8,12 @@ import NIOCore
 import Primitives
 import Testing
 
-@testable import RPC
+@testable import ChainRPC
+@testable import DebugRPC
+@testable import EthJSON
+@testable import EthRPC
+@testable import JSON
+@testable import RPCServer
 
 /// Blocks, transactions and receipts that another node tells, put together again.
 @Suite(.timeLimit(.minutes(5))) struct AnswerReadingTests {

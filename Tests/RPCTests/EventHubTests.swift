@@ -4,7 +4,12 @@ import Primitives
 import Synchronization
 import Testing
 
-@testable import RPC
+@testable import ChainRPC
+@testable import DebugRPC
+@testable import EthJSON
+@testable import EthRPC
+@testable import JSON
+@testable import RPCServer
 
 /// Where clients hear of what happens in the node.
 struct EventHubTests {

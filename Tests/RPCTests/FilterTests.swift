@@ -5,7 +5,12 @@ import EthereumChain
 import Primitives
 import Testing
 
-@testable import RPC
+@testable import ChainRPC
+@testable import DebugRPC
+@testable import EthJSON
+@testable import EthRPC
+@testable import JSON
+@testable import RPCServer
 
 /// eth_new*Filter, and what is asked of filters.
 @Suite(.timeLimit(.minutes(5))) struct FilterTests {

@@ -3,7 +3,12 @@ import NIOCore
 import Primitives
 import Testing
 
-@testable import RPC
+@testable import ChainRPC
+@testable import DebugRPC
+@testable import EthJSON
+@testable import EthRPC
+@testable import JSON
+@testable import RPCServer
 
 /// Packing for clients, and unpacking of files.
 @Suite struct GzipTests {

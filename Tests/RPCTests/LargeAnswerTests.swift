@@ -4,7 +4,12 @@ import NIOCore
 import Primitives
 import Testing
 
-@testable import RPC
+@testable import ChainRPC
+@testable import DebugRPC
+@testable import EthJSON
+@testable import EthRPC
+@testable import JSON
+@testable import RPCServer
 
 /// Traces are larger than other answers: few at once, each to a limit of its own, all the way to the client.
 @Suite(.timeLimit(.minutes(5))) struct LargeAnswerTests {

@@ -4,7 +4,12 @@ import Crypto
 import Primitives
 import Testing
 
-@testable import RPC
+@testable import ChainRPC
+@testable import DebugRPC
+@testable import EthJSON
+@testable import EthRPC
+@testable import JSON
+@testable import RPCServer
 
 /// The page for browsers: its files, and what was added for it.
 @Suite(.timeLimit(.minutes(5))) struct PageTests {

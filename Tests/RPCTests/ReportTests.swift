@@ -5,7 +5,12 @@ import Primitives
 import Ranger
 import Testing
 
-@testable import RPC
+@testable import ChainRPC
+@testable import DebugRPC
+@testable import EthJSON
+@testable import EthRPC
+@testable import JSON
+@testable import RPCServer
 
 /// What the server says beside JSON-RPC, to people and to machines that look after it.
 @Suite(.timeLimit(.minutes(5))) struct ReportTests {

@@ -7,7 +7,12 @@ import Primitives
 import Synchronization
 import Testing
 
-@testable import RPC
+@testable import ChainRPC
+@testable import DebugRPC
+@testable import EthJSON
+@testable import EthRPC
+@testable import JSON
+@testable import RPCServer
 
 /// What clients are told over WebSocket as it happens.
 @Suite(.timeLimit(.minutes(5))) struct SubscriptionTests {

@@ -2,7 +2,12 @@ import Crypto
 import Primitives
 import Testing
 
-@testable import RPC
+@testable import ChainRPC
+@testable import DebugRPC
+@testable import EthJSON
+@testable import EthRPC
+@testable import JSON
+@testable import RPCServer
 
 /// EIP-712 for development accounts.
 @Suite struct TypedDataTests {

@@ -1,6 +1,11 @@
 import Testing
 
-@testable import RPC
+@testable import ChainRPC
+@testable import DebugRPC
+@testable import EthJSON
+@testable import EthRPC
+@testable import JSON
+@testable import RPCServer
 
 /// The threads of methods, when the server stops while some still run.
 @Suite(.timeLimit(.minutes(5))) struct WorkersTests {

@@ -11,6 +11,9 @@ public enum JSONValue: Equatable, Sendable {
     case array([JSONValue])
     case object(JSONObject)
 
+    /// The longest piece of a peer's own text that an error repeats, in characters.
+    package static let echoedTextMax = 100
+
     /// The number of `value`.
     public static func integer(_ value: Int) -> JSONValue { .number(String(value)) }
 

@@ -1,8 +1,9 @@
 import Chain
 import EVM
+import EthJSON
 import EthereumChain
+import JSON
 import Primitives
-import RPC
 
 /// What a node says that a block led to, where that is not what it led to here.
 struct Difference: Hashable {

@@ -1,7 +1,8 @@
 import Chain
+import EthJSON
 import EthereumChain
+import JSON
 import Primitives
-import RPC
 import Seals
 
 // Nodes that do not give the encodings of blocks.

@@ -1,7 +1,7 @@
 import Chain
 import EthereumChain
 import Primitives
-import RPC
+import JSON
 import Seals
 import Synchronization
 

@@ -1,6 +1,6 @@
 import EthereumChain
 import Primitives
-import RPC
+import JSON
 import Seals
 import Storage
 

@@ -1,0 +1,181 @@
+import EthRPC
+import RPCServer
+import JSON
+import Chain
+import Consensus
+import EthereumChain
+import NIOCore
+import NIOPosix
+import Primitives
+import Synchronization
+
+/// Makes notifications of what happens and hands them to the connections that asked.
+///
+/// Runs on a thread of its own, since blocks are read from disk, and waits for the event loop after each piece:
+/// so what is made and not yet handed over stays small. What the connections do with it is bounded by them.
+final class EventFeed: NotificationSource {
+    /// Heads that are told one by one after a jump; of more, the latest.
+    static let headsAtOnceMax: Height = 256
+
+    private let context: RPCContext
+    private let subscriptions: Subscriptions<Topic>
+    private let sink: NotificationSink
+    private let thread = NIOThreadPool(numberOfThreads: 1)
+    /// The last head that was told of. Only the feed's thread changes it.
+    private let told: Mutex<(height: Height, rewindCount: Int)>
+    private let source = Mutex<(hub: EventHub, reader: EventReader)?>(nil)
+
+    init(context: RPCContext, sink: NotificationSink) {
+        (self.context, subscriptions, self.sink) = (context, context.subscriptions, sink)
+        told = Mutex((context.chain.headHeight, context.chain.rewinds.count))
+        thread.start()
+    }
+
+    /// Tells of everything that `hub` is told from now on.
+    ///
+    /// - Returns: false where the hub has as many readers as it takes.
+    @discardableResult
+    func begin(reading hub: EventHub) -> Bool {
+        let reader = hub.reader(
+            wants: { [subscriptions] event in
+                // Every head is noted: who subscribes later is told of what comes after.
+                if case .head = event { true } else { subscriptions.all.contains { $0.topic.tells(of: event) } }
+            },
+            wake: { [weak self] in self?.wake() })
+        guard let reader else { return false }
+        source.withLock { $0 = (hub, reader) }
+        wake()
+        return true
+    }
+
+    /// Reads all that waits, so once for each time that something came is enough.
+    private func wake() {
+        thread.submit { state in
+            guard case .active = state, let reader = self.source.withLock({ $0?.reader }) else { return }
+            for event in reader.take().events { self.tell(event) }
+        }
+    }
+
+    func stop() async {
+        if let (hub, reader) = source.withLock({ $0 }) { hub.remove(reader) }
+        // The pool refuses only to end twice.
+        try? await thread.shutdownGracefully()
+    }
+
+    private func tell(_ event: NodeEvent) {
+        let listeners = subscriptions.all.filter { $0.topic.tells(of: event) }
+        var piece = NotificationBatch(to: sink)
+        switch event {
+        case .head(let height): heads(to: height, listeners, &piece)
+        case .pending(let transactions): pending(transactions, listeners, &piece)
+        case .fault(let record): piece.add(listeners) { writer in writer.fault(record) }
+        case .verdict(let report): piece.add(listeners) { writer in writer.verdict(report) }
+        case .round(let isSealed, let summary):
+            piece.add(listeners) { writer in writer.round(summary, sealed: isSealed) }
+        case .votes(let votes):
+            for vote in votes { piece.add(listeners) { writer in writer.vote(vote) } }
+        case .syncing(let report): piece.add(listeners) { writer in writer.syncing(report) }
+        }
+        piece.handOver()
+    }
+
+    // MARK: Blocks
+
+    private func heads(to height: Height, _ subscribed: [Subscription<Topic>], _ piece: inout NotificationBatch) {
+        let rewinds = context.chain.rewinds
+        let last = told.withLock { told in
+            // Where the chain has gone back, blocks that take the place of others are news.
+            let kept = min(told.height, rewinds.lastKept(since: told.rewindCount) ?? .max)
+            told = (max(kept, height), rewinds.count)
+            return kept
+        }
+        guard height > last else { return }
+        let listeners = subscribed.filter { if case .heads = $0.topic { true } else { false } }
+        let filters = subscribed.compactMap { subscription -> (Subscription<Topic>, LogFilter)? in
+            if case .logs(let filter) = subscription.topic { (subscription, filter) } else { nil }
+        }
+        guard !listeners.isEmpty || !filters.isEmpty else { return }
+        let first = height - last > Self.headsAtOnceMax ? height - Self.headsAtOnceMax + 1 : last + 1
+        for height in first...height {
+            do throws(RPCError) {
+                guard let block = try context.blocks.block(at: height) else {
+                    throw .internalError("block \(height) is missing")
+                }
+                piece.add(listeners) { writer in writer.headerObject(block.header, hash: block.hash) }
+                try logs(of: block, filters, &piece)
+            } catch {
+                // Whoever goes on without this block would not know that something is missing.
+                return piece.giveUp(listeners + filters.map(\.0))
+            }
+        }
+    }
+
+    private func logs(
+        of block: LoadedBlock, _ filters: [(Subscription<Topic>, LogFilter)], _ piece: inout NotificationBatch
+    ) throws(RPCError) {
+        let (height, bloom) = (block.header.number, block.header.logsBloom)
+        let filters = filters.filter { _, filter in
+            filter.mayMatch(bloom) && filter.part(from: LogPlace(height: height), through: height) != nil
+        }
+        guard !filters.isEmpty, bloom != .empty else { return }
+        let inclusion = Inclusion(block)
+        var logIndex = 0
+        for (index, receipt) in try block.receipts().enumerated() {
+            let transaction = block.block.transactions[index].hash
+            for log in receipt.logs {
+                piece.add(filters.filter { $0.1.matches(log) }.map(\.0)) { writer in
+                    writer.log(log, of: transaction, in: inclusion, at: index, logIndex: logIndex)
+                }
+                logIndex += 1
+            }
+        }
+    }
+
+    private func pending(_ transactions: [SentTransaction], _ subscribed: [Subscription<Topic>], _ piece: inout NotificationBatch) {
+        let byHash = subscribed.filter { if case .pending(full: false) = $0.topic { true } else { false } }
+        let whole = subscribed.filter { if case .pending(full: true) = $0.topic { true } else { false } }
+        guard !byHash.isEmpty || !whole.isEmpty else { return }
+        for sent in transactions {
+            piece.add(byHash) { writer in writer.hex(sent.transaction.hash) }
+            piece.add(whole) { writer in writer.transaction(sent.transaction, sender: sent.sender, in: nil, at: nil) }
+        }
+    }
+}
+
+extension JSONWriter {
+    fileprivate mutating func round(_ summary: RoundSummary, sealed: Bool) {
+        object { writer in
+            writer.name("height")
+            writer.quantity(summary.height)
+            writer.name("sealed")
+            writer.bool(sealed)
+            writer.roundMembers(summary)
+        }
+    }
+
+    fileprivate mutating func vote(_ signed: SignedVote) {
+        object { writer in
+            writer.name("height")
+            writer.quantity(signed.vote.height)
+            writer.name("round")
+            writer.quantity(signed.vote.round)
+            writer.name("kind")
+            writer.string("\(signed.vote.kind)")
+            writer.name("validator")
+            writer.hex(signed.validator)
+            writer.name("block")
+            if signed.vote.block == .zero { writer.null() } else { writer.hex(signed.vote.block) }
+        }
+    }
+
+    /// As geth tells it: an object at the beginning, false at the end.
+    fileprivate mutating func syncing(_ report: SyncReport?) {
+        guard let report else { return bool(false) }
+        object { writer in
+            writer.name("syncing")
+            writer.bool(true)
+            writer.name("status")
+            writer.sync(report)
+        }
+    }
+}

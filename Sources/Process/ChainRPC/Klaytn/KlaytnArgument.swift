@@ -1,0 +1,96 @@
+import Calls
+import Chain
+import EthRPC
+import JSON
+import Primitives
+import RPCServer
+
+/// The transaction object of klay_sendTransaction and its like, where it is of one of Klaytn's types.
+struct KlaytnArgument {
+    /// With zero for what is `open`.
+    var transaction: KlaytnTransaction
+    /// Those of nonce, gasPrice and gas that were not named.
+    var open: [String] = []
+
+    /// Exactly the fields of the type, or the bytes that a sender has signed.
+    ///
+    /// - Returns: Nil for a transaction of Ethereum.
+    init?(_ value: JSONValue, on chainID: UInt64) throws(ArgumentError) {
+        if let raw = value.string == nil ? value["senderRawTransaction"] : value {
+            let envelope = try dataArgument(raw)
+            do { transaction = try KlaytnTransaction(envelope: envelope) } catch {
+                throw ArgumentError(error.gethMessage)
+            }
+            if let object = value.object, let payer = try member(object, "feePayer", addressArgument) {
+                transaction.feePayer = payer
+            }
+            try Self.check(transaction.chainID, is: chainID)
+            return
+        }
+        let object = try objectArgument(value)
+        guard let type = try KlaytnType(namedIn: object) else { return nil }
+        try Self.checkNames(in: object, of: type)
+        try Self.check(member(object, "chainId", countArgument).map(UInt64.init) ?? chainID, is: chainID)
+        let (input, data) = (try member(object, "input", dataArgument), try member(object, "data", dataArgument))
+        guard input == nil || data == nil || input == data else { throw ArgumentError("input and data differ") }
+        open = ["nonce", "gasPrice", "gas"].filter { !object.names($0) }
+        transaction = KlaytnTransaction(
+            type, chainID: chainID, nonce: try member(object, "nonce", quantityArgument) ?? 0,
+            gasPrice: try member(object, "gasPrice", wideQuantityArgument) ?? 0,
+            gasLimit: try member(object, "gas", quantityArgument) ?? 0,
+            from: try required(value, "from", addressArgument),
+            to: try member(object, "to", addressArgument),
+            value: try member(object, "value", wideQuantityArgument) ?? 0,
+            input: input ?? data ?? [], key: try member(object, "key", accountKeyArgument) ?? .unchanged,
+            feeRatio: UInt64(try member(object, "feeRatio", countArgument) ?? 0),
+            feePayer: try member(object, "feePayer", addressArgument))
+        transaction.isHumanReadable = try member(object, "humanReadable", booleanArgument) ?? false
+        transaction.codeFormat = UInt64(try member(object, "codeFormat", countArgument) ?? 0)
+        let senders = try elements(object, "signatures", signatureArgument)
+        let payers = try elements(object, "feePayerSignatures", signatureArgument)
+        do throws(TransactionError) {
+            transaction.signatures = try WrittenSignature.read(senders, for: chainID)
+            transaction.feePayerSignatures = try WrittenSignature.read(payers, for: chainID)
+            try transaction.checkFields()
+        } catch {
+            throw ArgumentError(error.description)
+        }
+    }
+
+    private static func check(_ found: UInt64, is chainID: UInt64) throws(ArgumentError) {
+        guard found == chainID else { throw ArgumentError("wrong chain id: expected \(chainID), found \(found)") }
+    }
+
+    /// What only some types have, Ethereum's among them.
+    private static let particular: [String] =
+        KlaytnType.Field.allCases.map(\.rawValue) + [
+            "data", "feePayer", "feePayerSignatures", "maxFeePerGas", "maxPriorityFeePerGas", "accessList",
+            "authorizationList",
+        ]
+
+    private static func checkNames(in object: JSONObject, of type: KlaytnType) throws(ArgumentError) {
+        var own: [String] = type.fields.map(\.rawValue)
+        if type.fields.contains(.input) { own.append("data") }
+        if type.hasFeePayer { own += ["feePayer", "feePayerSignatures"] }
+        if let foreign = particular.first(where: { object.names($0) && !own.contains($0) }) {
+            throw ArgumentError("\(foreign) is not a field of \(type)")
+        }
+        // These have one value that counts.
+        let settled: [KlaytnType.Field] =
+            type.purpose == .smartContractDeploy ? [.to, .humanReadable, .codeFormat] : []
+        for field in type.fields where !settled.contains(field) {
+            guard object.names(field.rawValue) || (field == .input && object.names("data")) else {
+                throw ArgumentError("\(field.rawValue) is required for \(type)")
+            }
+        }
+    }
+}
+
+/// {V, R, S}, or the three in a list.
+private func signatureArgument(_ value: JSONValue) throws(ArgumentError) -> WrittenSignature {
+    let parts: [JSONValue] = value.array ?? ["V", "R", "S"].compactMap { value[$0] ?? value[$0.lowercased()] }
+    guard parts.count == 3, let v = try paddedArgument(parts[0]).asUInt64 else {
+        throw ArgumentError("expected a signature with V, R and S")
+    }
+    return WrittenSignature(v: v, r: try paddedArgument(parts[1]), s: try paddedArgument(parts[2]))
+}

@@ -1,0 +1,164 @@
+import Calls
+import Chain
+import Crypto
+import EthRPC
+import EthereumChain
+import JSON
+import Primitives
+import RPCServer
+
+/// Signing and sending Klaytn's types with development accounts. An object of none of these types is Ethereum's affair.
+func klaytnSendingMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {
+    let transaction: [Parameter] = [.required("transaction", .klaytnTransaction)]
+    return [
+        RPCMethod(
+            "\(family)_signTransaction", "Signs a transaction of any type as its sender, without sending it.",
+            transaction,
+            result: "object: raw, tx",
+            .asking { arguments, writer throws(RPCError) in
+                guard let argument = try context.klaytnArgument(arguments) else {
+                    return try await context.signTransaction(arguments, &writer)
+                }
+                writer.signed(try await context.signed(argument, as: [.sender]))
+            }),
+        RPCMethod(
+            "\(family)_sendTransaction",
+            "Fills in missing fields, signs as the sender (and as the fee payer for fee-delegated types), and sends "
+                + "the transaction.",
+            transaction,
+            result: "transaction hash",
+            .asking { arguments, writer throws(RPCError) in
+                guard let argument = try context.klaytnArgument(arguments) else {
+                    return writer.hex(try await context.sendTransaction(arguments))
+                }
+                let lacksPayer =
+                    argument.transaction.type.hasFeePayer && argument.transaction.feePayerSignatures.isEmpty
+                writer.hex(try await context.send(argument, as: lacksPayer ? [.sender, .feePayer] : [.sender]))
+            }),
+        RPCMethod(
+            "\(family)_signTransactionAsFeePayer", "Signs a transaction as its fee payer, without sending it.",
+            transaction,
+            result: "object: raw, tx",
+            .asking { arguments, writer throws(RPCError) in
+                writer.signed(try await context.signed(context.feeDelegated(arguments), as: [.feePayer]))
+            }),
+        RPCMethod(
+            "\(family)_sendTransactionAsFeePayer",
+            "Adds the fee payer's signature to a sender-signed transaction and sends it.",
+            transaction,
+            result: "transaction hash",
+            .asking { arguments, writer throws(RPCError) in
+                let argument = try context.feeDelegated(arguments)
+                guard !argument.transaction.signatures.isEmpty else {
+                    throw .invalidArgument(0, "signatures is required: the sender must sign first")
+                }
+                writer.hex(try await context.send(argument, as: [.feePayer]))
+            }),
+        RPCMethod(
+            "\(family)_estimateGas", "Returns the lowest gas limit at which a transaction of any type succeeds.",
+            callParameters,
+            result: "quantity",
+            .asking { arguments, writer throws(RPCError) in
+                let context = try await context.at(arguments.blockOrHash(1))
+                if let gas = try context.klaytnEstimate(arguments) { return writer.quantity(gas) }
+                let request = try arguments.read(0, CallRequest.init)
+                guard request.feePayer == nil else {
+                    throw .invalidArgument(0, "typeInt is required if feePayer is set")
+                }
+                writer.quantity(try context.estimate(context.run(request, arguments)))
+            }),
+    ]
+}
+
+extension RPCContext {
+    /// The gas limit where none is named, as in Kaia; more where the transaction takes more.
+    private static let usualGas: Gas = 90_000
+
+    fileprivate func klaytnArgument(_ arguments: Arguments) throws(RPCError) -> KlaytnArgument? {
+        try arguments.read(0) { (value) throws(ArgumentError) in try KlaytnArgument(value, on: profile.chainID) }
+    }
+
+    fileprivate func feeDelegated(_ arguments: Arguments) throws(RPCError) -> KlaytnArgument {
+        guard let argument = try klaytnArgument(arguments), argument.transaction.type.hasFeePayer else {
+            throw .invalidArgument(0, "typeInt: expected a fee-delegated type")
+        }
+        return argument
+    }
+
+    fileprivate func send(_ argument: KlaytnArgument, as parties: [TransactionParty]) async throws(RPCError) -> Hash32 {
+        try await sendInTurn { () throws(RPCError) in
+            let signed = try await signed(argument, as: parties)
+            do throws(TransactionError) {
+                let transaction = try Transaction(signed)
+                return SentTransaction(transaction, from: try transaction.recoverSender())
+            } catch {
+                throw .server(error.gethMessage)
+            }
+        }
+    }
+
+    /// Fills in what is open, and adds the signatures of `parties`.
+    fileprivate func signed(
+        _ argument: KlaytnArgument, as parties: [TransactionParty]
+    ) async throws(RPCError) -> KlaytnTransaction {
+        let pending = try await at(.pending)
+        var transaction = try await filled(argument, on: pending)
+        for party in parties {
+            guard let account = party == .sender ? transaction.from : transaction.feePayer else {
+                throw .invalidArgument(0, "feePayer is required for \(transaction.type)")
+            }
+            // The pool counts on the updates of a sender that wait, and on nobody else's.
+            let state: RPCContext = party == .sender ? pending : self
+            let key = try state.key(of: account, at: state.chain.headHeight)
+            let signers = try signers(of: transaction)
+            if party == .sender {
+                let keys = try accounts.keys(of: account, key[transaction.senderRole], besides: signers.sender)
+                transaction = transaction.signed(by: keys)
+            } else {
+                transaction = transaction.signed(
+                    paidBy: try accounts.keys(of: account, key[.feePayer], besides: signers.feePayer))
+            }
+        }
+        return transaction
+    }
+
+    func signers(of transaction: KlaytnTransaction) throws(RPCError) -> KlaytnSigners {
+        do { return try KlaytnSigners(of: transaction) } catch { throw .server(error.gethMessage) }
+    }
+
+    private func filled(_ argument: KlaytnArgument, on pending: RPCContext) async throws(RPCError) -> KlaytnTransaction
+    {
+        var transaction = argument.transaction
+        if let open = argument.open.first, !(transaction.signatures + transaction.feePayerSignatures).isEmpty {
+            throw .invalidArgument(0, "\(open) is required because the transaction is already signed")
+        }
+        if argument.open.contains("nonce") { transaction.nonce = try await nextNonce(of: transaction.from) }
+        if argument.open.contains("gasPrice") {
+            transaction.gasPrice = try gasPrice()
+        }
+        if argument.open.contains("gas") {
+            let height = pending.chain.headHeight
+            // What fails with any gas is sent all the same, as Kaia does: its receipt tells why.
+            let needed = try? pending.estimate(transaction, at: height) { (call) throws(RPCError) in
+                try pending.run(call, at: height)
+            }
+            transaction.gasLimit = max(Self.usualGas, needed ?? 0)
+        }
+        return transaction
+    }
+}
+
+extension JSONWriter {
+    fileprivate mutating func signed(_ transaction: KlaytnTransaction) {
+        beginObject()
+        name("raw")
+        hex(transaction.feePayer == nil ? transaction.senderEnvelope : transaction.envelope)
+        name("tx")
+        beginObject()
+        name("from")
+        hex(transaction.from)
+        members(of: transaction)
+        endObject()
+        endObject()
+    }
+}

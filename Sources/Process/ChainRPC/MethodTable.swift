@@ -1,0 +1,48 @@
+import DebugRPC
+import EthRPC
+import RPCServer
+import Calls
+import Chain
+import Validation
+
+/// The one table: what the server dispatches by and what it documents.
+private func methodTable(_ context: RPCContext, testnet: (any TestnetService)?) -> [RPCMethod] {
+    var table = netMethods(context) + ethChainMethods(context) + ethBlockMethods(context)
+    table += ethTransactionMethods(context) + ethStateMethods(context) + ethFeeMethods(context)
+    table += ethCallMethods(context) + ethSimulationMethods(context)
+    table += ethLogMethods(context) + ethFilterMethods(context)
+    table += ethAccountMethods(context) + ethRawTransactionMethods(context) + ethSyncSendMethods(context)
+    table += ethSealingMethods(context) + ethConfigMethods(context) + debugRawMethods(context)
+    table += txpoolMethods(context) + subscriptionMethods(context)
+    table += debugTraceMethods(context) + debugStorageMethods(context) + debugBlockMethods(context)
+    table += otterscanMethods(context)
+    // Nobody of ours seals or watches another chain.
+    if case .own = context.profile.rules {
+        table += councilMethods(context) + familyMethods(context) + rangerMethods(context) + watchMethods(context)
+        table += badBlockMethods(context) + subbridgeMethods(context)
+        table += klaytnMethods(context, besides: table)
+    } else if context.checksOthers {
+        table += rangerMethods(context).filter {
+            ["ranger_findings", "ranger_verdict", "ranger_status"].contains($0.name)
+        }
+    }
+    if case .ethereum(let rules) = context.profile.rules { table += testingMethods(context, under: rules) }
+    if let testnet { table += testnetMethods(context, testnet) }
+    if let eras = context.eras { table += eraMethods(context, eras) }
+    if case .own(let chain) = context.profile.rules, let economy = chain.rules.economy {
+        table += economyMethods(context, economy)
+    }
+    if case .own(let chain) = context.profile.rules, chain.rules.isForDevelopment {
+        table += developmentMethods(context)
+    }
+    if let network = context.network { table += networkMethods(network, commanding: testnet != nil) }
+    table += context.featureMethods
+    return table + discoveryMethods(documenting: table, as: Vocabulary.api(version: context.clientVersion))
+}
+
+extension Dispatcher {
+    /// Dispatches to all methods that exist for the chain of `context`.
+    convenience init(_ context: RPCContext, testnet: (any TestnetService)?) {
+        self.init(methodTable(context, testnet: testnet), limits: context.limits) { context.chain.rewinds }
+    }
+}

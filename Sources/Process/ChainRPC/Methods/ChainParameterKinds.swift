@@ -1,0 +1,14 @@
+import JSON
+import RPCServer
+
+extension Parameter.Kind {
+    static let parameterValue = Self("string or number", schema: ["anyOf": [JSONSchema.text, ["type": "integer"]]])
+    static let klaytnTransaction = Self(
+        "transaction object with typeInt and the fields of that type, or the sender-signed transaction in hex")
+    static let accountKey = Self("object: keyType, key")
+    static let fault = Self("fault request object")
+    static let links = Self("array of link objects")
+    static let continuation = Self("object: block, without, keepTransactions")
+    static let rangerSubscription = Self("faults or verdicts")
+    static let councilSubscription = Self("rounds or votes")
+}

@@ -1,0 +1,119 @@
+import Calls
+import Chain
+import EthRPC
+import JSON
+import Primitives
+import RPCServer
+import SystemContracts
+import Validation
+
+/// council_parent and council_children: the chains above and below this one.
+func familyMethods(_ context: RPCContext) -> [RPCMethod] {
+    [
+        RPCMethod(
+            "council_parent",
+            "Returns the parent chain, the parent node that this node uses, the number of cross-chain messages sent "
+                + "and received, and any problem between the two chains. Null if there is no parent chain.",
+            result: "object or null",
+            .reading { _, writer throws(RPCError) in
+                guard case .own(let chain) = context.profile.rules, let parent = chain.rules.parent else {
+                    return writer.null()
+                }
+                let letters = try context.letters(to: parent.parentID, at: context.chain.headHeight)
+                writer.object { writer in
+                    writer.name("chainId")
+                    writer.quantity(parent.parentID)
+                    writer.name("node")
+                    if let node = context.parent?.node { writer.string(node) } else { writer.null() }
+                    writer.name("trouble")
+                    if let trouble = context.parent?.trouble { writer.string(trouble) } else { writer.null() }
+                    writer.quantities([("sent", UInt256(letters.sent)), ("received", UInt256(letters.received))])
+                }
+            }),
+        RPCMethod(
+            "council_children",
+            "Returns each child chain's last checkpointed and finalized blocks, the number of cross-chain messages "
+                + "sent and received, and its bond and user deposits in peb. If a block has been demanded, also "
+                + "returns the missing block and the deadline for publishing it, as a height of this chain.",
+            result: "array of objects",
+            .asking { _, writer throws(RPCError) in
+                guard case .own(let chain) = context.profile.rules, chain.rules.canHaveChildren else {
+                    return writer.array([Int]()) { _, _ in }
+                }
+                let launched = await context.network?.children() ?? []
+                let height = context.chain.headHeight
+                let answer = try context.ask(SystemAddress.chainRegistry, RegistryCall.children, at: height)
+                writer.beginArray()
+                for id in RegistryCall.chainIDs(in: answer) {
+                    let child = try context.child(id, at: height)
+                    writer.child(child, launched.first { $0.chainID == id })
+                    try writer.checkSize()
+                }
+                writer.endArray()
+            }),
+    ]
+}
+
+/// What the contracts of a chain say of one below it.
+private struct ChildReport {
+    let chainID: UInt64
+    let standing: RegistryCall.Standing
+    let committed, final: Height
+    let sent, received: UInt64
+    let held: UInt256
+    let demanded: RegistryCall.Demanded?
+}
+
+extension RPCContext {
+    fileprivate func letters(
+        to neighbour: UInt64, at height: Height
+    ) throws(RPCError) -> (sent: UInt64, received: UInt64, held: UInt256) {
+        let lane = try ask(SystemAddress.mailbox, MailboxCall.lane(to: neighbour), at: height)
+        guard let counts = MailboxCall.counts(in: lane) else {
+            throw .server("the mailbox contract returned no data for chain \(neighbour)")
+        }
+        return counts
+    }
+
+    fileprivate func child(_ id: UInt64, at height: Height) throws(RPCError) -> ChildReport {
+        func registry(_ question: Bytes) throws(RPCError) -> Bytes {
+            try ask(SystemAddress.chainRegistry, question, at: height)
+        }
+        let counts = try letters(to: id, at: height)
+        guard let standing = RegistryCall.standing(in: try registry(RegistryCall.child(id))) else {
+            throw .server("the registry contract returned no data for chain \(id)")
+        }
+        return ChildReport(
+            chainID: id, standing: standing,
+            committed: RegistryCall.height(in: try registry(RegistryCall.latest(id))) ?? 0,
+            final: RegistryCall.height(in: try registry(RegistryCall.finalized(id))) ?? 0,
+            sent: counts.sent, received: counts.received, held: counts.held,
+            demanded: RegistryCall.demanded(in: try registry(RegistryCall.demanded(id))))
+    }
+}
+
+extension JSONWriter {
+    fileprivate mutating func child(_ child: ChildReport, _ launched: NetworkChild?) {
+        object { writer in
+            writer.name("chainId")
+            writer.quantity(child.chainID)
+            writer.name("name")
+            if let launched { writer.string(launched.name) } else { writer.null() }
+            writer.name("url")
+            if let launched { writer.string(launched.url) } else { writer.null() }
+            writer.name("era")
+            writer.quantity(child.standing.era)
+            writer.name("frozen")
+            writer.bool(child.standing.isFrozen)
+            writer.quantities([
+                ("committed", UInt256(child.committed)), ("final", UInt256(child.final)),
+                ("sent", UInt256(child.sent)), ("received", UInt256(child.received)),
+                ("bond", child.standing.bond), ("held", child.held),
+            ])
+            writer.name("missing")
+            writer.optionalQuantity(child.demanded?.height)
+            writer.name("shownUntil")
+            writer.optionalQuantity(child.demanded.map { $0.since + RegistryCall.demandBlocks })
+        }
+    }
+}

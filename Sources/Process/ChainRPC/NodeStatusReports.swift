@@ -1,0 +1,98 @@
+import Calls
+import Chain
+import EthRPC
+import EthereumChain
+import RPCServer
+import Ranger
+
+/// What /health, /ready, /metrics and the page of methods say about a node.
+struct NodeStatusReports: ServerStatus {
+    let context: RPCContext
+    /// Nil if there is no second port.
+    let webSocketPort: Int?
+
+    func page(host: String, methods: [RPCMethod]) -> String {
+        humanPage(
+            HumanPage(
+                clientVersion: context.clientVersion, chainID: context.profile.chainID,
+                headHeight: context.chain.headHeight, host: host, webSocketPort: webSocketPort, methods: methods))
+    }
+
+    func health() async -> UInt64 { await context.node.watchReport().headHeight }
+
+    func readiness() async -> (head: UInt64, reasons: [String]) {
+        let watch = await context.node.watchReport()
+        var reasons: [String] = []
+        if let stopped = watch.stopped {
+            reasons.append("stopped at \(stopped.lastGood(head: watch.headHeight)): \(stopped.reason)")
+        }
+        if let halted = watch.haltedBecause { reasons.append("halted: \(halted)") }
+        if let sync = await context.node.syncing() {
+            reasons.append("catching up: at block \(sync.currentHeight) of \(sync.highestHeight)")
+        }
+        // Whoever has stopped or is behind has said why no block comes.
+        if reasons.isEmpty, let standstill = await standstill(by: watch) { reasons.append(standstill) }
+        return (watch.headHeight, reasons)
+    }
+
+    private func standstill(by watch: WatchReport) async -> String? {
+        guard let rhythm = context.rhythm, !watch.clock.rhythm.waits else { return nil }
+        let head = context.chain.headHeight
+        do {
+            guard let header = try context.chain.header(at: head) else { return "block \(head) is missing" }
+            let round = await context.node.rounds(at: head + 1)?.currentRound
+            let made = header.timestamp - min(header.timestamp, watch.clock.aheadMilliseconds / 1_000)
+            return rhythm.standstill(after: head, since: max(made, watch.wentBackAt ?? 0), round: round)
+        } catch {
+            return "block \(head) cannot be read: \(error)"
+        }
+    }
+
+    func writeMetrics(to text: inout MetricsText) async {
+        await node(&text)
+        await pool(&text)
+    }
+
+    private func node(_ text: inout MetricsText) async {
+        let head = context.chain.headHeight
+        let watch = await context.node.watchReport()
+        let ranger = await context.node.rangerStatus()
+        let peers = await context.node.peers()
+        text.gauge("firetower_head_height", "Height of the latest sealed block.", head)
+        text.gauge(
+            "firetower_validated_height", "Height of the latest block that this node has executed.",
+            ranger.validatedHeight)
+        text.gauge(
+            "firetower_followed_height", "Height of the latest sealed header that this node has seen.",
+            ranger.followedHeight)
+        if let rounds = await context.node.rounds(at: head + 1) {
+            text.gauge("firetower_round", "Current consensus round.", rounds.currentRound)
+        }
+        text.metric("firetower_peers", "gauge", "Connected peers, by link type.")
+        text.sample("firetower_peers", [("link", "council")], UInt64(peers.count(where: \.isCouncilLink)))
+        text.sample("firetower_peers", [("link", "other")], UInt64(peers.count { !$0.isCouncilLink }))
+        text.gauge("firetower_syncing", "1 while the node is syncing.", await context.node.syncing() == nil ? 0 : 1)
+        text.gauge(
+            "firetower_stopped", "1 if the node has stopped because of a fault in the chain.",
+            watch.stopped == nil ? 0 : 1)
+        text.gauge(
+            "firetower_halted", "1 if the node has halted because of a local error.", watch.haltedBecause == nil ? 0 : 1
+        )
+        text.gauge("firetower_faults", "Proven faults.", UInt64(ranger.faultCount))
+        text.counter(
+            "firetower_rejected_reports_total", "Fault reports that failed verification.",
+            UInt64(ranger.rejectedReports))
+        text.counter(
+            "firetower_penalised_peers_total", "Peers disconnected for misbehavior.", UInt64(ranger.penalisedPeers))
+    }
+
+    private func pool(_ text: inout MetricsText) async {
+        let pool = await context.node.poolCount()
+        text.metric("firetower_pool_transactions", "gauge", "Transactions in the transaction pool.")
+        text.sample("firetower_pool_transactions", [("state", "pending")], UInt64(pool.pending))
+        text.sample("firetower_pool_transactions", [("state", "queued")], UInt64(pool.queued))
+        text.counter(
+            "firetower_pool_entered_total", "Transactions accepted into the transaction pool.",
+            context.events.nextTransaction)
+    }
+}

@@ -1,0 +1,30 @@
+public import EthRPC
+public import RPCServer
+
+extension RPCServer {
+    /// Listens and answers until `stop`.
+    ///
+    /// - Parameters:
+    ///   - events: Where the node tells what happens; nothing ever does on one that nobody publishes to.
+    ///   - testnet: Faults on purpose; nil where the manifest does not allow them, and then
+    ///     the `testnet_*` methods do not exist.
+    public static func start(
+        _ configuration: RPCConfiguration, chain: any ChainReader, node: any NodeService,
+        events: EventHub = EventHub(), testnet: (any TestnetService)? = nil
+    ) async throws(RPCServerError) -> RPCServer {
+        let context = RPCContext(configuration: configuration, chain: chain, node: node, events: events)
+        let options = ServerOptions(
+            http: (configuration.host, configuration.port),
+            webSocket: configuration.webSocketPort.map { (configuration.webSocketHost, $0) },
+            hostNames: configuration.hostNames, origins: configuration.origins)
+        return try await start(
+            options, dispatcher: Dispatcher(context, testnet: testnet),
+            status: NodeStatusReports(context: context, webSocketPort: configuration.webSocketPort),
+            subscriptions: context.subscriptions
+        ) { sink in
+            let feed = EventFeed(context: context, sink: sink)
+            feed.begin(reading: events)
+            return feed
+        }
+    }
+}

@@ -1,0 +1,56 @@
+import Chain
+package import EthRPC
+import EthereumChain
+import JSON
+import Primitives
+package import RPCServer
+
+/// debug_getRaw*: what hashes are taken of, byte for byte as Ethereum has it.
+package func debugRawMethods(_ context: RPCContext) -> [RPCMethod] {
+    let block: [Parameter] = [.required("block", .blockOrHash)]
+    return [
+        RPCMethod(
+            "debug_getRawHeader", "Returns the RLP of a header. Its Keccak-256 hash is the block hash.", block,
+            result: "bytes",
+            .reading { arguments, writer throws(RPCError) in
+                writer.hex(try context.existingBlock(arguments, "header").header.rlp)
+            }),
+        RPCMethod(
+            "debug_getRawBlock", "Returns the RLP of a block: [header, transactions, ommers, withdrawals].", block,
+            result: "bytes",
+            .reading { arguments, writer throws(RPCError) in
+                writer.hex(try context.existingBlock(arguments, "block").block.rlp)
+            }),
+        RPCMethod(
+            "debug_getRawReceipts", "Returns the receipts of a block, encoded as in the receipts trie.", block,
+            result: "array of bytes or null",
+            .reading { arguments, writer throws(RPCError) in
+                guard let block = try context.block(arguments.blockOrHash(0)) else { return writer.null() }
+                writer.beginArray()
+                for receipt in try block.receipts() {
+                    writer.hex(receipt.envelope)
+                    try writer.checkSize()
+                }
+                writer.endArray()
+            }),
+        RPCMethod(
+            "debug_getRawTransaction",
+            "Returns the encoding of a sealed or pending transaction. Empty if the transaction is unknown.",
+            [.required("hash", .hash)], result: "bytes",
+            .asking { arguments, writer throws(RPCError) in
+                writer.hex(try await context.envelope(of: arguments.hash(0)) ?? [])
+            }),
+    ]
+}
+
+extension RPCContext {
+    fileprivate func existingBlock(_ arguments: Arguments, _ what: String) throws(RPCError) -> LoadedBlock {
+        let reference = try arguments.blockOrHash(0)
+        if let block = try block(reference) { return block }
+        switch reference {
+        case .height(let height): throw .server("\(what) #\(height) not found")
+        case .hash(let hash): throw .server("\(what) \(hash) not found")
+        case .latest, .pending: throw .server("\(what) not found")
+        }
+    }
+}

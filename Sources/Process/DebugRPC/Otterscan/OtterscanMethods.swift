@@ -1,0 +1,156 @@
+import Calls
+import Chain
+import EVM
+package import EthRPC
+import JSON
+import Primitives
+package import RPCServer
+
+/// What Otterscan asks beside eth_*: level 8 of its API, and the method by which it knows a node that will do.
+package func otterscanMethods(_ context: RPCContext) -> [RPCMethod] {
+    [
+        RPCMethod(
+            "erigon_getHeaderByNumber", "Alias of eth_getHeaderByNumber. Otterscan calls it first when it connects.",
+            [.required("block", .looseBlock)], result: "header or null",
+            .reading { arguments, writer throws(RPCError) in
+                try writer.headerOrNull(context.block(arguments.looseBlock(0)))
+            }),
+        RPCMethod(
+            "ots_getApiLevel", "Returns the supported Otterscan API level: 8.", result: "number",
+            .immediate { _, writer in writer.number(8) }),
+    ] + blockMethods(context) + transactionMethods(context) + accountMethods(context)
+}
+
+private func blockMethods(_ context: RPCContext) -> [RPCMethod] {
+    [
+        RPCMethod(
+            "ots_getBlockDetails", "Returns a block without its transactions, with its issuance and total fees.",
+            [.required("block", .looseBlock)], result: "object or null",
+            .reading { arguments, writer throws(RPCError) in
+                try context.details(of: context.block(arguments.looseBlock(0)), to: &writer)
+            }),
+        RPCMethod(
+            "ots_getBlockDetailsByHash", "Same as ots_getBlockDetails, by block hash.", [.required("hash", .hash)],
+            result: "object or null",
+            .reading { arguments, writer throws(RPCError) in
+                try context.details(of: context.block(.hash(arguments.hash(0))), to: &writer)
+            }),
+        RPCMethod(
+            "ots_getBlockTransactions",
+            "Returns a page of a block's transactions and receipts. Page 0 contains the last transactions.",
+            [.required("block", .looseBlock), .required("page", .count), .required("pageSize", .count)],
+            result: "object or null",
+            .reading { arguments, writer throws(RPCError) in
+                let (page, size) = (try arguments.read(1, countArgument), try arguments.pageSize(2, context.limits))
+                guard let block = try context.block(arguments.looseBlock(0)) else { return writer.null() }
+                try writer.otterscanPage(page, of: size, in: block)
+            }),
+    ]
+}
+
+private func transactionMethods(_ context: RPCContext) -> [RPCMethod] {
+    [
+        RPCMethod(
+            "ots_getInternalOperations",
+            "Returns the internal transfers, contract creations and self-destructs of a transaction, excluding "
+                + "reverted ones.",
+            [.required("hash", .hash)], result: "array of objects: type, from, to, value",
+            .reading { arguments, writer throws(RPCError) in
+                let call = try context.outermostCall(of: context.tracedTransaction(arguments.hash(0)))
+                writer.beginArray()
+                try writer.otterscanOperations(within: call)
+                writer.endArray()
+            }),
+        RPCMethod(
+            "ots_getTransactionError", "Returns the revert data of a transaction. Empty if it did not revert.",
+            [.required("hash", .hash)], result: "bytes",
+            .reading { arguments, writer throws(RPCError) in
+                let found = try context.tracedTransaction(arguments.hash(0))
+                guard try !found.block.receipts()[found.index].succeeded else { return writer.hex([]) }
+                let call = try context.outermostCall(of: found)
+                writer.hex(call.status == .reverted ? call.output : [])
+            }),
+        RPCMethod(
+            "ots_traceTransaction", "Returns the calls made by a transaction, in order, each with its depth.",
+            [.required("hash", .hash)], result: "array of objects: type, depth, from, to, value, input, output",
+            .reading { arguments, writer throws(RPCError) in
+                let found = try context.tracedTransaction(arguments.hash(0))
+                writer.mayGrow(
+                    context.largeAnswers, "use debug_traceTransaction with onlyTopCall to get only the top-level call")
+                let call = try context.outermostCall(of: found)
+                writer.beginArray()
+                try writer.otterscanCall(call, depth: 0, context.profile.fork(of: found.block.header))
+                writer.endArray()
+            }),
+    ]
+}
+
+private func accountMethods(_ context: RPCContext) -> [RPCMethod] {
+    [
+        RPCMethod(
+            "ots_hasCode", "Returns whether an account has code.",
+            [.required("address", .address), .optional("block", .looseBlock)], result: "true or false",
+            .reading { arguments, writer throws(RPCError) in
+                let height = try context.stateHeight(arguments.looseBlock(1))
+                writer.bool(try context.account(arguments.address(0), at: height)?.hasCode == true)
+            }),
+        searchMethod(
+            "ots_searchTransactionsBefore",
+            "Returns a page of an account's transactions before a block, newest first. Block 0 means the end of the "
+                + "chain.", context),
+        searchMethod(
+            "ots_searchTransactionsAfter", "Returns a page of an account's transactions after a block, newest first.",
+            context, isForward: true),
+        RPCMethod(
+            "ots_getTransactionBySenderAndNonce",
+            "Returns the hash of the sealed transaction with the given sender and nonce.",
+            [.required("sender", .address), .required("nonce", .count)], result: "transaction hash or null",
+            .reading { arguments, writer throws(RPCError) in
+                let nonce = UInt64(try arguments.read(1, countArgument))
+                let hash = try context.transaction(of: arguments.address(0), nonce: nonce)
+                if let hash { writer.hex(hash) } else { writer.null() }
+            }),
+        RPCMethod(
+            "ots_getContractCreator", "Returns the creator of a contract and the transaction that created it.",
+            [.required("address", .address)], result: "object or null",
+            .reading { arguments, writer throws(RPCError) in
+                guard let found = try context.creation(of: arguments.address(0)) else { return writer.null() }
+                writer.value(["hash": .string(found.transaction.hex), "creator": .string(found.creator.hex)])
+            }),
+    ]
+}
+
+private func searchMethod(
+    _ name: String, _ summary: String, _ context: RPCContext, isForward: Bool = false
+) -> RPCMethod {
+    RPCMethod(
+        name, summary,
+        [.required("address", .address), .required("blockNumber", .count), .required("pageSize", .count)],
+        result: "object: txs, receipts, firstPage, lastPage, notice",
+        .reading { arguments, writer throws(RPCError) in
+            let (address, height) = (try arguments.address(0), Height(try arguments.read(1, countArgument)))
+            let pageSize = try arguments.pageSize(2, context.limits)
+            var search = AccountSearch(for: address, in: context, isForward: isForward, pageSize: pageSize)
+            try search.run(from: height)
+            try writer.otterscanPage(search)
+        })
+}
+
+extension Arguments {
+    fileprivate func pageSize(_ index: Int, _ limits: RPCLimits) throws(RPCError) -> Int {
+        let size = try read(index, countArgument)
+        guard (1...limits.pageTransactionsMax).contains(size) else {
+            let allowed = "1 to \(limits.pageTransactionsMax.grouped) transactions (pageTransactionsMax)"
+            throw .invalidArgument(index, "invalid page size: expected \(allowed), found \(size.grouped)")
+        }
+        return size
+    }
+}
+
+extension RPCContext {
+    /// The call that a sealed transaction began with, run again.
+    fileprivate func outermostCall(of found: SealedTransaction) throws(RPCError) -> CallTracer.Call {
+        var replay = try replay(before: found)
+        return try replay.stage.calls(of: replay.message(found.index), limits)
+    }
+}

@@ -1,0 +1,89 @@
+package import Chain
+package import Crypto
+package import Primitives
+package import RPCServer
+
+/// The accounts that this node signs for: those of a test network's public mnemonic, if it was told them.
+package struct DevelopmentAccounts: Sendable {
+    /// In the order of the configuration, as eth_accounts lists them.
+    let addresses: [Address]
+    private let keys: [Address: AccountKey]
+    private let rewardKey: @Sendable (Address) -> AccountKey?
+    package let turn = SendingTurn()
+
+    init(_ keys: [AccountKey], rewardKey: @escaping @Sendable (Address) -> AccountKey?) {
+        self.rewardKey = rewardKey
+        addresses = keys.map(\.address)
+        self.keys = Dictionary(keys.map { ($0.address, $0) }, uniquingKeysWith: { first, _ in first })
+    }
+
+    func key(of address: Address) throws(RPCError) -> AccountKey {
+        guard let key = keys[address] else { throw .server("unknown account") }
+        return key
+    }
+
+    /// Those that sign for an account whose key for the role is `key`: no more than it takes, and fewer where others have
+    /// the rest.
+    ///
+    /// - Parameter signed: Who has signed already.
+    package func keys(of account: Address, _ key: KlaytnKey, besides signed: [AccountSigner]) throws(RPCError) -> [AccountKey] {
+        let own: [AccountKey] =
+            key == .legacy
+            ? [try self.key(of: account)]
+            : key.publicKeys.compactMap { wanted in keys.values.first { $0.signer.key == wanted } }
+        guard !own.isEmpty else {
+            throw .server(
+                "unknown account: \(account) has changed its account key, and this node has no private key for that "
+                    + "role")
+        }
+        var chosen: [AccountKey] = []
+        for next in own where !signed.contains(next.signer) {
+            if !key.accepts(signed + chosen.map(\.signer), of: account, as: .transaction) { chosen.append(next) }
+        }
+        return chosen
+    }
+
+    /// The key of an account that votes for a member of the council; nil where it is not here.
+    package func voterKey(of address: Address) -> AccountKey? { keys[address] ?? rewardKey(address) }
+}
+
+/// Whose turn it is to send: two transactions that are filled in at once must not be given one nonce.
+///
+/// Who waits is a request that a worker has, of which there are at most `RPCLimits.requestsWaitingMax`.
+package actor SendingTurn {
+    private var isTaken = false
+    private var waiting: [CheckedContinuation<Void, Never>] = []
+
+    package func take() async {
+        guard isTaken else {
+            isTaken = true
+            return
+        }
+        // Who leaves hands the turn over: nobody can come in between.
+        await withCheckedContinuation { waiting.append($0) }
+    }
+
+    package func leave() {
+        if waiting.isEmpty { isTaken = false } else { waiting.removeFirst().resume() }
+    }
+}
+
+/// What wallets of `chain` sign for a text.
+package func personalDigest(of message: Bytes, for chain: String) -> Hash32 {
+    keccak256(Bytes("\u{19}\(chain) Signed Message:\n\(message.count)".utf8) + message)
+}
+
+extension AccountKey {
+    /// Signs a text as wallets do, so that no signature of a text is one of a transaction (EIP-191, version 0x45).
+    ///
+    /// - Returns: r, s and 27 or 28, in 65 bytes.
+    func signPersonal(_ message: Bytes) -> Bytes {
+        signWhole(personalDigest(of: message, for: "Ethereum"))
+    }
+
+    /// - Returns: r, s and 27 or 28, in 65 bytes.
+    func signWhole(_ digest: Hash32) -> Bytes {
+        let signature = sign(digest)
+        return signature.r.bigEndianBytes + signature.s.bigEndianBytes + [signature.yParity ? 28 : 27]
+    }
+}

@@ -1,0 +1,78 @@
+package import Chain
+import Crypto
+package import JSON
+package import Primitives
+package import RPCServer
+
+extension JSONWriter {
+    /// {keyType, key}
+    package mutating func accountKey(_ key: KlaytnKey) {
+        beginObject()
+        name("keyType")
+        number(Int(key.typeNumber))
+        name("key")
+        switch key {
+        case .unchanged, .legacy, .fail: object { _ in }
+        case .publicKey(let key): publicKey(key)
+        case .roles(let keys): array(keys) { $0.accountKey($1) }
+        case .multisig(let threshold, let keys):
+            beginObject()
+            name("threshold")
+            number(threshold)
+            name("keys")
+            array(keys) { writer, member in
+                writer.beginObject()
+                writer.name("weight")
+                writer.number(member.weight)
+                writer.name("key")
+                writer.publicKey(member.key)
+                writer.endObject()
+            }
+            endObject()
+        }
+        endObject()
+    }
+
+    private mutating func publicKey(_ key: AccountPublicKey) {
+        guard let point = key.point else { return null() }
+        object { $0.quantities([("x", UInt256(point.x)), ("y", UInt256(point.y))]) }
+    }
+}
+
+/// An account key: its encoding in hex, or {keyType, key}.
+package func accountKeyArgument(_ value: JSONValue) throws(ArgumentError) -> KlaytnKey {
+    guard value.object != nil else {
+        let encoding = try dataArgument(value)
+        do { return try KlaytnKey(encoding: encoding) } catch { throw ArgumentError("invalid account key: \(error)") }
+    }
+    switch try required(value, "keyType", countArgument) {
+    case 0: return .unchanged
+    case 1: return .legacy
+    case 2: return .publicKey(try required(value, "key", publicKeyArgument))
+    case 3: return .fail
+    case 4: return try required(value, "key", multisigArgument)
+    case 5: return .roles(try elements(objectArgument(value), "key", accountKeyArgument))
+    case let type: throw ArgumentError("keyType: expected 0 to 5, found \(type)")
+    }
+}
+
+private func multisigArgument(_ value: JSONValue) throws(ArgumentError) -> KlaytnKey {
+    let keys = try elements(objectArgument(value), "keys") { (member) throws(ArgumentError) in
+        KlaytnKey.Weighted(
+            weight: UInt64(try required(member, "weight", countArgument)),
+            key: try required(member, "key", publicKeyArgument))
+    }
+    return .multisig(threshold: UInt64(try required(value, "threshold", countArgument)), keys)
+}
+
+private func publicKeyArgument(_ value: JSONValue) throws(ArgumentError) -> AccountPublicKey {
+    let (x, y) = (try required(value, "x", paddedArgument), try required(value, "y", paddedArgument))
+    guard let key = AccountPublicKey(x: x, y: y) else { throw ArgumentError("x and y are not on the curve") }
+    return key
+}
+
+/// A hex number of 256 bits that may have leading zeros, as libraries write coordinates and signatures.
+package func paddedArgument(_ value: JSONValue) throws(ArgumentError) -> UInt256 {
+    let digits = try hexDigitsArgument(value).drop { $0 == UInt8(ascii: "0") }
+    return digits.isEmpty ? 0 : try wideQuantityArgument(.string("0x" + String(decoding: digits, as: UTF8.self)))
+}

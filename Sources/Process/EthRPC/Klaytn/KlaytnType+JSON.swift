@@ -1,0 +1,28 @@
+package import Chain
+package import JSON
+package import RPCServer
+
+extension KlaytnType {
+    /// What `typeInt` says, or else `type`; nil where that is one of Ethereum's, or there is neither.
+    package init?(namedIn object: JSONObject) throws(ArgumentError) {
+        guard let number = try member(object, "typeInt", countArgument) else {
+            guard let type = object["type"] else { return nil }
+            let number = try? countArgument(type)
+            guard
+                let named = Self.allCases.first(where: { Int($0.rawValue) == number || $0.description == type.string })
+            else { return nil }
+            self = named
+            return
+        }
+        if (0...4).contains(number) || (0x7801...0x7804).contains(number) { return nil }
+        guard let type = UInt8(exactly: number).flatMap(KlaytnType.init(rawValue:)) else {
+            throw ArgumentError("typeInt: unknown transaction type \(number)")
+        }
+        self = type
+    }
+}
+
+extension JSONObject {
+    /// Whether it has such a member that is not null.
+    package func names(_ name: String) -> Bool { self[name]?.isNull == false }
+}

@@ -1,0 +1,153 @@
+package import Calls
+package import Chain
+package import Crypto
+package import JSON
+package import Primitives
+package import RPCServer
+
+/// eth_* that sign, for the development accounts of a test network and nobody else.
+package func ethAccountMethods(_ context: RPCContext) -> [RPCMethod] {
+    let typedData = RPCMethod.Body.reading { arguments, writer throws(RPCError) in
+        let key = try context.accounts.key(of: arguments.address(0))
+        let digest = try arguments.read(1) { data throws(ArgumentError) in try TypedData(data).digest() }
+        writer.hex(key.signWhole(digest))
+    }
+    let typedParameters: [Parameter] = [.required("address", .address), .required("data", .typedData)]
+    return [
+        RPCMethod(
+            "eth_accounts",
+            "Returns the development accounts that this node can sign for. Empty outside test networks.",
+            result: "array of addresses",
+            .immediate { _, writer in writer.addresses(context.accounts.addresses) }),
+        RPCMethod(
+            "eth_sign", "Signs a message with a development account (EIP-191).",
+            [.required("address", .address), .required("message", .data)], result: "65 bytes",
+            .reading { arguments, writer throws(RPCError) in
+                let key = try context.accounts.key(of: arguments.address(0))
+                writer.hex(key.signPersonal(try arguments.data(1)))
+            }),
+        RPCMethod(
+            "personal_sign",
+            "Signs a message with a development account (EIP-191), with the parameter order that wallets use.",
+            [.required("message", .data), .required("address", .address), .optional("password", .text)],
+            result: "65 bytes",
+            .reading { arguments, writer throws(RPCError) in
+                let key = try context.accounts.key(of: arguments.address(1))
+                writer.hex(key.signPersonal(try arguments.data(0)))
+            }),
+        RPCMethod(
+            "eth_signTypedData_v4", "Signs typed structured data with a development account (EIP-712).",
+            typedParameters, result: "65 bytes", typedData),
+        RPCMethod(
+            "eth_signTypedData", "Alias of eth_signTypedData_v4.", typedParameters,
+            result: "65 bytes", typedData),
+        RPCMethod(
+            "eth_signTransaction", "Signs a transaction with a development account, without sending it.",
+            [.required("transaction", .call)], result: "signed transaction",
+            .asking { arguments, writer throws(RPCError) in
+                try await context.signTransaction(arguments, &writer)
+            }),
+        RPCMethod(
+            "eth_sendTransaction",
+            "Fills in missing fields, signs the transaction with a development account, and sends it.",
+            [.required("transaction", .call)], result: "transaction hash",
+            .asking { arguments, writer throws(RPCError) in
+                writer.hex(try await context.sendTransaction(arguments))
+            }),
+    ]
+}
+
+/// By whom a transaction counts as sent.
+private enum Signer {
+    case key(AccountKey)
+    /// Without a signature, on a chain for development.
+    case claim(Address)
+
+    var address: Address {
+        switch self {
+        case .key(let key): key.address
+        case .claim(let address): address
+        }
+    }
+
+    func transaction(_ content: Transaction.Content) -> Transaction {
+        switch self {
+        case .key(let key): .signed(content, by: key)
+        case .claim(let address): .claimed(content, from: address)
+        }
+    }
+}
+
+extension RPCContext {
+    fileprivate func signer(for address: Address) throws(RPCError) -> Signer {
+        if impersonation.holds(address) { return .claim(address) }
+        return .key(try accounts.key(of: address))
+    }
+
+    /// Signs the transaction of argument 0, and answers its bytes and its members.
+    package func signTransaction(_ arguments: Arguments, _ writer: inout JSONWriter) async throws(RPCError) {
+        let argument = try arguments.read(0, CallArgument.init)
+        let request = argument.request
+        let key = try accounts.key(of: request.from)
+        // Whoever keeps a signed transaction should have decided all that it says.
+        if request.gas == nil { throw .server("gas not specified") }
+        if request.gasPrice == nil, request.maxFeePerGas == nil || request.maxPriorityFeePerGas == nil {
+            throw .server("missing gasPrice or maxFeePerGas/maxPriorityFeePerGas")
+        }
+        if request.nonce == nil { throw .server("nonce not specified") }
+        let transaction = Transaction.signed(try await filled(argument), by: key)
+        try check(transaction)
+        writer.beginObject()
+        writer.name("raw")
+        writer.hex(transaction.envelope)
+        writer.name("tx")
+        writer.transaction(transaction, sender: key.address, in: nil, at: nil)
+        writer.endObject()
+    }
+
+    /// Fills in, signs and sends the transaction of argument 0.
+    package func sendTransaction(_ arguments: Arguments) async throws(RPCError) -> Hash32 {
+        let argument = try arguments.read(0, CallArgument.init)
+        return try await send(argument, by: signer(for: argument.request.from))
+    }
+
+    /// Throws unless the chain has room for a transaction like this.
+    private func check(_ transaction: Transaction) throws(RPCError) {
+        let header = try head().header
+        do {
+            try profile.check(transaction, after: header)
+        } catch {
+            throw .server(error.gethMessage)
+        }
+    }
+
+    /// Fills in the rest, signs it with `key` and sends it.
+    package func send(_ request: CallRequest, by key: AccountKey) async throws(RPCError) -> Hash32 {
+        try await send(CallArgument(request), by: .key(key))
+    }
+
+    fileprivate func send(_ argument: CallArgument, by signer: Signer) async throws(RPCError) -> Hash32 {
+        try await sendInTurn { () throws(RPCError) in
+            SentTransaction(signer.transaction(try await filled(argument)), from: signer.address)
+        }
+    }
+
+    /// Sends what `make` fills in and signs while nobody else does.
+    package func sendInTurn(_ make: () async throws(RPCError) -> SentTransaction) async throws(RPCError) -> Hash32 {
+        await accounts.turn.take()
+        let outcome: Result<Hash32, RPCError>
+        do throws(RPCError) {
+            let sent = try await make()
+            try check(sent.transaction)
+            let fates = await node.submit([sent])
+            guard let fate = fates.first else { throw .internalError("the node is shutting down") }
+            outcome = fate.mapError { RPCError(code: $0.code, message: $0.message) }
+        } catch {
+            outcome = .failure(error)
+        }
+        await accounts.turn.leave()
+        let hash = try outcome.get()
+        await settle([hash])
+        return hash
+    }
+}

@@ -1,0 +1,116 @@
+package import Calls
+import Chain
+import EVM
+import JSON
+package import Primitives
+package import RPCServer
+import Validation
+
+/// Of eth_call and its like.
+package let callParameters: [Parameter] = [
+    .required("transaction", .call), .optional("block", .blockOrHash),
+    .optional("stateOverrides", .stateOverrides), .optional("blockOverrides", .blockOverrides),
+]
+
+/// eth_call, eth_estimateGas and eth_createAccessList: what a transaction would do in a block, without sending it.
+package func ethCallMethods(_ context: RPCContext) -> [RPCMethod] {
+    [
+        RPCMethod(
+            "eth_call", "Executes a call on the state of a block, without sending a transaction.", callParameters,
+            result: "bytes",
+            .asking { arguments, writer throws(RPCError) in
+                let context = try await context.at(arguments.blockOrHash(1))
+                let run = try context.run(arguments)
+                let gas = run.gas(atMost: context.limits.callGasMax)
+                writer.hex(
+                    try answering(context.limits, "") { () throws(CallError) in try run.answer(gas: gas) })
+            }),
+        RPCMethod(
+            "eth_estimateGas", "Returns the lowest gas limit at which a transaction succeeds.", callParameters,
+            result: "quantity",
+            .asking { arguments, writer throws(RPCError) in
+                let context = try await context.at(arguments.blockOrHash(1))
+                if let gas = try context.klaytnEstimate(arguments) { return writer.quantity(gas) }
+                writer.quantity(try context.estimate(context.run(arguments)))
+            }),
+        RPCMethod(
+            "eth_createAccessList", "Returns an access list for a transaction and the gas used with it (EIP-2930).",
+            Array(callParameters.prefix(3)), result: "object: accessList, gasUsed, error if it fails",
+            .asking { arguments, writer throws(RPCError) in
+                let context = try await context.at(arguments.blockOrHash(1))
+                let run = try context.run(arguments)
+                let gas = run.gas(atMost: context.limits.callGasMax)
+                let listing = AccessListing(run, gas: gas, runsMax: context.limits.accessListRoundsMax)
+                writer.accessListing(
+                    try answering(context.limits, "failed to apply transaction: ") { () throws(CallError) in
+                        try listing.find()
+                    })
+            }),
+    ]
+}
+
+/// Words failures like the others, but for a call that cannot begin: geth says then what gas it was given.
+private func answering<Answer>(
+    _ limits: RPCLimits, _ beginning: String, _ body: () throws(CallError) -> Answer
+) throws(RPCError) -> Answer {
+    do {
+        return try body()
+    } catch {
+        if case .obstacle(let obstacle, let gas) = error { throw .server(beginning + obstacle.told(gas: gas)) }
+        throw error.inRPCTerms(limits)
+    }
+}
+
+extension CallRun {
+    /// The gas limit that the caller names, or all that a call may have.
+    package func gas(atMost limit: Gas) -> Gas { min(request.gas ?? .max, limit) }
+}
+
+extension RPCContext {
+    /// The call of argument 0 on the state of argument 1, with what arguments 2 and 3 suppose.
+    fileprivate func run(_ arguments: Arguments) throws(RPCError) -> CallRun {
+        try run(arguments.read(0, CallRequest.init), arguments)
+    }
+
+    /// The same with another call.
+    package func run(_ call: CallRequest, _ arguments: Arguments) throws(RPCError) -> CallRun {
+        let height = try stateHeight(arguments.blockOrHash(1))
+        let overrides = try arguments.readOptional(2, StateOverrides.init) ?? .none
+        let block = try (arguments.readOptional(3, BlockOverrides.init) ?? .none).checkedForCall()
+        return try run(call, at: height, supposing: overrides, block: block)
+    }
+
+    package func run(
+        _ request: CallRequest, at height: Height, supposing overrides: StateOverrides = .none,
+        block: BlockOverrides = .none
+    ) throws(RPCError) -> CallRun {
+        let profile = try profile(at: height)
+        return try answering(limits) { () throws(CallError) in
+            try CallRun(
+                request, at: height, supposing: overrides, block: block, on: chain, under: profile,
+                within: .after(limits.callTimeout))
+        }
+    }
+
+    /// The least gas limit with which the call succeeds.
+    package func estimate(_ run: CallRun) throws(RPCError) -> Gas {
+        let policy = profile.policy(of: run.header)
+        let estimate = GasEstimate(run, gasMax: min(limits.callGasMax, policy.gasMax ?? .max))
+        return try answering(limits) { () throws(CallError) in try estimate.find() }
+    }
+}
+
+extension JSONWriter {
+    fileprivate mutating func accessListing(_ listing: AccessListing.Result) {
+        beginObject()
+        accessList(listing.accessList)
+        if let failure = listing.failure {
+            name("error")
+            // Without the reason of a revert, which geth does not tell here.
+            if case .reverted = failure { string("execution reverted") } else { string(failure.inRPCTerms.message) }
+        }
+        name("gasUsed")
+        quantity(listing.gasUsed)
+        endObject()
+    }
+}

@@ -1,0 +1,36 @@
+import Calls
+import Chain
+import JSON
+import Primitives
+package import RPCServer
+
+/// eth_* about the chain as a whole.
+package func ethChainMethods(_ context: RPCContext) -> [RPCMethod] {
+    [
+        RPCMethod(
+            "eth_chainId", "Returns the chain id used to sign transactions (EIP-695).", result: "quantity",
+            .immediate { _, writer in writer.quantity(context.profile.chainID) }),
+        RPCMethod(
+            "eth_blockNumber", "Returns the number of the latest sealed block.", result: "quantity",
+            .immediate { _, writer in writer.quantity(context.chain.headHeight) }),
+        RPCMethod(
+            "eth_syncing", "Returns the sync progress, or false if the node is not syncing.", result: "object or false",
+            .asking { _, writer in
+                guard let report = await context.node.syncing() else { return writer.bool(false) }
+                writer.sync(report)
+            }),
+    ]
+}
+
+extension JSONWriter {
+    package mutating func sync(_ report: SyncReport) {
+        object { writer in
+            writer.name("startingBlock")
+            writer.quantity(report.startingHeight)
+            writer.name("currentBlock")
+            writer.quantity(report.currentHeight)
+            writer.name("highestBlock")
+            writer.quantity(report.highestHeight)
+        }
+    }
+}

@@ -1,0 +1,116 @@
+import Calls
+import Chain
+import EthereumChain
+package import JSON
+package import Primitives
+package import RPCServer
+
+/// eth_getLogs. The filters that a node remembers ask the same.
+package func ethLogMethods(_ context: RPCContext) -> [RPCMethod] {
+    [
+        RPCMethod(
+            "eth_getLogs", "Returns the logs in a block or block range that match a filter.",
+            [.required("filter", .logFilter)], result: "array of logs",
+            .reading { arguments, writer throws(RPCError) in
+                try context.logs(of: arguments.read(0, LogFilter.init), to: &writer)
+            })
+    ]
+}
+
+/// A log's place in the chain.
+package struct LogPlace: Equatable {
+    let height: Height
+    /// Counts through the block.
+    let logIndex: Int
+
+    package init(height: Height, logIndex: Int = 0) {
+        (self.height, self.logIndex) = (height, logIndex)
+    }
+}
+
+extension RPCContext {
+    /// All logs that `filter` means, as an array: of one block all there are, since nobody can ask for less.
+    package func logs(of filter: LogFilter, to writer: inout JSONWriter) throws(RPCError) {
+        guard let heights = try heights(filter.span) else {
+            writer.beginArray()
+            return writer.endArray()
+        }
+        let first = heights.lowerBound
+        let isOneBlock = heights.count == 1
+        if isOneBlock { writer.mayGrow(largeAnswers, "filter by address or topic") }
+        writer.beginArray()
+        let rest = try logs(
+            of: filter, from: LogPlace(height: first), through: heights.upperBound,
+            max: isOneBlock ? .max : limits.logsMax, to: &writer
+        ) { writer throws(RPCError) in
+            try writer.checkSize()
+            return true
+        }
+        if let rest {
+            // In words that indexers look for to ask again for less.
+            let range = "[\(UInt256(first).quantity), \(UInt256(max(first, rest.height - 1)).quantity)]"
+            throw .server("query returned more than \(limits.logsMax) results. Try with this block range \(range).")
+        }
+        writer.endArray()
+    }
+
+    /// Writes the logs that match, from `start` through the block at `last`, at most `max` of them.
+    ///
+    /// - Parameter hasRoom: Asked before each log whether the answer may grow.
+    /// - Returns: The first log for which there was no room; nil where all were written.
+    package func logs(
+        of filter: LogFilter, from start: LogPlace, through last: Height, max: Int, to writer: inout JSONWriter,
+        hasRoom: (inout JSONWriter) throws(RPCError) -> Bool
+    ) throws(RPCError) -> LogPlace? {
+        var room = max
+        for height in start.height...last {
+            // Whoever waited for the answer has been told that it does not come.
+            guard !Task.isCancelled else { throw .timeout }
+            let header = try reading { () throws(ChainReadError) in try chain.header(at: height) }
+            guard let header else { throw .internalError("block \(height) is missing") }
+            guard filter.mayMatch(header.logsBloom), header.logsBloom != .empty else { continue }
+            guard let block = try blocks.block(at: height) else { throw .internalError("block \(height) is missing") }
+            let inclusion = Inclusion(block)
+            var logIndex = 0
+            for (index, receipt) in try block.receipts().enumerated() {
+                for log in receipt.logs {
+                    let place = LogPlace(height: height, logIndex: logIndex)
+                    logIndex += 1
+                    guard filter.matches(log), height > start.height || place.logIndex >= start.logIndex else {
+                        continue
+                    }
+                    guard room > 0, try hasRoom(&writer) else { return place }
+                    room -= 1
+                    writer.log(
+                        log, of: block.block.transactions[index].hash, in: inclusion, at: index,
+                        logIndex: place.logIndex)
+                }
+            }
+        }
+        return nil
+    }
+
+    /// Nil where somebody asks from a block on that has yet to come.
+    private func heights(_ span: LogFilter.Span) throws(RPCError) -> ClosedRange<Height>? {
+        let head = chain.headHeight
+        switch span {
+        case .block(let hash):
+            guard let height = try height(of: .hash(hash)) else { throw .server("unknown block") }
+            return height...height
+        case .range(.pending, _), .range(_, .pending): throw .pendingLogs
+        case .range(.height(let from), .latest) where from > head: return nil
+        case .range(let from, let to):
+            let (from, to) = (asked(from, head), asked(to, head))
+            guard from <= to else { throw .invalidBlockRange }
+            guard to <= head else { throw .invalidParameters("block range extends beyond current head block") }
+            guard to - from < limits.logBlocksMax else {
+                throw .invalidParameters("exceed maximum block range: \(limits.logBlocksMax)")
+            }
+            return from...to
+        }
+    }
+
+    private func asked(_ reference: BlockReference, _ head: Height) -> Height {
+        if case .height(let height) = reference { height } else { head }
+    }
+}

@@ -1,0 +1,90 @@
+package import Calls
+package import Chain
+package import EthereumChain
+package import JSON
+package import Primitives
+package import RPCServer
+import Validation
+
+/// What method bodies work with. A class, since each of some hundred holds on to it.
+package final class RPCContext: Sendable {
+    package let clientVersion: String
+    /// What blocks of the chain mean that go by the rules of its genesis.
+    package let profile: ChainProfile
+    package let chain: any ChainReader
+    package let node: any NodeService
+    package let events: EventHub
+    package let blocks: BlockCache
+    package let limits: RPCLimits
+    let tips: TipOracle
+    let filters: Filters
+    package let accounts: DevelopmentAccounts
+    package let identity: NodeIdentity?
+    package let network: (any NetworkService)?
+    package let rhythm: BlockRhythm?
+    package let eras: (any EraService)?
+    package let parent: (any ParentService)?
+    package let impersonation: Impersonation
+    private let demand: BlocksOnDemand
+    private let configuration: RPCConfiguration
+    let latestAccounts: LatestAccounts
+    package var signers: SignerMemo { configuration.signers }
+    let pending: PendingBlocks
+    package let subscriptions: Subscriptions<Topic>
+    package let largeAnswers: LargeAnswers
+    /// Whether there are verdicts about blocks of a network that others run.
+    package let checksOthers: Bool
+
+    /// - Parameter base: Shares all that does not depend on the chain.
+    package init(
+        configuration: RPCConfiguration, chain: any ChainReader, node: any NodeService, events: EventHub,
+        base: RPCContext? = nil
+    ) {
+        (self.configuration, latestAccounts) = (configuration, LatestAccounts(chain))
+        (impersonation, demand) = (base?.impersonation ?? Impersonation(), base?.demand ?? BlocksOnDemand())
+        (clientVersion, profile, limits) = (configuration.clientVersion, configuration.profile, configuration.limits)
+        (self.chain, self.node, self.events) = (chain, node, events)
+        blocks = BlockCache(chain: chain, profile: configuration.profile, limits: configuration.limits)
+        tips = base?.tips ?? TipOracle(usualTip: configuration.limits.usualTip)
+        filters = base?.filters ?? Filters(limits: configuration.limits, events: events) { chain.rewinds }
+        accounts =
+            base?.accounts ?? DevelopmentAccounts(configuration.developmentAccounts, rewardKey: configuration.rewardKey)
+        checksOthers = configuration.checksOthers
+        (identity, network, rhythm) = (configuration.identity, configuration.network, configuration.rhythm)
+        (eras, parent) = (configuration.eras, configuration.parent)
+        pending = base?.pending ?? PendingBlocks()
+        subscriptions = base?.subscriptions ?? Subscriptions(limits: configuration.limits)
+        largeAnswers = base?.largeAnswers ?? LargeAnswers(limits: configuration.limits)
+    }
+
+    /// The methods that features add to the table.
+    package var featureMethods: [RPCMethod] { configuration.featureMethods.flatMap { $0(self) } }
+
+    /// The same over another chain.
+    func over(_ chain: PendingChain) -> RPCContext {
+        RPCContext(configuration: configuration, chain: chain, node: node, events: events, base: self)
+    }
+}
+
+extension RPCContext {
+    /// Where blocks come on demand, returns once these transactions are in one: clients of such chains count on it.
+    package func settle(_ transactions: [Hash32]) async {
+        guard case .own(let chain) = profile.rules, chain.rules.isForDevelopment else { return }
+        await demand.settle(transactions, on: self.chain)
+    }
+
+    /// The base fee of the block after `parent` (EIP-1559).
+    package func nextBaseFee(after parent: EthereumHeader) throws(RPCError) -> UInt256 {
+        try profile(above: parent.number).baseFee(after: parent)
+    }
+
+    /// What the block above `height` means, or would: the council may have taken up later rules by then.
+    package func profile(above height: Height) throws(RPCError) -> ChainProfile {
+        profile.amended(by: try reading { () throws(ChainReadError) in try chain.amendments(above: height) })
+    }
+
+    /// What the block at `height` means.
+    package func profile(at height: Height) throws(RPCError) -> ChainProfile {
+        height == 0 ? profile : try profile(above: height - 1)
+    }
+}

@@ -1,0 +1,74 @@
+import Chain
+import EthereumChain
+import Primitives
+import RPCServer
+import Synchronization
+
+/// Suggests a tip from what the last blocks took, once for each head.
+///
+/// As geth does it: the three lowest tips of each of the last blocks, and of those the value at 60 %.
+final class TipOracle: Sendable {
+    /// Blocks that are looked at.
+    static let blocks: UInt64 = 20
+    /// The lowest tips that each block gives.
+    static let tipsPerBlock = 3
+    static let percentile = 60
+    /// Tips below are no example: they are the proposer's own.
+    static let ignoredBelow: UInt256 = 2
+
+    private struct State {
+        var head: Height?
+        var rewindCount = 0
+        var suggestion: UInt256
+        /// What each block in the window gives.
+        var tips: [Height: [UInt256]] = [:]
+    }
+
+    /// Suggested where no block gives an example, in peb per gas.
+    private let usualTip: UInt256
+    private let state: Mutex<State>
+
+    init(usualTip: UInt256) {
+        self.usualTip = usualTip
+        state = Mutex(State(suggestion: usualTip))
+    }
+
+    func suggestion(_ context: RPCContext) throws(RPCError) -> UInt256 {
+        let (head, rewindCount) = (context.chain.headHeight, context.chain.rewinds.count)
+        let known = state.withLock { state in
+            if state.rewindCount != rewindCount { state = State(rewindCount: rewindCount, suggestion: usualTip) }
+            return state.head == head ? state.suggestion : nil
+        }
+        if let known { return known }
+        let oldest = head >= Self.blocks ? head - Self.blocks + 1 : 0
+        var tips = state.withLock { $0.tips.filter { oldest...head ~= $0.key } }
+        for height in oldest...head where tips[height] == nil {
+            guard let block = try context.blocks.block(at: height) else { continue }
+            tips[height] = Self.lowestTips(of: block)
+        }
+        let examples = tips.values.joined().sorted()
+        let suggestion =
+            examples.isEmpty ? usualTip : examples[(examples.count - 1) * Self.percentile / 100]
+        let window = tips
+        state.withLock { $0 = State(head: head, rewindCount: rewindCount, suggestion: suggestion, tips: window) }
+        return suggestion
+    }
+
+    private static func lowestTips(of block: LoadedBlock) -> [UInt256] {
+        var lowest: [UInt256] = []
+        for transaction in block.block.transactions {
+            let tip = transaction.tip(baseFee: block.header.baseFee)
+            guard tip >= ignoredBelow else { continue }
+            guard lowest.count == tipsPerBlock, let highest = lowest.last else {
+                lowest.append(tip)
+                lowest.sort()
+                continue
+            }
+            if tip < highest {
+                lowest[tipsPerBlock - 1] = tip
+                lowest.sort()
+            }
+        }
+        return lowest
+    }
+}

@@ -1,0 +1,67 @@
+public import Calls
+public import Chain
+public import Crypto
+public import Primitives
+public import RPCServer
+public import Validation
+
+/// Where the server listens and what it tells of itself.
+public struct RPCConfiguration: Sendable {
+    /// The address to listen on. Only loopback is safe to leave open: there is no authentication.
+    public var host = "127.0.0.1"
+    /// 0 takes any free port.
+    public var port: Int
+    /// Another port for the same, 0 for any free one; nil for none. WebSocket answers at every port, and this is the
+    /// one that users know for it.
+    public var webSocketHost = "127.0.0.1"
+    public var webSocketPort: Int?
+    /// The answer of web3_clientVersion, such as "Firetower/1.0.0/linux/swift6.3".
+    public var clientVersion: String
+    /// What blocks of the served chain mean.
+    public var profile: ChainProfile
+    /// Who the node is among the others; nil where it only serves a chain.
+    public var identity: NodeIdentity?
+    /// The test network that the node belongs to; nil where there is none, or none that it knows.
+    public var network: (any NetworkService)?
+    /// What takes the network back to a block of its past; nil where nobody may ask for that here.
+    public var eras: (any EraService)?
+    /// The chain above; nil where no node of one is known.
+    public var parent: (any ParentService)?
+    /// Whether the node checks the blocks of a network that others run, so that it has verdicts about them.
+    public var checksOthers = false
+    /// When the next block must come; nil where none must, since the chain is not made here.
+    public var rhythm: BlockRhythm?
+    /// Accounts of a test network that whoever reaches the server may sign with. Never anybody's money.
+    public var developmentAccounts: [AccountKey] = []
+    /// The key of an account that is paid for blocks, where the node has it: it votes for the node's member.
+    public var rewardKey: @Sendable (Address) -> AccountKey? = { _ in nil }
+    /// Host names that a request may name beyond localhost and IP addresses; "*" for any.
+    public var hostNames: [String] = []
+    /// Web origins that may call beyond those on loopback; "*" for any.
+    public var origins: [String] = []
+    public var limits = RPCLimits()
+    /// Who has signed what the node has seen lately, from wherever it came.
+    public var signers: SignerMemo = SignerMemo()
+    /// Each returns the methods of one feature, or none if the served chain lacks that feature.
+    package var featureMethods: [@Sendable (RPCContext) -> [RPCMethod]] = []
+
+    public init(port: Int, clientVersion: String, chain: ChainSpec) {
+        self.init(port: port, clientVersion: clientVersion, profile: ChainProfile(chain))
+    }
+
+    public init(port: Int, clientVersion: String, profile: ChainProfile) {
+        (self.port, self.clientVersion, self.profile) = (port, clientVersion, profile)
+    }
+}
+
+/// What a node tells of itself as one of many.
+public struct NodeIdentity: Hashable, Sendable {
+    /// The address of its node key: how a council knows its members.
+    public let address: Address
+    /// The version of the protocol that it talks with others.
+    public let protocolVersion: UInt64
+
+    public init(address: Address, protocolVersion: UInt64) {
+        (self.address, self.protocolVersion) = (address, protocolVersion)
+    }
+}

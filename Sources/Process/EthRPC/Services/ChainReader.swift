@@ -1,0 +1,130 @@
+public import Calls
+public import Chain
+import EVM
+public import EthereumChain
+public import Primitives
+public import RPCServer
+
+/// Where a transaction was included.
+public struct TransactionLocation: Hashable, Sendable {
+    public let height: Height
+    public let index: Int
+
+    public init(height: Height, index: Int) {
+        (self.height, self.index) = (height, index)
+    }
+}
+
+/// The Merkle proof of one account and some of its slots (EIP-1186).
+public struct AccountProof: Sendable {
+    public struct Slot: Sendable {
+        public let value: UInt256
+        public let proof: [Bytes]
+
+        public init(value: UInt256, proof: [Bytes]) {
+            (self.value, self.proof) = (value, proof)
+        }
+    }
+
+    /// What the account trie holds at the address; nil where the proof shows absence.
+    public let leaf: AccountLeaf?
+    /// The trie nodes from the root down.
+    public let nodes: [Bytes]
+    /// One for each slot that was asked for, in that order.
+    public let slots: [Slot]
+
+    public init(leaf: AccountLeaf?, nodes: [Bytes], slots: [Slot]) {
+        (self.leaf, self.nodes, self.slots) = (leaf, nodes, slots)
+    }
+}
+
+/// The sealed chain: blocks, receipts and any past state.
+///
+/// Called from RPC worker threads, several at a time; blocking is allowed everywhere but in `headHeight`.
+public protocol ChainReader: StateHistory {
+    /// The height of the last sealed block. Called on the event loop: must come from memory.
+    var headHeight: Height { get }
+
+    /// The first block after which the state is known.
+    var oldestState: Height { get }
+
+    /// How often the chain has gone back since this node started. From memory, as `headHeight`.
+    var rewinds: Rewinds { get }
+
+    /// The block at that height as Ethereum has it, or nil above the head.
+    func block(at height: Height) throws(ChainReadError) -> EthereumBlock?
+
+    /// The height of the sealed block with that hash, or nil.
+    func height(ofBlock hash: Hash32) throws(ChainReadError) -> Height?
+
+    /// The seals of the block at that height; nil for genesis and above the head.
+    func certificate(at height: Height) throws(ChainReadError) -> CommitCertificate?
+
+    /// The encoding of the block at that height with what is not Ethereum's of it: its extension and its certificate. Nil
+    /// for genesis, above the head, and on a chain that has no such blocks.
+    func encodedSealedBlock(at height: Height) throws(ChainReadError) -> Bytes?
+
+    /// The time of the block at that height in milliseconds since 1970; nil where only its header's seconds are known.
+    func milliseconds(at height: Height) throws(ChainReadError) -> UInt64?
+
+    /// One receipt for each transaction of the block; nil above the head.
+    func receipts(at height: Height) throws(ChainReadError) -> [Receipt]?
+
+    /// Who signed each of the block's transactions, in order.
+    func senders(of block: EthereumBlock) throws(ChainReadError) -> [Address]
+
+    /// Where the transaction with that hash, or that `senderHash`, stands, or nil.
+    func location(ofTransaction hash: Hash32) throws(ChainReadError) -> TransactionLocation?
+
+    /// Every slot of the account that may hold something in the state at `height`, each once, in no order.
+    ///
+    /// - Throws: `.notRetained` where there are more than `countMax`.
+    func slots(of address: Address, at height: Height, countMax: Int) throws(ChainReadError) -> [UInt256]
+
+    /// The Merkle proof of the account and slots against the state root at `height`.
+    func proof(
+        of address: Address, slots: [UInt256], at height: Height
+    ) throws(ChainReadError) -> AccountProof
+
+    /// What it takes to execute the block at that height without the rest of the state; nil for genesis and above the
+    /// head.
+    func witness(ofBlockAt height: Height) throws(ChainReadError) -> ExecutionWitness?
+}
+
+extension ChainReader {
+    /// What a reader of an Ethereum chain says.
+    public func encodedSealedBlock(at height: Height) throws(ChainReadError) -> Bytes? { nil }
+
+    /// The same.
+    public func milliseconds(at height: Height) throws(ChainReadError) -> UInt64? { nil }
+
+    /// What a reader of a chain says that never goes back.
+    public var rewinds: Rewinds { Rewinds() }
+
+    /// The state after every block is known.
+    public var oldestState: Height { 0 }
+
+    /// What a reader says that knows slots only by their numbers.
+    public func slots(of address: Address, at height: Height, countMax: Int) throws(ChainReadError) -> [UInt256] {
+        throw .notRetained("the storage slots of an account cannot be listed")
+    }
+
+    /// What a reader without tries says.
+    public func witness(ofBlockAt height: Height) throws(ChainReadError) -> ExecutionWitness? {
+        throw .notRetained("the state tries before block \(height) are not available")
+    }
+
+    /// Recovers every sender anew: 49 µs each. A reader that remembers them answers faster.
+    public func senders(of block: EthereumBlock) throws(ChainReadError) -> [Address] {
+        var senders: [Address] = []
+        senders.reserveCapacity(block.transactions.count)
+        for transaction in block.transactions {
+            do {
+                senders.append(try transaction.recoverSender())
+            } catch {
+                throw .unreadable("cannot recover the sender of sealed transaction \(transaction.hash): \(error)")
+            }
+        }
+        return senders
+    }
+}

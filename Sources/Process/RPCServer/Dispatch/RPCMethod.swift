@@ -1,0 +1,95 @@
+package import JSON
+package import Primitives
+
+/// One row of the method table: the dispatcher runs it, and documentation is generated from it.
+package struct RPCMethod: Sendable {
+    /// What a method does where it runs.
+    package enum Body: Sendable {
+        /// From memory, in microseconds: may run on the event loop.
+        case immediate(@Sendable (Arguments, inout JSONWriter) throws(RPCError) -> Void)
+        /// Reads the chain and may block: runs on a worker.
+        case reading(@Sendable (Arguments, inout JSONWriter) throws(RPCError) -> Void)
+        /// Asks the running node, which answers when it can.
+        case asking(@Sendable (Arguments, inout JSONWriter) async throws(RPCError) -> Void)
+        /// Talks back later: from memory, and only where the caller can be talked to.
+        case subscribing(@Sendable (Arguments, Caller, inout JSONWriter) throws(RPCError) -> Void)
+        /// Takes neighbouring calls of one batch together; one result for each, in order.
+        case together(@Sendable ([Arguments]) async -> [Result<Hash32, RPCError>])
+    }
+
+    package let description: MethodDescription
+    package let body: Body
+    /// The quantity that `body` would answer, where memory has it: then no worker is woken.
+    private(set) var recall: (@Sendable (Arguments) -> UInt256?)?
+
+    package var name: String { description.name }
+    package var summary: String { description.summary }
+    package var parameters: [Parameter] { description.parameters }
+    package var result: String { description.result }
+
+    package init(
+        _ name: String, _ summary: String, _ parameters: [Parameter] = [], result: String,
+        resultSchema: JSONValue? = nil, _ body: Body
+    ) {
+        let description = MethodDescription(
+            name: name, summary: summary, parameters: parameters, result: result, resultSchema: resultSchema)
+        self.init(description, body)
+    }
+
+    init(_ description: MethodDescription, _ body: Body) {
+        (self.description, self.body) = (description, body)
+    }
+
+    package func recalling(_ recall: @escaping @Sendable (Arguments) -> UInt256?) -> RPCMethod {
+        var method = self
+        method.recall = recall
+        return method
+    }
+
+    /// The arguments of a call, if they fit the table.
+    func arguments(_ values: [JSONValue]) throws(RPCError) -> Arguments {
+        guard values.count <= parameters.count else { throw .tooManyArguments(max: parameters.count) }
+        for index in parameters.indices where parameters[index].isRequired {
+            guard index < values.count, !values[index].isNull else { throw .missingArgument(index) }
+        }
+        return Arguments(values: values)
+    }
+}
+
+/// What documentation says of a method.
+package struct MethodDescription: Sendable {
+    package let name: String
+    package let summary: String
+    package let parameters: [Parameter]
+    /// What the result is, in words that `Vocabulary` knows where they have a shape.
+    package let result: String
+    /// The JSON schema of the result; nil to derive it from the words of `result`.
+    package var resultSchema: JSONValue?
+}
+
+/// The documentation of one positional parameter.
+package struct Parameter: Sendable {
+    /// What a parameter accepts. Any module can declare more kinds as static members.
+    package struct Kind: Sendable {
+        let description: String
+        let schema: JSONValue
+
+        /// - Parameter schema: A JSON schema; by default one that only repeats the description.
+        package init(_ description: String, schema: JSONValue? = nil) {
+            self.description = description
+            self.schema = schema ?? ["description": .string(description)]
+        }
+    }
+
+    package let name: String
+    package let kind: Kind
+    package let isRequired: Bool
+
+    package static func required(_ name: String, _ kind: Kind) -> Parameter {
+        Parameter(name: name, kind: kind, isRequired: true)
+    }
+
+    package static func optional(_ name: String, _ kind: Kind) -> Parameter {
+        Parameter(name: name, kind: kind, isRequired: false)
+    }
+}

@@ -1,0 +1,284 @@
+import JSON
+import NIOCore
+import NIOHTTP1
+import Primitives
+
+/// One HTTP connection: gathers a request, gives its JSON to the dispatcher, writes the answer.
+///
+/// The pipeline handler before it lets one request in at a time, so pipelined requests are answered
+/// in order and a client that floods us is simply not read.
+final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
+    typealias InboundIn = HTTPServerRequestPart
+    typealias OutboundOut = HTTPServerResponsePart
+
+    private enum State {
+        /// Between requests.
+        case idle
+        /// A call whose body is still arriving.
+        case receiving(HTTPRequestHead, ByteBuffer)
+        /// The answer is known; the rest of the body is thrown away first.
+        case discarding(HTTPRequestHead, HTTPAnswer, received: Int)
+        /// A report is asked for; what body there is is thrown away first.
+        case asking(HTTPRequestHead, Report)
+        /// A WebSocket is asked for; it begins with the end of the request.
+        case shakingHands(HTTPRequestHead)
+        /// A worker has the request with that number.
+        case working(HTTPRequestHead, request: Int, Task<Void, Never>)
+        /// The last answer is written; what the client still sends is thrown away until it closes its end.
+        case closed
+    }
+
+    private let service: HTTPService
+    private let connections: Connections
+    private let http: HTTPPipeline
+    private let caller: Caller
+    /// Whether this connection is one more than there may be: it is told so and no more.
+    let isExtra: Bool
+    private var state = State.idle
+    private var context: ChannelHandlerContext?
+    private var deadline: NIODeadline
+    private var reserved = 0
+    private var requestCount = 0
+    /// The head of the last call that was let in.
+    private(set) var lastCall: HTTPRequestHead?
+    /// Whether the decoder stops behind the request that is being received.
+    private var isLastDecoded = false
+
+    init(service: HTTPService, connections: Connections, http: HTTPPipeline) {
+        (self.service, self.connections, self.http) = (service, connections, http)
+        caller = Caller(connection: connections.nextNumber(), subscriptions: nil)
+        isExtra = connections.isFull
+        deadline = .now() + (isExtra ? service.limits.farewellTimeout : service.limits.receiveTimeout)
+    }
+
+    // MARK: Channel
+
+    func handlerAdded(context: ChannelHandlerContext) {
+        self.context = context
+        connections.insert(self)
+    }
+
+    func handlerRemoved(context: ChannelHandlerContext) { leave() }
+    func channelInactive(context: ChannelHandlerContext) {
+        leave()
+        context.fireChannelInactive()
+    }
+
+    func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        // Nobody reads any more what comes after the last answer: it may be anything.
+        if case .closed = state { return }
+        // A broken socket cannot be told.
+        guard let error = error as? HTTPParserError else { return context.close(promise: nil) }
+        finish(HTTPRequestHead(version: .http1_1, method: .POST, uri: "/"), service.malformed(error).closing)
+    }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        switch Self.unwrapInboundIn(data) {
+        case .head(let head): begin(head)
+        case .body(let part): receive(part)
+        case .end: end()
+        }
+    }
+
+    // MARK: Requests
+
+    private func begin(_ head: HTTPRequestHead) {
+        guard case .idle = state else { return }
+        requestCount += 1
+        deadline = .now() + service.limits.receiveTimeout
+        isLastDecoded = HTTPPipeline.isLast(head)
+        let length = head.headers.first(name: "content-length").flatMap { Int($0) } ?? 0
+        switch demand(head, bodyLength: length) {
+        case .call: lastCall = head
+        case .report(let report): return state = .asking(head, report)
+        case .webSocket: return state = .shakingHands(head)
+        case .answered(let answer):
+            // A client that waits for leave to send its body, or sends more than we care to throw away,
+            // is answered now and cut off.
+            if head.expectsContinue || length > service.limits.discardedBytesMax { return finish(head, answer.closing) }
+            return state = .discarding(head, answer, received: 0)
+        }
+        state = .receiving(head, ByteBuffer())
+        if head.expectsContinue, let context {
+            context.writeAndFlush(
+                Self.wrapOutboundOut(.head(HTTPResponseHead(version: head.version, status: .continue))), promise: nil)
+        }
+    }
+
+    private func demand(_ head: HTTPRequestHead, bodyLength: Int) -> HTTPService.Demand {
+        if isExtra { return .answered(service.full) }
+        let demand = service.demand(head, bodyLength: bodyLength)
+        if case .webSocket = demand, connections.isFullOfWebSockets { return .answered(service.fullOfWebSockets) }
+        return demand
+    }
+
+    private func receive(_ part: ByteBuffer) {
+        switch state {
+        case .receiving(let head, var body):
+            // The array inside the state must be unique for the append to be in place.
+            state = .idle
+            let size = body.readableBytes + part.readableBytes
+            if size > service.limits.bodyBytesMax {
+                refuse(head, service.tooLarge, received: size)
+            } else if !connections.reserve(part.readableBytes) {
+                refuse(head, service.busy, received: size)
+            } else {
+                reserved += part.readableBytes
+                if body.readableBytes == 0 { body = part } else { body.writeImmutableBuffer(part) }
+                state = .receiving(head, body)
+            }
+        case .discarding(let head, let answer, let received):
+            let received = received + part.readableBytes
+            if received > service.limits.discardedBytesMax { return finish(head, answer.closing) }
+            state = .discarding(head, answer, received: received)
+        case .asking(let head, _): refuse(head, service.tooLarge, received: part.readableBytes)
+        case .idle, .shakingHands, .working, .closed: break
+        }
+    }
+
+    private func refuse(_ head: HTTPRequestHead, _ answer: HTTPAnswer, received: Int) {
+        releaseBody()
+        state = .discarding(head, answer.closing, received: received)
+    }
+
+    private func end() {
+        if case .shakingHands(let head) = state { return becomeWebSocket(head) }
+        if isLastDecoded, let context {
+            isLastDecoded = false
+            http.goOn(context.pipeline.syncOperations)
+        }
+        switch state {
+        case .receiving(let head, let body): answer(head, body)
+        case .asking(let head, let report):
+            work(head) { [service] in await service.reporter.answer(report, host: head.headers.first(name: "host")) }
+        case .discarding(let head, let answer, _): finish(head, answer)
+        case .idle, .shakingHands, .working, .closed: break
+        }
+    }
+
+    private func becomeWebSocket(_ head: HTTPRequestHead) {
+        guard let context else { return }
+        http.upgrade(after: head, context, inPlaceOf: self) { [self] in finish(head, service.noHandshake) }
+    }
+
+    private func answer(_ head: HTTPRequestHead, _ body: ByteBuffer) {
+        let bytes = Bytes(buffer: body)
+        var request: JSONValue?
+        if bytes.count <= service.limits.inlineBodyBytesMax {
+            switch service.begin(bytes, from: caller) {
+            case .answered(let json): return finish(head, .json(.ok, json))
+            case .parsed(let value): request = value
+            }
+        }
+        work(head) { [service, caller, request] in
+            .json(await service.answer(bytes, parsed: request, from: caller))
+        }
+    }
+
+    /// Longer calls need a worker anyway, and would be parsed twice.
+    private static let shortBodyBytesMax: Int = 256
+
+    var isIdle: Bool { if case .idle = state { true } else { false } }
+
+    /// The answer to a call that has come with the head of `lastCall`; nil where it has to go the long way.
+    func answerAtOnce(_ body: Bytes) -> ByteBuffer? {
+        guard body.count <= min(Self.shortBodyBytesMax, service.limits.bodyBytesMax),
+            case .answered(let json) = service.begin(body, from: caller)
+        else { return nil }
+        deadline = .now() + service.limits.idleTimeout
+        return json
+    }
+
+    /// Has a worker make the answer.
+    private func work(_ head: HTTPRequestHead, _ job: @escaping @Sendable () async -> HTTPAnswer) {
+        guard let context, connections.enterWorkers() else { return finish(head, service.busy) }
+        deadline = .now() + service.limits.answerTimeout
+        let number = requestCount
+        let loop = context.eventLoop
+        let bound = NIOLoopBound(self, eventLoop: loop)
+        let connections = NIOLoopBound(connections, eventLoop: loop)
+        let compresses = service.acceptsGzip(head)
+        let task = Task(executorPreference: service.workers) { [service] in
+            var answer = await job()
+            if compresses { answer = service.compressed(answer) }
+            loop.execute { [answer] in
+                connections.value.leaveWorkers()
+                bound.value.worked(number, answer)
+            }
+        }
+        state = .working(head, request: number, task)
+    }
+
+    /// A worker's answer has come, unless it comes too late.
+    private func worked(_ number: Int, _ answer: HTTPAnswer) {
+        guard case .working(let head, number, _) = state else { return }
+        finish(head, answer)
+    }
+
+    // MARK: Answers
+
+    private func finish(_ head: HTTPRequestHead, _ answer: HTTPAnswer) {
+        guard let context else { return }
+        releaseBody()
+        let closes = answer.closes || !head.isKeepAlive
+        state = closes ? .closed : .idle
+        deadline = .now() + (closes ? service.limits.receiveTimeout : service.limits.idleTimeout)
+        if answer.place != nil { deadline = deadline + service.limits.timeToRead(answer.body.readableBytes) }
+        let response = service.responseHead(to: head, answer, closes: closes)
+        context.write(Self.wrapOutboundOut(.head(response)), promise: nil)
+        if answer.body.readableBytes > 0, head.method != .HEAD {
+            context.write(Self.wrapOutboundOut(.body(.byteBuffer(answer.body))), promise: nil)
+        }
+        guard closes || answer.place != nil else {
+            return context.writeAndFlush(Self.wrapOutboundOut(.end(nil)), promise: nil)
+        }
+        let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
+        context.writeAndFlush(Self.wrapOutboundOut(.end(nil))).whenComplete { [place = answer.place] _ in
+            // Until here the client has not read it, or is gone.
+            withExtendedLifetime(place) {}
+            if closes { bound.value.closeOutput() }
+        }
+    }
+
+    /// Says that nothing more comes, and waits for the client to close: what it is still sending would otherwise be
+    /// answered with a reset, which takes the answer from it.
+    private func closeOutput() {
+        deadline = .now() + service.limits.farewellTimeout
+        context?.close(mode: .output, promise: nil)
+    }
+
+    /// Ends a request or a connection that has taken too long.
+    func checkDeadline(at now: NIODeadline) {
+        guard now >= deadline else { return }
+        switch state {
+        case .working(let head, _, let task):
+            task.cancel()
+            finish(head, head.method == .POST ? service.timedOut : service.silent)
+        case .idle, .receiving, .asking, .shakingHands, .discarding, .closed: close()
+        }
+    }
+
+    func close() {
+        context?.close(promise: nil)
+    }
+
+    private func releaseBody() {
+        connections.release(reserved)
+        reserved = 0
+    }
+
+    private func leave() {
+        if case .working(_, _, let task) = state { task.cancel() }
+        state = .closed
+        releaseBody()
+        connections.remove(self)
+        context = nil
+    }
+}
+
+extension HTTPRequestHead {
+    fileprivate var expectsContinue: Bool {
+        // HTTP/1.0 does not know it, and a proxy may pass it on (RFC 9110, 10.1.1).
+        version.minor > 0 && headers.first(name: "expect")?.lowercased() == "100-continue"
+    }
+}

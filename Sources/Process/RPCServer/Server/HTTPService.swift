@@ -1,0 +1,153 @@
+import JSON
+import NIOCore
+import NIOHTTP1
+import Primitives
+
+/// What goes back over HTTP: status, body, and whether the connection ends with it.
+struct HTTPAnswer: Sendable {
+    let status: HTTPResponseStatus
+    let contentType: String
+    var body: ByteBuffer
+    var closes = false
+    var headers: [(String, String)] = []
+    /// Of an answer larger than usual.
+    var place: LargeAnswers.Place?
+
+    static func json(_ answer: Answer) -> HTTPAnswer {
+        var json = HTTPAnswer.json(.ok, answer.body)
+        json.place = answer.place
+        return json
+    }
+
+    static func json(_ status: HTTPResponseStatus, _ body: ByteBuffer) -> HTTPAnswer {
+        HTTPAnswer(status: status, contentType: "application/json", body: body)
+    }
+
+    static func text(_ status: HTTPResponseStatus, _ text: String) -> HTTPAnswer {
+        HTTPAnswer(status: status, contentType: "text/plain; charset=utf-8", body: ByteBuffer(string: text + "\n"))
+    }
+
+    /// The same answer as the connection's last.
+    var closing: HTTPAnswer {
+        var answer = self
+        answer.closes = true
+        return answer
+    }
+}
+
+/// What all connections share: the dispatcher, who may call it, and the manners of HTTP.
+final class HTTPService: Sendable {
+    let dispatcher: Dispatcher
+    let access: HTTPAccess
+    let limits: RPCLimits
+    let workers: Workers
+    let reporter: Reporter
+
+    init(dispatcher: Dispatcher, access: HTTPAccess, limits: RPCLimits, workers: Workers, reporter: Reporter) {
+        (self.dispatcher, self.access, self.limits, self.workers, self.reporter) = (
+            dispatcher, access, limits, workers, reporter
+        )
+    }
+
+    enum Beginning {
+        case answered(ByteBuffer)
+        case parsed(JSONValue)
+    }
+
+    /// Answers a small request on the spot where that needs no waiting.
+    func begin(_ body: Bytes, from caller: Caller? = nil) -> Beginning {
+        do {
+            let request = try dispatcher.parse(body)
+            return dispatcher.answerAtOnce(request, from: caller).map(Beginning.answered) ?? .parsed(request)
+        } catch {
+            return .answered(dispatcher.answer(error))
+        }
+    }
+
+    /// Answers any request, blocking a worker where it must.
+    func answer(_ body: Bytes, parsed: JSONValue?, from caller: Caller? = nil) async -> Answer {
+        if let parsed { return await dispatcher.answer(parsed, from: caller) }
+        do {
+            return await dispatcher.answer(try dispatcher.parse(body), from: caller)
+        } catch {
+            return Answer(dispatcher.answer(error))
+        }
+    }
+
+    var tooLarge: HTTPAnswer {
+        .json(.payloadTooLarge, dispatcher.answer(.requestTooLarge(limit: limits.bodyBytesMax))).closing
+    }
+    var busy: HTTPAnswer { .json(.tooManyRequests, dispatcher.answer(.busy)) }
+    var full: HTTPAnswer { full(limits.connectionsMax, "connectionsMax") }
+    var fullOfWebSockets: HTTPAnswer { full(limits.webSocketsMax, "webSocketsMax") }
+    /// What a report is told that the node does not answer for.
+    var silent: HTTPAnswer { .text(.serviceUnavailable, "the node is not responding") }
+    /// 200, since a gateway's 5xx makes clients send again what may still be running.
+    var timedOut: HTTPAnswer { .json(.ok, dispatcher.answer(.timeout)) }
+
+    private func full(_ limit: Int, _ name: String) -> HTTPAnswer {
+        var answer = HTTPAnswer.json(
+            .serviceUnavailable, dispatcher.answer(.tooManyConnections(limit: limit, name: name))
+        ).closing
+        answer.headers = [("retry-after", "1")]
+        return answer
+    }
+
+    /// What is told to whoever sends no HTTP/1.1.
+    func malformed(_ error: HTTPParserError) -> HTTPAnswer {
+        switch error {
+        case .headerOverflow:
+            let most = "\(limits.headerBytesMax.counted("byte")) in \(limits.headerFieldsMax.counted("field"))"
+            return .text(.badRequest, "the headers are too large: at most \(most) (headerBytesMax, headerFieldsMax)")
+        case .invalidVersion: return .text(.badRequest, "unsupported HTTP version: use HTTP/1.1 or HTTP/1.0")
+        default: return .text(.badRequest, "malformed HTTP request: \(error)")
+        }
+    }
+
+    /// Whether the client takes gzip: it names it, or anything, and not with the weight 0.
+    func acceptsGzip(_ head: HTTPRequestHead) -> Bool {
+        var allowsAny = false
+        for field in head.headers["accept-encoding"] {
+            for element in field.lowercased().split(separator: ",") {
+                let parts = element.split(separator: ";").map { $0.filter { $0 != " " && $0 != "\t" } }
+                guard let coding = parts.first else { continue }
+                let weight = parts.dropFirst().first { $0.hasPrefix("q=") }.map { Double($0.dropFirst(2)) ?? 0 } ?? 1
+                if coding == "gzip" || coding == "x-gzip" { return weight > 0 }
+                if coding == "*" { allowsAny = weight > 0 }
+            }
+        }
+        return allowsAny
+    }
+
+    /// `answer` as gzip where that is worth the work. Large answers take long: on a worker.
+    func compressed(_ answer: HTTPAnswer) -> HTTPAnswer {
+        guard answer.body.readableBytes >= limits.compressedBytesMin, let body = gzipped(answer.body),
+            body.readableBytes < answer.body.readableBytes
+        else { return answer }
+        var compressed = answer
+        compressed.body = body
+        compressed.headers += [("content-encoding", "gzip"), ("vary", "accept-encoding")]
+        return compressed
+    }
+
+    func responseHead(to request: HTTPRequestHead, _ answer: HTTPAnswer, closes: Bool) -> HTTPResponseHead {
+        var headers = HTTPHeaders()
+        if answer.status != .noContent {
+            headers.add(name: "content-type", value: answer.contentType)
+            headers.add(name: "content-length", value: String(answer.body.readableBytes))
+        }
+        if let origin = request.headers.first(name: "origin") {
+            headers.add(name: "vary", value: "origin")
+            if access.allows(origin: origin, at: request.headers.first(name: "host")) {
+                headers.add(name: "access-control-allow-origin", value: origin)
+            }
+        }
+        for (name, value) in answer.headers { headers.add(name: name, value: value) }
+        if closes {
+            headers.add(name: "connection", value: "close")
+        } else if request.version.minor == 0 {
+            headers.add(name: "connection", value: "keep-alive")
+        }
+        return HTTPResponseHead(version: request.version, status: answer.status, headers: headers)
+    }
+}

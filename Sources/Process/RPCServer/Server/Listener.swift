@@ -1,0 +1,91 @@
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+import NIOWebSocket
+
+/// Takes connections in and puts together what speaks on them.
+struct Listener {
+    /// Connections that the system holds until they are taken in.
+    private static let queuedMax: Int32 = 256
+
+    let group: MultiThreadedEventLoopGroup
+    let service: HTTPService
+    let connections: NIOLoopBound<Connections>
+    let subscriptions: any SubscriptionRegistry
+
+    /// Listens for HTTP, and for WebSocket where a request asks for it.
+    func listen(host: String, port: Int) async throws(RPCServerError) -> any Channel {
+        let (service, connections, headers, upgrader) = (service, connections, headerLimits, upgrader)
+        return try await bind(host: host, port: port) { channel in
+            guard !connections.value.isOverfull else { throw TooManyConnections() }
+            let pipeline = channel.pipeline.syncOperations
+            let http = HTTPPipeline(limits: headers, upgrader: upgrader)
+            let handler = HTTPHandler(service: service, connections: connections.value, http: http)
+            try pipeline.addHandler(HTTPShortcut(service: service, to: handler))
+            try http.join(pipeline)
+            try pipeline.addHandler(handler)
+        }
+    }
+
+    private var upgrader: NIOWebSocketServerUpgrader {
+        let (service, connections, subscriptions) = (service, connections, subscriptions)
+        return NIOWebSocketServerUpgrader(
+            maxFrameSize: service.limits.bodyBytesMax, automaticErrorHandling: false,
+            // Whether it may be was decided when the request came.
+            shouldUpgrade: { channel, head in
+                channel.eventLoop.makeSucceededFuture(service.handshakeHeaders(to: head))
+            },
+            upgradePipelineHandler: { channel, _ in
+                channel.eventLoop.makeCompletedFuture {
+                    let pipeline = channel.pipeline.syncOperations
+                    let counter = FrameByteCounter(connections: connections.value)
+                    let decoder = try pipeline.handler(type: ByteToMessageHandler<WebSocketFrameDecoder>.self)
+                    try pipeline.addHandler(counter, position: .before(decoder))
+                    try pipeline.addHandler(
+                        WebSocketHandler(
+                            service: service, connections: connections.value, subscriptions: subscriptions,
+                            undecoded: counter))
+                }
+            })
+    }
+
+    private func bind(
+        host: String, port: Int, _ configure: @escaping @Sendable (any Channel) throws -> Void
+    ) async throws(RPCServerError) -> any Channel {
+        do {
+            return try await ServerBootstrap(group: group)
+                .serverChannelOption(.backlog, value: Self.queuedMax)
+                .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+                .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
+                .childChannelInitializer { channel in
+                    channel.eventLoop.makeCompletedFuture { try configure(channel) }
+                }
+                .bind(host: host, port: port).get()
+        } catch {
+            throw .cannotListen(host: host, port: port, reason: listenFailure(error))
+        }
+    }
+
+    private var headerLimits: NIOHTTPDecoderLimitConfiguration {
+        var decoder = NIOHTTPDecoderLimitConfiguration()
+        decoder.maxHeaderFieldSize = service.limits.headerBytesMax
+        decoder.maxHeaderListSize = service.limits.headerBytesMax
+        decoder.maxHeaderFieldCount = service.limits.headerFieldsMax
+        return decoder
+    }
+}
+
+/// The cause of a failed bind, without the name of the NIO function or error case.
+private func listenFailure(_ error: any Error) -> String {
+    switch error {
+    case let error as IOError:
+        // NIO's format is "<reason>: <strerror>) (errno: <code>)".
+        let text = IOError(errnoCode: error.errnoCode, reason: "").description
+        return String(text.drop { !$0.isLetter }.prefix { $0 != ")" && $0 != "(" })
+    case is SocketAddressError, is SocketAddressError.UnknownHost: return "the host name cannot be resolved"
+    default: return "\(error)"
+    }
+}
+
+/// There is no room left to tell a connection that there are too many: it is closed as it comes.
+private struct TooManyConnections: Error {}

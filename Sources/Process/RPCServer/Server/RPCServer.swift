@@ -1,0 +1,122 @@
+import NIOCore
+import NIOPosix
+
+/// Where a server listens and who may call it.
+package struct ServerOptions: Sendable {
+    let http: (host: String, port: Int)
+    /// A second port, which users know as the one for WebSocket.
+    let webSocket: (host: String, port: Int)?
+    let access: HTTPAccess
+
+    package init(
+        http: (host: String, port: Int), webSocket: (host: String, port: Int)?, hostNames: [String], origins: [String]
+    ) {
+        (self.http, self.webSocket) = (http, webSocket)
+        access = HTTPAccess(hostNames: hostNames, origins: origins)
+    }
+}
+
+/// Why the server does not run.
+public enum RPCServerError: Error, CustomStringConvertible {
+    case cannotListen(host: String, port: Int, reason: String)
+
+    public var description: String {
+        switch self {
+        case .cannotListen(let host, let port, let reason): "JSON-RPC cannot listen on \(host):\(port): \(reason)"
+        }
+    }
+}
+
+/// The JSON-RPC server: HTTP/1.1 on one event loop of its own, method bodies on a few worker threads.
+public final class RPCServer: Sendable {
+    /// The port that it listens on.
+    public let port: Int
+    /// The port besides that is known for WebSocket, if there is one.
+    public let webSocketPort: Int?
+
+    private let group: MultiThreadedEventLoopGroup
+    private let listeners: [any Channel]
+    private let workers: Workers
+    private let connections: NIOLoopBound<Connections>
+    private let feed: any NotificationSource
+    private let sweeping: RepeatedTask
+
+    private init(
+        group: MultiThreadedEventLoopGroup, http: any Channel, webSocket: (any Channel)?, workers: Workers,
+        connections: NIOLoopBound<Connections>, feed: any NotificationSource
+    ) {
+        (self.group, self.workers, self.connections, self.feed) = (group, workers, connections, feed)
+        listeners = [http] + (webSocket.map { [$0] } ?? [])
+        port = http.localAddress?.port ?? 0
+        webSocketPort = webSocket?.localAddress?.port
+        sweeping = group.next().scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { _ in
+            connections.value.sweep(at: .now())
+        }
+    }
+
+    /// Listens and answers until `stop`.
+    ///
+    /// - Parameter startFeed: Called once the server listens. The server stops the feed that it returns.
+    package static func start(
+        _ options: ServerOptions, dispatcher: Dispatcher, status: any ServerStatus,
+        subscriptions: any SubscriptionRegistry, startFeed: (NotificationSink) -> any NotificationSource
+    ) async throws(RPCServerError) -> RPCServer {
+        let limits = dispatcher.limits
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let loop = group.next()
+        let connections: NIOLoopBound<Connections>
+        do {
+            connections = try await loop.submit { NIOLoopBound(Connections(limits: limits), eventLoop: loop) }.get()
+        } catch {
+            throw .cannotListen(host: options.http.host, port: options.http.port, reason: "\(error)")
+        }
+        let workers = Workers(threads: limits.workerThreads)
+        let service = HTTPService(
+            dispatcher: dispatcher, access: options.access, limits: limits, workers: workers,
+            reporter: Reporter(
+                status: status, dispatcher: dispatcher, load: { await currentLoad(of: connections, on: loop) }))
+        let listener = Listener(
+            group: group, service: service, connections: connections, subscriptions: subscriptions)
+        do throws(RPCServerError) {
+            let http = try await listener.listen(host: options.http.host, port: options.http.port)
+            var webSocket: (any Channel)?
+            if let (host, port) = options.webSocket {
+                webSocket = try await listener.listen(host: host, port: port)
+            }
+            let feed = startFeed(NotificationSink(loop: loop, connections: connections))
+            return RPCServer(
+                group: group, http: http, webSocket: webSocket, workers: workers, connections: connections, feed: feed)
+        } catch {
+            try? await workers.stop()
+            try? await group.shutdownGracefully()
+            throw error
+        }
+    }
+
+    /// What the event loop has to do, at this moment.
+    var load: ServerLoad {
+        get async { await currentLoad(of: connections, on: group.next()) }
+    }
+
+    /// Requests that are being answered hold up the end for so long at most.
+    private static let answersDeadline = Duration.seconds(2)
+
+    /// Stops listening, closes every connection and ends the threads.
+    public func stop() async {
+        sweeping.cancel()
+        await feed.stop()
+        for listener in listeners { try? await listener.close().get() }
+        let connections = connections
+        try? await group.next().submit { connections.value.closeAll() }.get()
+        // Requests that are being answered speak to the node, and then to this loop: both must be there.
+        let end = ContinuousClock.now + Self.answersDeadline
+        while await load.waiting > 0, ContinuousClock.now < end { try? await Task.sleep(for: .milliseconds(5)) }
+        try? await workers.stop()
+        try? await group.shutdownGracefully()
+    }
+}
+
+/// Nothing where the loop has ended.
+private func currentLoad(of connections: NIOLoopBound<Connections>, on loop: any EventLoop) async -> ServerLoad {
+    (try? await loop.submit { connections.value.load }.get()) ?? ServerLoad()
+}
