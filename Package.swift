@@ -178,8 +178,8 @@ let tools: [Target] = [
     shell(
         "Launcher",
         uses: [
-            "Primitives", "Crypto", "Chain", "FaultProofs", "Wasm", "SystemContracts", "Advocacy", "Network",
-            "Configuration", "ChainClient", "Lab", .nioPosix,
+            "Primitives", "Crypto", "Chain", "FaultProofs", "Wasm", "ChainAccess", "SystemContracts", "Advocacy",
+            "Network", "Configuration", "ChainClient", "Lab", .nioPosix,
         ]),
     // Deploys the token bridge between a chain and its child, and moves tokens over it.
     shell(

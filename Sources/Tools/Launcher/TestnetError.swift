@@ -1,3 +1,4 @@
+public import ChainAccess
 public import ChainClient
 public import Configuration
 
@@ -38,6 +39,8 @@ public enum TestnetError: Error, Sendable, CustomStringConvertible {
     case unanswered(node: String, RPCClientError)
     case wrongAnswer(node: String, method: String, expected: String, found: String)
     case operation(String, reason: String)
+    /// Reading the chain or sending a transaction failed.
+    case chain(ChainError)
 
     public var description: String {
         switch self {
@@ -87,6 +90,7 @@ public enum TestnetError: Error, Sendable, CustomStringConvertible {
         case .wrongAnswer(let node, let method, let expected, let found):
             "\(node): \(method): expected \(expected), found \(found)"
         case .operation(let what, let reason): "\(what): \(reason)"
+        case .chain(let error): error.description
         }
     }
 }

@@ -1,0 +1,36 @@
+package import ChainAccess
+package import ChainClient
+internal import Configuration
+
+extension LocalNetwork {
+    /// A client of all nodes of this network, which explains on standard error why it waits for a block.
+    ///
+    /// It starts with a running node: `preferred` if that one runs, else a validator, else a ranger.
+    package func chainClient(preferring preferred: NodeRecord? = nil, timeout: Duration = .seconds(30)) -> ChainClient {
+        func rank(_ node: NodeRecord) -> Int {
+            guard isRunning(node) else { return 3 }
+            return node.name == preferred?.name ? 0 : node.role == .council ? 1 : 2
+        }
+        let nodes = record.nodes.map { (node: $0, rank: rank($0)) }.sorted { $0.rank < $1.rank }.map(\.node)
+        var options = ChainClient.Options()
+        options.timeout = timeout
+        options.reportWait = { Console.complain($0 + "\n") }
+        options.explainStall = { await stallDiagnosis() }
+        return ChainClient(nodes.map { RPCAddress($0.rpc) }, chainID: record.chainID, options)
+    }
+
+    /// Why the chain makes no block, judged by all nodes as `status` does. Nil if it is live.
+    private func stallDiagnosis() async -> String? {
+        // Another command may have added or removed a node in the meantime.
+        let network = (try? LocalNetwork(folder)) ?? self
+        let reader = StatusReader(network)
+        defer { reader.close() }
+        let condition = ChainCondition(await reader.read(), in: ChainSurroundings(network))
+        return condition.goesOn ? nil : "\(condition.text) See \(command("status"))"
+    }
+}
+
+/// Runs `body`, and throws its error as a launcher's error.
+package func onChain<Value>(_ body: () async throws(ChainError) -> Value) async throws(TestnetError) -> Value {
+    do throws(ChainError) { return try await body() } catch { throw .chain(error) }
+}
