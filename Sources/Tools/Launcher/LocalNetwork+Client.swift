@@ -30,7 +30,12 @@ extension LocalNetwork {
     }
 }
 
+extension TestnetError {
+    /// Ctrl-C during a wait stays `.waitGivenUp`, which callers tell from a failure.
+    package init(_ error: ChainError) { self = error == .cancelled ? .waitGivenUp : .chain(error) }
+}
+
 /// Runs `body`, and throws its error as a launcher's error.
 package func onChain<Value>(_ body: () async throws(ChainError) -> Value) async throws(TestnetError) -> Value {
-    do throws(ChainError) { return try await body() } catch { throw .chain(error) }
+    do throws(ChainError) { return try await body() } catch { throw TestnetError(error) }
 }
