@@ -163,8 +163,8 @@ let tools: [Target] = [
     pure(
         "Simulator",
         uses: [
-            "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts",
-            "Consensus", "Ranger", "Node", "Stewardship", "Misconduct", "Lab",
+            "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess",
+            "SystemContracts", "Consensus", "Ranger", "Node", "Stewardship", "Misconduct", "Lab",
         ]),
     // Reads the scenario files of the lab.
     shell("Scenarios", uses: ["Primitives", "FaultProofs", "Configuration", "Lab"]),

@@ -141,6 +141,7 @@ extension World {
                 block, by: name, isRanger: isRanger, in: machines[index].disk.eras, executing: executions)
         }
         if !hadForked, oracle.fork != nil { revealAfterFork() }
+        if !block.block.transactions.isEmpty { receipts[block.hash] = block.validated.receipts }
         if origin.spec.rules.hasNeighbours, mail[block.hash] == nil {
             mail[block.hash] = block.validated.receipts.flatMap(\.logs).filter {
                 $0.address == SystemAddress.mailbox || $0.address == SystemAddress.chainRegistry

@@ -65,6 +65,9 @@ public struct World: Sendable {
     let origin: SimulatedNetwork.Origin
     /// What the contracts between chains have told in each block, where there are others.
     var mail: [Hash32: [Log]] = [:]
+    /// The receipts of each block with transactions that a machine has appended.
+    var receipts: [Hash32: [Receipt]] = [:]
+    let calls = SimulatedCalls()
     var thief: Thief?
     var nonces: [UInt64]
     /// What clients have handed in; the number of a ticket is one more than the place here.
