@@ -154,7 +154,17 @@ let process: [Target] = [
 ]
 
 // What features add to a running node: JSON-RPC methods and background agents.
-let featureServices: [Target] = []
+let featureServices: [Target] = [
+    shell(
+        "EconomyService",
+        uses: [
+            "Primitives", "JSON", "EVM", "Chain", "Validation", "Calls", "SystemContracts", "RPCServer", "EthRPC",
+            "ChainRPC",
+        ]),
+    shell(
+        "ChildChainService",
+        uses: ["Primitives", "JSON", "Chain", "Validation", "Calls", "SystemContracts", "RPCServer", "EthRPC"]),
+]
 
 // Many nodes, simulated or as processes, what befalls them, and the program that people start.
 let tools: [Target] = [
@@ -191,21 +201,21 @@ let tools: [Target] = [
         "Commands",
         uses: [
             "Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
-            "FaultProofs", "Wasm", "SystemContracts", "Node", "Stewardship", "Misconduct", "Storage", "RPC", "Follower",
-            "Configuration", "ChainClient", "NodeHost", "Lab", "Simulator", "Scenarios", "ClientProfiles", "Launcher",
-            "Bridge", "Examples", .nio, .nioPosix, .logging, .arguments,
+            "FaultProofs", "Wasm", "SystemContracts", "Node", "Stewardship", "Misconduct", "Storage", "RPCServer",
+            "EthRPC", "RPC", "Follower", "Configuration", "ChainClient", "NodeHost", "Lab", "Simulator", "Scenarios",
+            "ClientProfiles", "Launcher", "Bridge", "Examples", .nio, .nioPosix, .logging, .arguments,
         ]),
 ]
 
 // The commands of each feature.
 let featureCommands: [Target] = [
-    shell("EconomyCommands", uses: ["Launcher", "Commands"]),
+    shell("EconomyCommands", uses: ["NodeHost", "EconomyService", "Launcher", "Commands"]),
 
     shell(
         "ChildChainCommands",
         uses: [
             "Primitives", "Crypto", "Chain", "Validation", "SystemContracts", "RPC", "Configuration", "ChainClient",
-            "NodeHost", "Launcher", "Commands", .logging,
+            "NodeHost", "ChildChainService", "Launcher", "Commands", .logging,
         ]),
 
     shell("CourtCommands", uses: ["Configuration", "ChainClient", "NodeHost", "Launcher", "Commands", .logging]),
@@ -241,8 +251,7 @@ let samples: [Target] = [
         "RPCCases",
         uses: [
             "Primitives", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs",
-            "SystemContracts",
-            "RPC", "SampleChain", .nio,
+            "SystemContracts", "EthRPC", "RPC", "EconomyService", "ChildChainService", "SampleChain", .nio,
         ]),
 ]
 

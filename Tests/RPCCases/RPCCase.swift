@@ -19,6 +19,7 @@ package final class RPCCases {
         let chain = try SampleReader()
         node = SampleNode(council: chain.genesis.council)
         var configuration = RPCConfiguration(port: 0, clientVersion: "Firetower/fuzz", chain: chain.genesis.spec)
+        configuration.addFeatureMethods()
         configuration.developmentAccounts = try (0..<3).map {
             try AccountKey(keccak256(Bytes("sample account \($0)".utf8)))
         }

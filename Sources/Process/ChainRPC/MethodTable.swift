@@ -1,8 +1,8 @@
+import Calls
+import Chain
 import DebugRPC
 import EthRPC
 import RPCServer
-import Calls
-import Chain
 import Validation
 
 /// The one table: what the server dispatches by and what it documents.
@@ -18,8 +18,8 @@ private func methodTable(_ context: RPCContext, testnet: (any TestnetService)?) 
     table += otterscanMethods(context)
     // Nobody of ours seals or watches another chain.
     if case .own = context.profile.rules {
-        table += councilMethods(context) + familyMethods(context) + rangerMethods(context) + watchMethods(context)
-        table += badBlockMethods(context) + subbridgeMethods(context)
+        table += councilMethods(context) + rangerMethods(context) + watchMethods(context)
+        table += badBlockMethods(context)
         table += klaytnMethods(context, besides: table)
     } else if context.checksOthers {
         table += rangerMethods(context).filter {
@@ -29,9 +29,6 @@ private func methodTable(_ context: RPCContext, testnet: (any TestnetService)?) 
     if case .ethereum(let rules) = context.profile.rules { table += testingMethods(context, under: rules) }
     if let testnet { table += testnetMethods(context, testnet) }
     if let eras = context.eras { table += eraMethods(context, eras) }
-    if case .own(let chain) = context.profile.rules, let economy = chain.rules.economy {
-        table += economyMethods(context, economy)
-    }
     if case .own(let chain) = context.profile.rules, chain.rules.isForDevelopment {
         table += developmentMethods(context)
     }

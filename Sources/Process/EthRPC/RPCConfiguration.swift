@@ -25,8 +25,6 @@ public struct RPCConfiguration: Sendable {
     public var network: (any NetworkService)?
     /// What takes the network back to a block of its past; nil where nobody may ask for that here.
     public var eras: (any EraService)?
-    /// The chain above; nil where no node of one is known.
-    public var parent: (any ParentService)?
     /// Whether the node checks the blocks of a network that others run, so that it has verdicts about them.
     public var checksOthers = false
     /// When the next block must come; nil where none must, since the chain is not made here.

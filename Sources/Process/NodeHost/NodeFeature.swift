@@ -18,8 +18,6 @@ package struct NodeExtension: Sendable {
     package var methods: (@Sendable (RPCContext) -> [RPCMethod])?
     /// Each runs in a task of its own once JSON-RPC is served. It must return soon after that task is cancelled.
     package var agents: [@Sendable () async -> Void]
-    /// Temporary, until the methods that use it have moved to their feature.
-    package var parent: (any ParentService)?
 
     package init(
         methods: (@Sendable (RPCContext) -> [RPCMethod])? = nil, agents: [@Sendable () async -> Void] = []

@@ -210,7 +210,6 @@ package struct RunningNode {
         configuration.network = neighbours
         configuration.identity = NodeIdentity(
             address: key.publicKey.address, protocolVersion: ChainProtocol.version)
-        configuration.parent = extensions.compactMap(\.parent).first
         configuration.featureMethods = extensions.compactMap(\.methods)
         configuration.eras = eras(settings, host, board, neighbours)
         configuration.developmentAccounts = try settings.developmentAccounts?.keys ?? []

@@ -1,16 +1,24 @@
 package import ArgumentParser
+package import EthRPC
 package import Launcher
 package import NodeHost
+package import RPCServer
 import Synchronization
 
 /// Everything that one feature adds to the program, as plain values.
 package struct Feature: Sendable {
     package var node: NodeFeature?
+    /// The JSON-RPC methods that `follow` and `import` serve, which run no node.
+    package var methodsWithoutNode: (@Sendable (RPCContext) -> [RPCMethod])?
     package var commands: [FeatureCommand]
     package var demos: [Demo]
 
-    package init(node: NodeFeature? = nil, commands: [FeatureCommand] = [], demos: [Demo] = []) {
+    package init(
+        node: NodeFeature? = nil, methodsWithoutNode: (@Sendable (RPCContext) -> [RPCMethod])? = nil,
+        commands: [FeatureCommand] = [], demos: [Demo] = []
+    ) {
         (self.node, self.commands, self.demos) = (node, commands, demos)
+        self.methodsWithoutNode = methodsWithoutNode
     }
 
     /// The features of this program. The argument parser reads its commands from static properties, so the list is global.

@@ -71,6 +71,7 @@ struct ImportCommand: AsyncParsableCommand {
                 port: endpoint.port, clientVersion: "Firetower/\(RunningNode.version)/import",
                 profile: ChainProfile(imported.rules))
             configuration.host = endpoint.host
+            configuration.featureMethods = Feature.installed.compactMap(\.methodsWithoutNode)
             if let webSocket = try ws.map({ try Endpoint(parsing: $0) }) {
                 (configuration.webSocketHost, configuration.webSocketPort) = (webSocket.host, webSocket.port)
             }

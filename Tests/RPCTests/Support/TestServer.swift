@@ -3,6 +3,7 @@ import NIOHTTP1
 import NIOPosix
 import Primitives
 import RPC
+import RPCCases
 import Testing
 
 /// A real server on loopback over a chain in memory.
@@ -21,6 +22,7 @@ struct TestServer {
         let node = TestNode(council: chain.council)
         var configuration = try RPCConfiguration(port: 0, clientVersion: "Firetower/test", chain: World.spec())
         configuration.webSocketPort = 0
+        configuration.addFeatureMethods()
         configuration.limits.waitForBusyTests()
         configure(&configuration)
         let events = EventHub()

@@ -1,3 +1,4 @@
+import ChildChainService
 package import Commands
 import Launcher
 import NodeHost
@@ -6,11 +7,12 @@ extension Feature {
     /// Child chains, their checkpoints and cross-chain messages.
     package static let childChains = Feature(
         node: { node in
-            guard let link = try ParentLink(in: node) else { return NodeExtension() }
-            var result = NodeExtension(agents: [{ await link.run() }])
-            result.parent = link
+            let link = try ParentLink(in: node)
+            var result = NodeExtension(methods: { childChainMethods($0, parent: link) })
+            if let link { result.agents = [{ await link.run() }] }
             return result
         },
+        methodsWithoutNode: { childChainMethods($0, parent: nil) },
         demos: [
             Demo(
                 "service-chain",

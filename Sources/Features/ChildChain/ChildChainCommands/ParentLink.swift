@@ -1,5 +1,6 @@
 import Chain
 import ChainClient
+import ChildChainService
 import Configuration
 import Crypto
 import Launcher

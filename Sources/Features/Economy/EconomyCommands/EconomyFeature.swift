@@ -1,16 +1,22 @@
 package import Commands
+import EconomyService
 import Launcher
+import NodeHost
 
 extension Feature {
     /// Staking, slashing and contribution rewards.
-    package static let economy = Feature(demos: [
-        Demo("economy", summary: "Staking, contribution rewards, slashing and a drill for rangers. Under two minutes.")
-        {
-            stage in
-            var wishes = Up.Wishes()
-            (wishes.manifest, wishes.basePort) = (EconomyDemo.manifest, stage.basePort)
-            let (network, _) = try await Up(stage.folder, executable: stage.executable).run(wishes) { _ in }
-            try await EconomyDemo(network, narrator: stage.narrator).run()
-        }
-    ])
+    package static let economy = Feature(
+        node: { _ in NodeExtension(methods: economyMethods) }, methodsWithoutNode: economyMethods,
+        demos: [
+            Demo(
+                "economy",
+                summary: "Staking, contribution rewards, slashing and a drill for rangers. Under two minutes."
+            ) {
+                stage in
+                var wishes = Up.Wishes()
+                (wishes.manifest, wishes.basePort) = (EconomyDemo.manifest, stage.basePort)
+                let (network, _) = try await Up(stage.folder, executable: stage.executable).run(wishes) { _ in }
+                try await EconomyDemo(network, narrator: stage.narrator).run()
+            }
+        ])
 }

@@ -23,7 +23,6 @@ package final class RPCContext: Sendable {
     package let network: (any NetworkService)?
     package let rhythm: BlockRhythm?
     package let eras: (any EraService)?
-    package let parent: (any ParentService)?
     package let impersonation: Impersonation
     private let demand: BlocksOnDemand
     private let configuration: RPCConfiguration
@@ -51,7 +50,7 @@ package final class RPCContext: Sendable {
             base?.accounts ?? DevelopmentAccounts(configuration.developmentAccounts, rewardKey: configuration.rewardKey)
         checksOthers = configuration.checksOthers
         (identity, network, rhythm) = (configuration.identity, configuration.network, configuration.rhythm)
-        (eras, parent) = (configuration.eras, configuration.parent)
+        eras = configuration.eras
         pending = base?.pending ?? PendingBlocks()
         subscriptions = base?.subscriptions ?? Subscriptions(limits: configuration.limits)
         largeAnswers = base?.largeAnswers ?? LargeAnswers(limits: configuration.limits)

@@ -89,6 +89,7 @@ actor FollowRun {
             port: endpoint.port, clientVersion: "Firetower/\(RunningNode.version)/follow",
             profile: profile)
         (configuration.host, configuration.checksOthers) = (endpoint.host, true)
+        configuration.featureMethods = Feature.installed.compactMap(\.methodsWithoutNode)
         let chain = chain(StoreReaderPool(readers: readers) { [log] in log.error("cannot read the chain: \($0)") })
         let server = try await RPCServer.start(
             configuration, chain: chain, node: FollowedNode(board: board), events: board.events)

@@ -1,31 +1,30 @@
-import EthRPC
 import JSON
 import Primitives
 import RPCServer
 
 /// subbridge_*: what scripts ask a service chain of Klaytn about its anchors. The methods that set up operators and their
 /// bridges have no meaning here: letters are shown by proofs.
-func subbridgeMethods(_ context: RPCContext) -> [RPCMethod] {
+func subbridgeMethods(parent: (any ParentService)?) -> [RPCMethod] {
     let relayAccount = RPCMethod.Body.immediate { _, writer throws(RPCError) in
-        if let account = try context.knownParent().relayAccount { writer.hex(account) } else { writer.null() }
+        if let account = try known(parent).relayAccount { writer.hex(account) } else { writer.null() }
     }
     return [
         RPCMethod(
             "subbridge_getAnchoring", "Returns whether this node submits checkpoints to the parent chain.",
-            result: "true or false", .immediate { _, writer in writer.bool(context.parent?.relayAccount != nil) }),
+            result: "true or false", .immediate { _, writer in writer.bool(parent?.relayAccount != nil) }),
         RPCMethod(
             "subbridge_getAnchoringPeriod",
             "Returns the number of blocks between checkpoints when no cross-chain message is pending.",
             result: "number",
-            .immediate { _, writer throws(RPCError) in writer.number(Int(clamping: try context.knownParent().period)) }),
+            .immediate { _, writer throws(RPCError) in writer.number(Int(clamping: try known(parent).period)) }),
         RPCMethod(
             "subbridge_getLatestAnchoredBlockNumber",
             "Returns the number of the last block checkpointed on the parent chain.",
             result: "number",
             .asking { _, writer throws(RPCError) in
-                let parent = try context.knownParent()
+                let link = try known(parent)
                 do {
-                    writer.number(Int(clamping: try await parent.committedHeight()))
+                    writer.number(Int(clamping: try await link.committedHeight()))
                 } catch {
                     throw .server("cannot query the parent chain: \(error)")
                 }
@@ -41,9 +40,7 @@ func subbridgeMethods(_ context: RPCContext) -> [RPCMethod] {
     ]
 }
 
-extension RPCContext {
-    fileprivate func knownParent() throws(RPCError) -> any ParentService {
-        guard let parent else { throw .server("this node has no parent chain configured") }
-        return parent
-    }
+private func known(_ parent: (any ParentService)?) throws(RPCError) -> any ParentService {
+    guard let parent else { throw .server("this node has no parent chain configured") }
+    return parent
 }

@@ -1,14 +1,22 @@
 import Calls
 import Chain
-import EthRPC
+package import EthRPC
 import JSON
 import Primitives
-import RPCServer
+package import RPCServer
 import SystemContracts
 import Validation
 
+/// The methods about a chain's parent and children. Chains of other networks have none.
+///
+/// - Parameter parent: Nil if this server knows no node of a parent chain.
+package func childChainMethods(_ context: RPCContext, parent: (any ParentService)?) -> [RPCMethod] {
+    guard case .own = context.profile.rules else { return [] }
+    return familyMethods(context, link: parent) + subbridgeMethods(parent: parent)
+}
+
 /// council_parent and council_children: the chains above and below this one.
-func familyMethods(_ context: RPCContext) -> [RPCMethod] {
+private func familyMethods(_ context: RPCContext, link: (any ParentService)?) -> [RPCMethod] {
     [
         RPCMethod(
             "council_parent",
@@ -24,9 +32,9 @@ func familyMethods(_ context: RPCContext) -> [RPCMethod] {
                     writer.name("chainId")
                     writer.quantity(parent.parentID)
                     writer.name("node")
-                    if let node = context.parent?.node { writer.string(node) } else { writer.null() }
+                    if let node = link?.node { writer.string(node) } else { writer.null() }
                     writer.name("trouble")
-                    if let trouble = context.parent?.trouble { writer.string(trouble) } else { writer.null() }
+                    if let trouble = link?.trouble { writer.string(trouble) } else { writer.null() }
                     writer.quantities([("sent", UInt256(letters.sent)), ("received", UInt256(letters.received))])
                 }
             }),
