@@ -345,6 +345,9 @@ let tests: [Target] = [
             "SystemContracts", "Misconduct", "Storage", "RPC", "Follower", "NodeHost", "ClientProfiles", "Commands",
             "SampleChain", "SealMaker", .nio, .nioPosix,
         ]),
+    tests(
+        "ChainClientTests",
+        uses: ["Primitives", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess", "Node", "ChainClient"]),
     tests("LabTests", uses: ["Primitives", "Configuration", "Lab", "Scenarios"]),
     tests(
         "MisconductTests",
@@ -367,10 +370,10 @@ let tests: [Target] = [
     tests(
         "ProcessTests",
         uses: [
-            "Primitives", "Compression", "Crypto", "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs",
-            "SystemContracts", "Node", "Misconduct", "Storage", "RPC", "Configuration", "ChainClient", "NodeHost",
-            "ClientProfiles", "Launcher", "Commands", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
-            .nioWebSocket, .logging,
+            "Primitives", "Compression", "Crypto", "JSON", "Chain", "Validation", "EthereumChain", "Calls",
+            "FaultProofs", "ChainAccess", "SystemContracts", "Node", "Misconduct", "Storage", "RPC", "Configuration",
+            "ChainClient", "NodeHost", "ClientProfiles", "Launcher", "Commands", "SampleChain", "RPCCases", .nio,
+            .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
         ]),
     tests("TidyTests", uses: []),
 ]

@@ -1,0 +1,101 @@
+import Chain
+import ChainAccess
+import FaultProofs
+import Node
+import Primitives
+import Synchronization
+
+/// One account's view of a node, for cases that real nodes produce only by chance. It rejects in a real pool's words.
+final class ScriptedChain: ChainView {
+    struct State {
+        var era: UInt64 = 0
+        var head: Height = 1
+        var baseFee: UInt256 = 100
+        var balance: UInt256 = UInt64(1).klay
+        var included: [Transaction] = []
+        var pool: [UInt64: Transaction] = [:]
+        /// The next submissions fail like this. After `.unavailable` the pool has the transaction nevertheless.
+        var failures: [ChainError] = []
+        var submissions = 0
+
+        var nonce: UInt64 { UInt64(included.count) }
+    }
+
+    let chainID: UInt64 = 1
+    let state = Mutex(State())
+
+    static func rejection(_ refusal: PoolRefusal) -> ChainError {
+        .rejected(
+            NodeRejection(node: "cn1", method: "eth_sendRawTransaction", code: -32000, message: refusal.description))
+    }
+
+    /// Makes blocks with all transactions that are next in line and pay the base fee.
+    func mine(_ blocks: Height = 1) {
+        state.withLock { state in
+            state.head += blocks
+            while let next = state.pool[state.nonce], next.maxFeePerGas >= state.baseFee {
+                state.pool[next.nonce] = nil
+                state.included.append(next)
+            }
+        }
+    }
+
+    func submit(_ transaction: Transaction) throws(ChainError) {
+        try state.withLock { (state) throws(ChainError) in
+            state.submissions += 1
+            let failure = state.failures.isEmpty ? nil : state.failures.removeFirst()
+            if let failure, !failure.isUnavailable { throw failure }
+            guard transaction.nonce >= state.nonce else {
+                throw Self.rejection(.nonceTooLow(expected: state.nonce, found: transaction.nonce))
+            }
+            if let old = state.pool[transaction.nonce] {
+                guard old != transaction else { throw Self.rejection(.alreadyKnown) }
+                guard transaction.maxFeePerGas * 10 >= old.maxFeePerGas * 11,
+                    transaction.maxPriorityFeePerGas * 10 >= old.maxPriorityFeePerGas * 11
+                else { throw Self.rejection(.replacementUnderpriced) }
+            }
+            state.pool[transaction.nonce] = transaction
+            if let failure { throw failure }
+        }
+    }
+
+    func progress(of account: Address, transactions: [Hash32]) -> AccountProgress {
+        state.withLock { state in
+            var next = state.nonce
+            while state.pool[next] != nil { next += 1 }
+            let receipts = state.included.filter { transactions.contains($0.hash) }.map {
+                ChainReceipt(
+                    transaction: $0.hash, height: state.head, succeeded: true, gasUsed: 21_000, gasPrice: state.baseFee,
+                    createdContract: nil, logs: [])
+            }
+            return AccountProgress(
+                era: state.era, head: state.head, nonce: state.nonce, pendingNonce: next, receipts: receipts)
+        }
+    }
+
+    func fees() -> FeeLevel { state.withLock { FeeLevel(baseFee: $0.baseFee, suggestedPrice: $0.baseFee) } }
+    func balance(of account: Address, at block: BlockID) -> UInt256 { state.withLock(\.balance) }
+    func estimateGas(of call: ContractCall, from sender: Address) -> Gas { 21_000 }
+
+    // A sender needs none of the rest.
+    private var unused: ChainError { .failed("the scripted chain", reason: "a sender must not ask this") }
+    func summary(of block: BlockID) throws(ChainError) -> BlockSummary? { throw unused }
+    func summary(ofBlockWithHash hash: Hash32) throws(ChainError) -> BlockSummary? { throw unused }
+    func sealedBlock(at height: Height) throws(ChainError) -> CertifiedBlock { throw unused }
+    func genesis() throws(ChainError) -> Genesis { throw unused }
+    func council(sealing block: BlockID) throws(ChainError) -> Council { throw unused }
+    func latestRecovery() throws(ChainError) -> Continuation? { throw unused }
+    func haltProof() throws(ChainError) -> FaultProof? { throw unused }
+    func nonce(of account: Address, at block: BlockID) throws(ChainError) -> UInt64 { throw unused }
+    func code(of account: Address, at block: BlockID) throws(ChainError) -> Bytes { throw unused }
+    func storage(of contract: Address, _ slots: [UInt256], at block: BlockID) throws(ChainError) -> [UInt256] {
+        throw unused
+    }
+    func witness(of contract: Address, _ slots: [UInt256], at height: Height) throws(ChainError) -> [Bytes] {
+        throw unused
+    }
+    func call(_ calls: [ContractCall], at block: BlockID) throws(ChainError) -> [Bytes] { throw unused }
+    func logs(matching query: LogQuery, in heights: ClosedRange<Height>) throws(ChainError) -> [ChainLog] {
+        throw unused
+    }
+}

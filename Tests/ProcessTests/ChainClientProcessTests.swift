@@ -1,0 +1,71 @@
+import Chain
+import ChainAccess
+import ChainClient
+import Configuration
+import Crypto
+import JSON
+import Launcher
+import Primitives
+import Testing
+
+extension Processes {
+    @Suite(.serialized, .timeLimit(.minutes(2)))
+    struct `The chain client` {
+        private let friend = Address(lastBytesOf: keccak256(Bytes("friend".utf8)))
+
+        private func connect(to network: TestNetwork) async throws -> (chain: ChainClient, key: AccountKey) {
+            let chain = try await ChainClient([RPCAddress(network.record.nodes[0].rpc)])
+            try await chain.discoverNodes()
+            return (chain, try AccountKey(network.record.accounts[0].secret))
+        }
+
+        @Test func `a payment arrives exactly once when the node in use is partitioned, paused or killed`() async throws
+        {
+            try await TestNetwork.run(rangers: 0) { network in
+                let (chain, key) = try await connect(to: network)
+                let payment = ContractCall(to: friend, value: 5)
+                func nodeInUse() throws -> NodeRecord {
+                    let endpoint = chain.address.endpoint
+                    return try #require(network.record.nodes.first(where: { $0.rpc == endpoint }))
+                }
+
+                _ = try await Links(network.network).partition([["cn1"], ["cn2", "cn3", "cn4"]])
+                try await chain.send(payment, from: key)
+                #expect(try nodeInUse().name != "cn1")
+                try await Links(network.network).heal()
+                try await network.advance()
+
+                let paused = try nodeInUse()
+                try network.network.setPaused(true, paused)
+                try await chain.send(payment, from: key)
+                try network.network.setPaused(false, paused)
+                try await network.advance()
+
+                _ = try await network.network.kill(try nodeInUse())
+                let receipt = try await chain.send(payment, from: key)
+                #expect(try await chain.balance(of: friend, at: .height(receipt.height)) == 15)
+                #expect(try await chain.nonce(of: key.address, at: .pending) == 3)
+            }
+        }
+
+        @Test func `a rollback is noticed, and the next transaction reuses the discarded nonce`() async throws {
+            try await TestNetwork.run(council: 1, rangers: 0) { network in
+                let (chain, key) = try await connect(to: network)
+                let snapshot = try await chain.requestOnce(RPCRequest("evm_snapshot"))
+                try await chain.send(ContractCall(to: friend, value: 1), from: key)
+                _ = try await chain.requestOnce(RPCRequest("evm_setIntervalMining", 0))
+                var sender = TransactionSender(key: key)
+                try await sender.submit(ContractCall(to: friend, value: 10), on: chain)
+                #expect(try await chain.requestOnce(RPCRequest("evm_revert", snapshot)) == true)
+                #expect(try await chain.settle(&sender).map(\.result) == [.rolledBack])
+                #expect(sender.era == 1)
+
+                try await sender.submit(ContractCall(to: friend, value: 100), on: chain)
+                #expect(sender.pending.map(\.nonce) == [0])
+                _ = try await chain.requestOnce(RPCRequest("evm_mine"))
+                #expect(try await chain.settle(&sender).map(\.result.failure) == [nil])
+                #expect(try await chain.balance(of: friend) == 100)
+            }
+        }
+    }
+}
