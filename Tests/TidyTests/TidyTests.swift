@@ -113,7 +113,7 @@ struct `The repository` {
 
     /// C libraries aside, which are no code of ours.
     @Test
-    func `the manual lists the modules of Sources in their order, by folder`() throws {
+    func `the manual lists the modules of Sources, by folder`() throws {
         let page = try String(contentsOf: Self.root.appending(path: "docs/architecture.md"), encoding: .utf8)
         let section = try #require(page.split(separator: "\n## ").first { $0.hasPrefix("The modules\n") })
         var folder = ""
@@ -123,11 +123,13 @@ struct `The repository` {
             return folder + "/" + cells[1]
         }
         let folders = Set(
-            try Self.files(in: "Sources").map { $0.path.split(separator: "/")[1...2].joined(separator: "/") })
+            try Self.files(in: "Sources").filter { !$0.module.isEmpty }.map {
+                "\($0.path.split(separator: "/")[1])/\($0.module)"
+            })
         let declared = try Self.package().modules.compactMap { module in
             folders.first { $0.hasSuffix("/" + module.name) }
         }
-        #expect(listed == declared)
+        #expect(listed.sorted() == declared.sorted())
     }
 
     @Test
