@@ -135,7 +135,7 @@ let process: [Target] = [
             "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
             "FaultProofs", "Storage", "EthJSON",
         ]),
-    shell("Configuration", uses: ["Primitives", "Crypto", "JSON", "Chain"], plugins: ["EmbedFiles"]),
+    shell("Configuration", uses: ["Primitives", "Crypto", "JSON", "Chain", "NativeCalls"], plugins: ["EmbedFiles"]),
     // Asks nodes by JSON-RPC: one call, or thousands a second.
     shell(
         "ChainClient",
@@ -148,8 +148,8 @@ let process: [Target] = [
         "NodeHost",
         uses: [
             "CMachine", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain",
-            "Calls", "FaultProofs", "SystemContracts", "Consensus", "Ranger", "Node", "Stewardship", "Misconduct",
-            "Network", "Storage", "RPC", "Configuration", "ChainClient", .nio, .nioPosix, .logging,
+            "Calls", "FaultProofs", "NativeCalls", "SystemContracts", "Consensus", "Ranger", "Node", "Stewardship",
+            "Misconduct", "Network", "Storage", "RPC", "Configuration", "ChainClient", .nio, .nioPosix, .logging,
         ]),
 ]
 
@@ -188,8 +188,8 @@ let tools: [Target] = [
     shell(
         "Launcher",
         uses: [
-            "Primitives", "Crypto", "Chain", "FaultProofs", "Wasm", "ChainAccess", "SystemContracts", "Advocacy",
-            "Network", "Configuration", "ChainClient", "Lab", .nioPosix,
+            "Primitives", "Crypto", "Chain", "FaultProofs", "Wasm", "ChainAccess", "NativeCalls", "SystemContracts",
+            "Advocacy", "Network", "Configuration", "ChainClient", "Lab", .nioPosix,
         ]),
     // Deploys the token bridge between a chain and its child, and moves tokens over it.
     shell(
@@ -201,9 +201,9 @@ let tools: [Target] = [
         "Commands",
         uses: [
             "Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
-            "FaultProofs", "Wasm", "SystemContracts", "Node", "Stewardship", "Misconduct", "Storage", "RPCServer",
-            "EthRPC", "RPC", "Follower", "Configuration", "ChainClient", "NodeHost", "Lab", "Simulator", "Scenarios",
-            "ClientProfiles", "Launcher", "Bridge", "Examples", .nio, .nioPosix, .logging, .arguments,
+            "FaultProofs", "Wasm", "NativeCalls", "SystemContracts", "Node", "Stewardship", "Misconduct", "Storage",
+            "RPCServer", "EthRPC", "RPC", "Follower", "Configuration", "ChainClient", "NodeHost", "Lab", "Simulator",
+            "Scenarios", "ClientProfiles", "Launcher", "Bridge", "Examples", .nio, .nioPosix, .logging, .arguments,
         ]),
 ]
 
@@ -310,7 +310,7 @@ let tests: [Target] = [
     tests(
         "SystemContractsTests",
         uses: [
-            "Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "FaultProofs", "Wasm", "NativeCalls",
+            "Primitives", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "Wasm", "NativeCalls",
             "Governance", "EconomyContracts", "ChildChainContracts", "SystemContracts", "Stewardship", "Misconduct",
             "SampleChain",
         ]),
@@ -364,8 +364,8 @@ let tests: [Target] = [
     tests(
         "LauncherTests",
         uses: [
-            "COpenSSL", "Primitives", "Crypto", "Chain", "Node", "Network", "RPC", "Configuration", "ChainClient",
-            "Lab", "Launcher", .nio, .nioPosix, .nioHTTP1,
+            "COpenSSL", "Primitives", "Crypto", "JSON", "EVM", "Chain", "NativeCalls", "Node", "Network", "RPC",
+            "Configuration", "ChainClient", "Lab", "Launcher", .nio, .nioPosix, .nioHTTP1,
         ]),
     tests(
         "ProcessTests",

@@ -38,6 +38,7 @@ public struct RewardSplit: Hashable, Sendable {
 /// | 8 | other chains can stand below it (`canHaveChildren`), or it below another (`parent`), on chains that were made so. |
 /// | 9 | Klaytn's transactions, account keys and precompiled contracts (`hasKlaytnTransactions`), on chains that were made so. |
 /// | 10 | a court for computations (`hasCourt`), on chains that were made so. |
+/// | 11 | any further feature as an entry of `features`, on chains that were made so. It cannot be taken up later. |
 public struct ChainRules: Hashable, Sendable {
     /// At most `Transaction.chainIDMax`.
     public var chainID: UInt64
@@ -82,6 +83,10 @@ public struct ChainRules: Hashable, Sendable {
     public var hasKlaytnTransactions: Bool
     /// Whether claims about computations can be made and judged.
     public var hasCourt: Bool
+    /// The features that have no field above, sorted by name.
+    public var features: [FeatureEntry] = [] {
+        didSet { features.sort(by: FeatureEntry.precedes) }
+    }
 
     /// Ethereum's limit.
     public static let codeBytesUsual = 24_576
@@ -143,6 +148,7 @@ public struct ChainRules: Hashable, Sendable {
     ///
     /// The lowest that has all the rules in use, so that a chain keeps its hash when versions are added.
     public var version: UInt64 {
+        if !features.isEmpty { return Self.featureListVersion }
         if hasCourt { return 10 }
         if hasKlaytnTransactions { return 9 }
         if hasNeighbours { return 8 }
@@ -155,51 +161,19 @@ public struct ChainRules: Hashable, Sendable {
     /// Whether there are chains above or below it.
     public var hasNeighbours: Bool { canHaveChildren || parent != nil }
 
-    /// Those that this program knows.
+    /// The versions that a council can take up, and that the contracts of a chain of these versions accept in the genesis
+    /// of another chain. The bounds appear in revert data, so they must never change.
     public static let versions: ClosedRange<UInt64> = 2...10
+    /// The version that lists its features by name. Only a genesis can have it.
+    public static let featureListVersion: UInt64 = 11
+
+    /// The entry of `features` with this name, or nil if the chain does not have that feature.
+    public func feature(named name: String) -> FeatureEntry? { features.first { $0.name == name } }
 
     /// The rules once `version` is taken up, on a chain whose genesis has this base fee.
     public func taking(up version: UInt64, baseFeeAtGenesis: UInt256) -> ChainRules {
         var rules = self
         if version >= 3, baseFeeAtGenesis.isZero { rules.hasFixedBaseFee = true }
         return rules
-    }
-}
-
-extension ChainRules: RLPEncodable {
-    public func encode(into encoder: inout RLPEncoder) {
-        encoder.list { list in
-            list.append(version)
-            list.append(chainID)
-            list.append(transactionGasMax)
-            list.append(blockReward)
-            list.append(rewardSplit.proposer)
-            list.append(rewardSplit.poc)
-            list.append(rewardSplit.kir)
-            list.append(pocFund)
-            list.append(kirFund)
-            list.append(UInt64(committeeSizeMax))
-            list.append(timestampDriftMilliseconds)
-            list.append(elasticity)
-            list.append(baseFeeChangeDenominator)
-            list.append(gasLimitBoundDivisor)
-            list.append(gasLimitMin)
-            if version >= 3 { list.append(hasFixedBaseFee) }
-            guard version >= 5 else { return }
-            list.append(hasCouncilVotes)
-            list.append(isForDevelopment)
-            list.append(UInt64(codeBytesMax))
-            if version >= 6 { list.append(hasParameterVotes) }
-            // From version 8 on an economy may be missing.
-            if version >= 8 {
-                list.append(list: economy.map { [$0] } ?? [])
-                list.append(canHaveChildren)
-                list.append(list: parent.map { [$0] } ?? [])
-            } else if let economy {
-                list.append(economy)
-            }
-            if version >= 9 { list.append(hasKlaytnTransactions) }
-            if version >= 10 { list.append(hasCourt) }
-        }
     }
 }

@@ -21,9 +21,20 @@ extension Genesis: RLPEncodable, RLPDecodable {
     }
 
     public convenience init(from decoder: inout RLPDecoder) throws(RLPError) {
+        try self.init(from: &decoder, versionMax: ChainRules.featureListVersion)
+    }
+
+    /// Decodes like a program that knows the rules only up to `versionMax`, with the same errors.
+    public convenience init(rlp bytes: Bytes, versionMax: UInt64) throws(RLPError) {
+        var decoder = RLPDecoder(bytes)
+        try self.init(from: &decoder, versionMax: versionMax)
+        try decoder.finish()
+    }
+
+    private convenience init(from decoder: inout RLPDecoder, versionMax: UInt64) throws(RLPError) {
         let start = decoder.position
         var list = try decoder.list()
-        let rules = try ChainRules(from: &list)
+        let rules = try ChainRules(from: &list, versionMax: versionMax)
         let council = try Council(from: &list)
         let timestampMilliseconds = try list.uint64()
         let gasLimit = try list.uint64()
@@ -80,59 +91,5 @@ extension GenesisAccount.StorageSlot: RLPEncodable, RLPDecodable {
         let value = try list.uint256()
         try list.finish()
         self.init(slot: slot, value: value)
-    }
-}
-
-extension ChainRules: RLPDecodable {
-    /// Refuses rules of an unknown version: their fields mean something else.
-    public init(from decoder: inout RLPDecoder) throws(RLPError) {
-        let start = decoder.position
-        var list = try decoder.list()
-        let version = try list.uint64()
-        guard ChainRules.versions.contains(version) else {
-            throw .invalidValue(
-                at: start,
-                "chain rules of version \(version), expected \(ChainRules.versions.lowerBound) to "
-                    + "\(ChainRules.versions.upperBound)")
-        }
-        chainID = try list.uint64()
-        transactionGasMax = try list.uint64()
-        blockReward = try list.uint256()
-        rewardSplit = RewardSplit(proposer: try list.uint64(), poc: try list.uint64(), kir: try list.uint64())
-        pocFund = try list.address()
-        kirFund = try list.address()
-        let committeeSizeMax = try list.uint64()
-        guard let size = Int(exactly: committeeSizeMax) else {
-            throw .invalidValue(at: start, "a committee of \(committeeSizeMax)")
-        }
-        self.committeeSizeMax = size
-        timestampDriftMilliseconds = try list.uint64()
-        elasticity = try list.uint64()
-        baseFeeChangeDenominator = try list.uint64()
-        gasLimitBoundDivisor = try list.uint64()
-        gasLimitMin = try list.uint64()
-        hasFixedBaseFee = version >= 3 ? try list.bool() : false
-        hasCouncilVotes = version >= 5 ? try list.bool() : version == 4
-        isForDevelopment = version >= 5 ? try list.bool() : false
-        let codeBytes = version >= 5 ? try list.uint64() : UInt64(ChainRules.codeBytesUsual)
-        guard codeBytes <= UInt64(ChainRules.codeBytesLimit) else {
-            throw .invalidValue(at: start, "contracts of \(codeBytes) bytes, at most \(ChainRules.codeBytesLimit)")
-        }
-        codeBytesMax = Int(codeBytes)
-        hasParameterVotes = version >= 6 ? try list.bool() : false
-        (economy, canHaveChildren, parent) = (nil, false, nil)
-        if version == 7 { economy = try EconomyRules(from: &list) }
-        if version >= 8 {
-            economy = try list.array(of: EconomyRules.self, max: 1).first
-            canHaveChildren = try list.bool()
-            parent = try list.array(of: ParentTerms.self, max: 1).first
-        }
-        hasKlaytnTransactions = version >= 9 ? try list.bool() : false
-        hasCourt = version >= 10 ? try list.bool() : false
-        try list.finish()
-        // Two encodings of the same rules would be two chains.
-        guard self.version == version else {
-            throw .invalidValue(at: start, "chain rules of version \(version) that need only version \(self.version)")
-        }
     }
 }

@@ -33,7 +33,7 @@ public struct GenesisAccount: Hashable, Sendable {
     }
 
     /// A contract that is written in Swift.
-    static func native(_ address: Address) -> GenesisAccount {
+    public static func native(_ address: Address) -> GenesisAccount {
         GenesisAccount(address: address, nonce: 1, code: SystemAddress.nativeCode)
     }
 
@@ -67,6 +67,7 @@ public enum GenesisError: Error, Hashable, Sendable, CustomStringConvertible {
     /// Storage belongs to code, or to an account that has been code. Where there is neither, a contract could be
     /// created on top of it (EIP-7610).
     case ownerlessStorage(Address)
+    case feature(FeatureError)
 
     public var description: String {
         switch self {
@@ -79,7 +80,7 @@ public enum GenesisError: Error, Hashable, Sendable, CustomStringConvertible {
         case .duplicateSlot(let address, let slot): "account \(address) lists storage slot \(slot) twice"
         case .emptyAccount(let address): "account \(address) is empty: it needs a nonce, a balance or code"
         case .ownerlessStorage(let address): "account \(address) has storage, so it needs a nonce or code"
-        case .chainIDTooLarge, .baseFeeRule, .gasLimitRule, .duplicateAccount: revertText
+        case .chainIDTooLarge, .baseFeeRule, .gasLimitRule, .duplicateAccount, .feature: revertText
         }
     }
 
@@ -99,6 +100,7 @@ public enum GenesisError: Error, Hashable, Sendable, CustomStringConvertible {
         case .duplicateSlot(let address, let slot): "account \(address) has slot \(slot) twice"
         case .emptyAccount(let address): "account \(address) has neither nonce, balance nor code"
         case .ownerlessStorage(let address): "account \(address) has storage, but neither nonce nor code"
+        case .feature(let error): error.description
         }
     }
 }
@@ -176,6 +178,7 @@ public final class Genesis: Sendable {
     }
 
     private static func check(_ rules: ChainRules, gasLimit: Gas) throws(GenesisError) {
+        do throws(FeatureError) { try rules.checkFeatures() } catch { throw .feature(error) }
         guard rules.chainID <= Transaction.chainIDMax else { throw .chainIDTooLarge(rules.chainID) }
         guard rules.rewardSplit.isWhole else { throw .rewardSplit(rules.rewardSplit) }
         guard rules.committeeSizeMax >= 1 else { throw .committeeSizeMax(rules.committeeSizeMax) }

@@ -15,7 +15,35 @@ package struct ChainFeature: Sendable {
     /// The calls that the chain makes at the end of every block, or nil for none.
     package let closingCalls: @Sendable (ChainRules) -> ChainSpec.ClosingCalls?
 
-    /// A feature of rules versions 2 to 10. It has a field in `ChainRules`, and `Genesis` adds its accounts.
+    let versions: ClosedRange<UInt64>
+    let problem: @Sendable (ChainRules) -> String?
+    let accounts: @Sendable (ChainRules) -> [GenesisAccount]
+
+    /// A feature that a chain has if `ChainRules.features` names it. The closures find its version and parameters with
+    /// `ChainRules.feature(named:)`.
+    ///
+    /// - Parameters:
+    ///   - problem: Why the feature cannot run under these rules, or nil if it can. The other closures see only rules that
+    ///     passed. Rules can come from a transaction, so it must not trap on any.
+    ///   - accounts: What a genesis must contain, including a `GenesisAccount.native` for each contract.
+    package init(
+        name: String, versions: ClosedRange<UInt64> = 1...1,
+        problem: @escaping @Sendable (ChainRules) -> String? = { _ in nil },
+        accounts: @escaping @Sendable (ChainRules) -> [GenesisAccount],
+        contracts: @escaping @Sendable (ChainContext) -> [FeatureContract],
+        closingCalls: @escaping @Sendable (ChainRules) -> ChainSpec.ClosingCalls? = { _ in nil }
+    ) {
+        precondition(FeatureEntry.isName(name), "a feature's name consists of ASCII letters and digits")
+        self.name = name
+        self.versions = versions
+        self.problem = problem
+        self.accounts = accounts
+        self.contracts = contracts
+        self.closingCalls = closingCalls
+        isEnabled = { $0.feature(named: name) != nil }
+    }
+
+    /// A feature of rules versions 2 to 10. It has a field in `ChainRules`, and `Genesis` checks it and adds its accounts.
     package init(
         builtIn name: String, isEnabled: @escaping @Sendable (ChainRules) -> Bool,
         contracts: @escaping @Sendable (ChainContext) -> [FeatureContract],
@@ -25,6 +53,54 @@ package struct ChainFeature: Sendable {
         self.isEnabled = isEnabled
         self.contracts = contracts
         self.closingCalls = closingCalls
+        versions = 1...1
+        problem = { _ in nil }
+        accounts = { _ in [] }
+    }
+}
+
+extension [ChainFeature] {
+    /// The feature for `entry`, if this list has it in that version.
+    package func feature(for entry: FeatureEntry) throws(FeatureError) -> ChainFeature {
+        guard let feature = first(where: { $0.name == entry.name }) else {
+            throw .unknown(entry.name, known: map(\.name))
+        }
+        guard feature.versions.contains(entry.version) else {
+            throw .unsupportedVersion(entry.name, supported: feature.versions, found: entry.version)
+        }
+        return feature
+    }
+
+    /// The accounts to put into a new genesis for the features that `rules` name.
+    package func genesisAccounts(under rules: ChainRules) throws(FeatureError) -> [GenesisAccount] {
+        try named(by: rules).flatMap { $0.accounts(rules) }
+    }
+
+    /// The features that the rules of `genesis` name, after checking that it has their accounts.
+    package func enabled(in genesis: Genesis) throws(FeatureError) -> [ChainFeature] {
+        let features = try named(by: genesis.rules)
+        guard !features.isEmpty else { return [] }
+        var taken = Set(
+            (Predeploys.accounts + Genesis.accounts(impliedBy: genesis.rules, genesis.council)).map(\.address))
+        for feature in features {
+            for account in feature.accounts(genesis.rules) {
+                guard taken.insert(account.address).inserted else { throw .addressTaken(feature.name, account.address) }
+                guard genesis.accounts.contains(where: { $0.address == account.address && $0.code == account.code })
+                else { throw .missingAccount(feature.name, account.address) }
+            }
+        }
+        return features
+    }
+
+    /// In the order of the rules, so that the order of the program's list cannot affect a chain.
+    private func named(by rules: ChainRules) throws(FeatureError) -> [ChainFeature] {
+        var features: [ChainFeature] = []
+        for entry in rules.features {
+            let feature = try feature(for: entry)
+            if let reason = feature.problem(rules) { throw .rejected(entry.name, reason: reason) }
+            features.append(feature)
+        }
+        return features
     }
 }
 
@@ -49,18 +125,31 @@ package struct ChainContext: Sendable {
     package let genesis: Genesis
     /// The scheme of the nodes' signatures. Simulated networks use a faster one.
     package let scheme: any SignatureScheme
-    /// Assembles a whole chain, for contracts that check proofs about this chain or another. It is passed in because only
-    /// the module above all features knows them all.
-    package let spec: @Sendable (Genesis, any SignatureScheme) -> ChainSpec
+    /// The features that `rules.features` names.
+    package let features: [ChainFeature]
+    private let assemble: @Sendable (ChainContext) -> ChainSpec
 
     package var rules: ChainRules { genesis.rules }
 
+    /// - Parameters:
+    ///   - features: The result of `enabled(in: genesis)`.
+    ///   - assemble: Passed in because only the module above all features knows them all.
     package init(
-        _ genesis: Genesis, scheme: any SignatureScheme,
-        spec: @escaping @Sendable (Genesis, any SignatureScheme) -> ChainSpec
+        _ genesis: Genesis, features: [ChainFeature], scheme: any SignatureScheme,
+        assemble: @escaping @Sendable (ChainContext) -> ChainSpec
     ) {
         self.genesis = genesis
+        self.features = features
         self.scheme = scheme
-        self.spec = spec
+        self.assemble = assemble
+    }
+
+    /// Assembles a whole chain, for contracts that check proofs.
+    ///
+    /// - Precondition: `other` is this chain's genesis or a result of `SystemCall.genesis(_:on:)`.
+    package func spec(of other: Genesis, verifying scheme: any SignatureScheme) -> ChainSpec {
+        let shared = features.filter { $0.isEnabled(other.rules) }
+        precondition(shared.count == other.rules.features.count, "a chain judges only chains whose features it has")
+        return assemble(ChainContext(other, features: shared, scheme: scheme, assemble: assemble))
     }
 }

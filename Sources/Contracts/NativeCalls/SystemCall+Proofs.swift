@@ -6,11 +6,26 @@ package import Validation
 
 extension SystemCall {
     /// Reads the genesis of another chain, at its price.
-    package mutating func genesis(_ encoded: Bytes) throws(Failure) -> Genesis {
+    ///
+    /// The result must not depend on what a node's program knows beyond this chain's own rules. So a chain of versions 2 to
+    /// 10 rejects version 11, and a chain of version 11 accepts only features that it has itself, in the same version.
+    package mutating func genesis(_ encoded: Bytes, on chain: ChainContext) throws(Failure) -> Genesis {
         try charge(SystemGas.genesis(of: encoded.count))
-        do throws(RLPError) { return try Genesis(rlp: encoded) } catch {
+        let genesis: Genesis
+        do throws(RLPError) {
+            genesis = try Genesis(rlp: encoded, versionMax: max(ChainRules.versions.upperBound, chain.rules.version))
+        } catch {
             throw reverted("this is no genesis: \(error)")
         }
+        for entry in genesis.rules.features {
+            try require(
+                chain.rules.feature(named: entry.name)?.version == entry.version,
+                "the genesis has version \(entry.version) of the feature \(entry.name), and this chain does not")
+        }
+        do throws(FeatureError) { _ = try chain.features.enabled(in: genesis) } catch {
+            throw reverted("this is no genesis: \(error)")
+        }
+        return genesis
     }
 
     /// Checks the proof of a fault, at the price of what that makes every node do.

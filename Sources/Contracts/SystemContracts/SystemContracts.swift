@@ -19,18 +19,36 @@ extension ChainFeature {
 
 extension Genesis {
     /// The chain that starts with this genesis.
+    ///
+    /// - Precondition: `rules.features` is empty. For a genesis from a file or a peer, use `spec(features:verifying:)`.
     public var spec: ChainSpec { spec(verifying: P256()) }
 
     /// - Parameter scheme: The scheme of the nodes' signatures. Simulated networks use a faster one.
+    /// - Precondition: `rules.features` is empty.
     public func spec(verifying scheme: any SignatureScheme) -> ChainSpec {
-        let context = ChainContext(self, scheme: scheme) { $0.spec(verifying: $1) }
-        let enabled = ChainFeature.builtIn.filter { $0.isEnabled(rules) }
-        let contracts = enabled.flatMap { $0.contracts(context) }.map { ($0.address, $0.contract) }
-        let closingCalls = enabled.compactMap { $0.closingCalls(rules) }
-        var spec = ChainSpec(
-            self, natives: NativeContracts(Dictionary(uniqueKeysWithValues: contracts)),
-            closing: { block, destroyed in closingCalls.flatMap { $0(block, destroyed) } })
-        spec.connectGovernance()
-        return spec
+        precondition(rules.features.isEmpty, "a chain with features is assembled by spec(features:verifying:)")
+        return assemble(ChainContext(self, features: [], scheme: scheme, assemble: assemble))
     }
+
+    /// The chain that starts with this genesis, with the built-in features and those that its rules name.
+    ///
+    /// - Parameter features: All that the program has beyond the built-in ones.
+    /// - Throws: If the rules name a feature or version that is not in `features`, or the genesis does not suit a feature.
+    package func spec(
+        features: [ChainFeature], verifying scheme: any SignatureScheme = P256()
+    ) throws(FeatureError) -> ChainSpec {
+        assemble(ChainContext(self, features: try features.enabled(in: self), scheme: scheme, assemble: assemble))
+    }
+}
+
+@Sendable
+private func assemble(_ context: ChainContext) -> ChainSpec {
+    let features = ChainFeature.builtIn.filter { $0.isEnabled(context.rules) } + context.features
+    let contracts = features.flatMap { $0.contracts(context) }.map { ($0.address, $0.contract) }
+    let closingCalls = features.compactMap { $0.closingCalls(context.rules) }
+    var spec = ChainSpec(
+        context.genesis, natives: NativeContracts(Dictionary(uniqueKeysWithValues: contracts)),
+        closing: { block, destroyed in closingCalls.flatMap { $0(block, destroyed) } })
+    spec.connectGovernance()
+    return spec
 }

@@ -125,6 +125,7 @@ extension ChainRules {
         if let economy { members["economy"] = economy.json }
         if hasKlaytnTransactions { members["klaytnTransactions"] = true }
         if hasCourt { members["court"] = true }
+        if !features.isEmpty { members["features"] = features.json }
         if canHaveChildren { members["children"] = true }
         if let parent { members["parent"] = parent.json }
         if isForDevelopment { members["development"] = true }
@@ -151,7 +152,7 @@ extension JSONField {
             "transactionGasMax", "blockReward", "rewardSplit", "pocFund", "kirFund", "committeeSizeMax",
             "timestampDriftMilliseconds", "elasticity", "baseFeeChangeDenominator", "gasLimitBoundDivisor",
             "gasLimitMin", "fixedBaseFee", "councilVotes", "parameterVotes", "development", "codeBytesMax",
-            "economy", "children", "parent", "klaytnTransactions", "court",
+            "economy", "children", "parent", "klaytnTransactions", "court", "features",
         ])
         var rules = ChainRules(
             chainID: chainID, pocFund: try self["pocFund"].address(), kirFund: try self["kirFund"].address())
@@ -174,6 +175,7 @@ extension JSONField {
         rules.economy = try self["economy"].present?.economy()
         rules.hasKlaytnTransactions = try self["klaytnTransactions"].present?.bool() ?? false
         rules.hasCourt = try self["court"].present?.bool() ?? false
+        rules.features = try self["features"].present?.features() ?? []
         rules.canHaveChildren = try self["children"].present?.bool() ?? false
         rules.parent = try self["parent"].present?.parentTerms()
         rules.isForDevelopment = try self["development"].present?.bool() ?? false

@@ -65,6 +65,8 @@ public struct TestnetManifest: Hashable, Sendable {
     public var court: Bool = true
     /// Whether rangers check those claims, and bring down the false ones.
     public var rangersChallenge = false
+    /// Features beyond the built-in ones, sorted by name. With any, the chain has rules version 11.
+    public var features: [FeatureEntry] = []
     /// Whether other chains can stand below this one.
     public var children = true
     /// The chain that this one stands below; nil for most.
@@ -91,7 +93,7 @@ public struct TestnetManifest: Hashable, Sendable {
         "mnemonic", "accounts", "accountBalance", "alloc", "blockReward", "rewardSplit", "committeeSizeMax",
         "logLevel", "allowFaultInjection", "limits", "rpcHost", "rpcHostNames", "rpcOrigins", "unlockAccounts",
         "allowUnprotected", "recoverByItself", "rulesChange", "hosts", "development", "codeBytesMax",
-        "economy", "children", "parent", "parentNode", "klaytnTransactions", "court", "rangersChallenge",
+        "economy", "children", "parent", "parentNode", "klaytnTransactions", "court", "rangersChallenge", "features",
     ]
 
     /// Reads `file` over the defaults.
@@ -137,6 +139,7 @@ public struct TestnetManifest: Hashable, Sendable {
         allowUnprotected = try root["allowUnprotected"].present?.bool() ?? allowUnprotected
         recoverByItself = try root["recoverByItself"].present?.bool() ?? recoverByItself
         limits = try root["limits"].present?.nodeLimits() ?? [:]
+        features = try root["features"].present?.installedFeatures() ?? []
         rulesChange = try root["rulesChange"].present?.rulesChange()
     }
 

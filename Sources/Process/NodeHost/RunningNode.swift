@@ -8,6 +8,7 @@ import FoundationEssentials
 package import Logging
 import NIOCore
 import NIOPosix
+import NativeCalls
 import Network
 import Node
 import Primitives
@@ -62,7 +63,7 @@ package struct RunningNode {
     package static func start(
         _ settings: NodeConfiguration, features: [NodeFeature], neighbours: (any LaunchedNetwork)?, log: Logger
     ) async throws -> RunningNode {
-        let genesis = try GenesisFile(file: settings.genesisPath).genesis.spec
+        let genesis = try GenesisFile(file: settings.genesisPath).genesis.spec(features: InstalledFeatures.all)
         let key = try NodeKeyFile.read(settings.keyPath)
         try check(settings, key, genesis)
         try FileManager.default.createDirectory(atPath: settings.dataDirectory, withIntermediateDirectories: true)

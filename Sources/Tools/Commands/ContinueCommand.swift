@@ -62,7 +62,7 @@ struct ContinueCommand: AsyncParsableCommand {
                 "signed as \(key.publicKey.address); the record now has \(signed.seals.count.counted("signature"))")
         }
         let log = Logger(label: "continue") { _ in SwiftLogNoOpLogHandler() }
-        let disk = try NodeDisk.open(settings, chain: genesis.spec, key: key, log: log)
+        let disk = try NodeDisk.open(settings, chain: genesis.spec(features: InstalledFeatures.all), key: key, log: log)
         defer { try? disk.store.close() }
         if let from {
             let made = Decision(try continuation(from: from, on: disk), of: genesis.identity, by: [key])

@@ -3,6 +3,7 @@ import Chain
 import Configuration
 import FoundationEssentials
 import Launcher
+import NativeCalls
 import Primitives
 import Stewardship
 import Storage
@@ -28,7 +29,7 @@ struct ContributionsCommand: ParsableCommand {
         let network = try options.network()
         let record = try node.map { try network.record.node($0) } ?? network.record.nodes[0]
         let settings = try NodeConfiguration(file: network.folder.configPath(of: record.name))
-        let chain = try GenesisFile(file: settings.genesisPath).genesis.spec
+        let chain = try GenesisFile(file: settings.genesisPath).genesis.spec(features: InstalledFeatures.all)
         guard let economy = chain.rules.economy else {
             throw TestnetError.operation(
                 "this chain pays no contribution rewards", reason: "it was created without an economy (`up --economy`)")

@@ -1,12 +1,16 @@
 package import ArgumentParser
+import Configuration
 package import EthRPC
 package import Launcher
+package import NativeCalls
 package import NodeHost
 package import RPCServer
 import Synchronization
 
 /// Everything that one feature adds to the program, as plain values.
 package struct Feature: Sendable {
+    /// The rules entry, contracts and genesis accounts. Nil for the features of rules versions 2 to 10, which are built in.
+    package var chain: ChainFeature?
     package var node: NodeFeature?
     /// The JSON-RPC methods that `follow` and `import` serve, which run no node.
     package var methodsWithoutNode: (@Sendable (RPCContext) -> [RPCMethod])?
@@ -14,10 +18,11 @@ package struct Feature: Sendable {
     package var demos: [Demo]
 
     package init(
-        node: NodeFeature? = nil, methodsWithoutNode: (@Sendable (RPCContext) -> [RPCMethod])? = nil,
-        commands: [FeatureCommand] = [], demos: [Demo] = []
+        chain: ChainFeature? = nil, node: NodeFeature? = nil,
+        methodsWithoutNode: (@Sendable (RPCContext) -> [RPCMethod])? = nil, commands: [FeatureCommand] = [],
+        demos: [Demo] = []
     ) {
-        (self.node, self.commands, self.demos) = (node, commands, demos)
+        (self.chain, self.node, self.commands, self.demos) = (chain, node, commands, demos)
         self.methodsWithoutNode = methodsWithoutNode
     }
 
@@ -26,7 +31,10 @@ package struct Feature: Sendable {
     private static let list = Mutex<[Feature]>([])
 
     /// Must be called before the first command is parsed.
-    static func install(_ features: [Feature]) { list.withLock { $0 = features } }
+    static func install(_ features: [Feature]) {
+        list.withLock { $0 = features }
+        InstalledFeatures.install(features.compactMap(\.chain))
+    }
 
     /// The installed features' commands in one section of `--help`.
     static func commands(in section: String) -> [any ParsableCommand.Type] {

@@ -3,6 +3,7 @@ import Configuration
 import Crypto
 import Launcher
 import Logging
+import NativeCalls
 import Node
 import NodeHost
 import Primitives
@@ -24,7 +25,7 @@ struct NewEra {
         let log = Logger(label: "snapshot") { _ in SwiftLogNoOpLogHandler() }
         var disks: [(disk: NodeDisk, key: NodeKey)] = []
         for settings in configurations {
-            let genesis = try GenesisFile(file: settings.genesisPath).genesis.spec
+            let genesis = try GenesisFile(file: settings.genesisPath).genesis.spec(features: InstalledFeatures.all)
             let key = try NodeKeyFile.read(settings.keyPath)
             disks.append((try NodeDisk.open(settings, chain: genesis, key: key, log: log), key))
         }

@@ -124,7 +124,8 @@ enum LabProofs {
         do {
             let genesis = try GenesisFile(file: genesisPath).genesis
             let start = ContinuousClock.now
-            _ = try verify(try FaultBundle(checking: evidence), genesis: genesis, spec: \.spec, scheme: P256())
+            let chain = try genesis.spec(features: InstalledFeatures.all)
+            _ = try verify(try FaultBundle(checking: evidence), genesis: genesis, spec: { _ in chain }, scheme: P256())
             return (ContinuousClock.now - start, nil)
         } catch {
             return (ContinuousClock.now - begin, error.readableDescription)

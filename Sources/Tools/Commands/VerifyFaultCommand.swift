@@ -49,7 +49,9 @@ struct VerifyFaultCommand: ParsableCommand {
         do {
             let bundle = try FaultBundle(checking: input)
             let source = try source(of: known, bundle, expectedHash)
-            let fault = try verify(bundle, genesis: known, spec: \.spec, scheme: P256())
+            guard let genesis = known ?? bundle.genesis else { throw ProofRejection.noGenesis }
+            let chain = try Self.reading { try genesis.spec(features: InstalledFeatures.all) }
+            let fault = try verify(bundle, genesis: known, spec: { _ in chain }, scheme: P256())
             report(fault, bundle.proof, input, took: clock.now - start)
             say("genesis:  \(source)")
         } catch let rejection as ProofRejection {

@@ -1,6 +1,7 @@
 internal import Chain
 internal import Configuration
 internal import Crypto
+internal import NativeCalls
 internal import Primitives
 
 // A network that exists, and what is asked of it now. Nothing that is asked for is ignored: what the chain was made
@@ -188,6 +189,10 @@ struct Demand {
                 "Klaytn transaction types \(rules.hasKlaytnTransactions ? "enabled" : "disabled")"
             ),
             ("court", manifest.court == rules.hasCourt, rules.hasCourt ? "a court" : "no court"),
+            (
+                "features", manifest.features == rules.features,
+                rules.features.isEmpty ? "no features" : "different features"
+            ),
             ("mnemonic", isMnemonic(of: record), "accounts from a different mnemonic"),
             (
                 "accounts", manifest.accounts == record.accounts.count,
@@ -210,9 +215,11 @@ struct Demand {
     }
 
     private func hasAllocation(of record: NetworkRecord, _ genesis: Genesis) -> Bool {
+        // A chain whose features this program lacks cannot start, and its nodes report why.
+        let ofFeatures = (try? InstalledFeatures.all.genesisAccounts(under: genesis.rules)) ?? []
         let own = Set(
             record.accounts.map(\.address) + record.nodes.compactMap(\.rewardAddress)
-                + Predeploys.accounts.map(\.address)
+                + (Predeploys.accounts + ofFeatures).map(\.address)
                 + Genesis.accounts(impliedBy: genesis.rules, genesis.council).map(\.address))
         let wanted = [Address: GenesisAccount](uniqueKeysWithValues: manifest.alloc.map { ($0.address, $0) })
         let there = [Address: GenesisAccount](uniqueKeysWithValues: genesis.accounts.map { ($0.address, $0) })

@@ -2,6 +2,7 @@ internal import Chain
 internal import ChainClient
 public import Configuration
 internal import Crypto
+internal import NativeCalls
 internal import Primitives
 
 /// Makes a network on disk from a manifest: keys, genesis, one folder a node. Starts nothing.
@@ -190,6 +191,7 @@ public struct Provision: Sendable {
         rules.economy = manifest.economy
         rules.hasKlaytnTransactions = manifest.klaytnTransactions
         rules.hasCourt = manifest.court
+        rules.features = manifest.features
         (rules.canHaveChildren, rules.parent) = (manifest.children, manifest.parent)
         rules.isForDevelopment = manifest.isForDevelopment
         rules.codeBytesMax = manifest.codeBytesMax ?? rules.codeBytesMax
@@ -202,10 +204,14 @@ public struct Provision: Sendable {
             + (try purses(wallet, except: named))
         let challengers = try challengers(keys.dropFirst(manifest.council))
         do {
-            return try Genesis(
+            let features = InstalledFeatures.all
+            let genesis = try Genesis(
                 rules: rules, council: try Council(members), timestampMilliseconds: timestampMilliseconds,
                 gasLimit: manifest.gasLimit, baseFeePerGas: manifest.baseFeePerGas ?? Self.baseFeePerGas,
-                accounts: funded + challengers)
+                accounts: funded + challengers + (try features.genesisAccounts(under: rules)))
+            // The nodes make this check when they start, which would be after the files are written.
+            _ = try features.enabled(in: genesis)
+            return genesis
         } catch {
             throw .operation("cannot create a genesis from the manifest", reason: error.readableDescription)
         }

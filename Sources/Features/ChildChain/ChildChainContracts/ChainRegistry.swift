@@ -95,7 +95,7 @@ struct ChainRegistry: SystemContract {
     private func register<State: StateReader>(
         _ call: inout SystemCall<State>, _ encoded: Bytes, window: UInt64
     ) throws(NativeFailure<State.Failure>) {
-        let genesis = try call.genesis(encoded)
+        let genesis = try call.genesis(encoded, on: context)
         let id = genesis.rules.chainID
         try call.require(
             id != rules.chainID && id != rules.parent?.chainID && rules.parent?.line.contains(id) != true,
@@ -192,7 +192,7 @@ struct ChainRegistry: SystemContract {
         try call.require(
             announced > 0 && announced < call.block.number,
             "\(call.caller) has not announced this proof in an earlier block")
-        let genesis = try call.genesis(genesis)
+        let genesis = try call.genesis(genesis, on: context)
         let (fault, judged, good) = try judge(encoded, council, of: &child, genesis, &call)
         let reward = try seize(fault.guilty, of: judged, child, &call)
         try dropDemand(of: &child, above: good.commitment.height, &call)
@@ -237,7 +237,8 @@ struct ChainRegistry: SystemContract {
             throw call.reverted("this is not the council of height \(proof.height)")
         }
         let outcome = try call.verify(
-            proof, on: context.spec(genesis, scheme), councils: ProvenCouncils(of: judged, in: proof.continuation),
+            proof, on: context.spec(of: genesis, verifying: scheme),
+            councils: ProvenCouncils(of: judged, in: proof.continuation),
             scheme: scheme)
         switch outcome {
         case .failure(let reason): throw call.reverted("the proof shows nothing: \(reason.revertText)")

@@ -65,7 +65,7 @@ private struct TransactionJudge: CourtMachine {
     let chain: ChainContext
 
     func prepare<State>(_ code: Bytes, _ call: inout SystemCall<State>) throws(NativeFailure<State.Failure>) -> Bytes {
-        try call.genesis(code).rlp
+        try call.genesis(code, on: chain).rlp
     }
 
     func start(on input: Bytes) -> Hash32 { keccak256([MachineKind.transaction.rawValue] + input) }
@@ -75,12 +75,12 @@ private struct TransactionJudge: CourtMachine {
     ) throws(NativeFailure<State.Failure>) -> Replayed {
         try call.charge(Self.chainGas + SystemGas.hashing(witness.count))
         let (genesis, evidence) = (
-            try call.genesis(program), try call.attempt { try TransactionEvidence(rlp: witness) }
+            try call.genesis(program, on: chain), try call.attempt { try TransactionEvidence(rlp: witness) }
         )
         let found = start(on: ABIValue.encode([evidence.header.hash.abiValue, UInt64(evidence.position).abiValue]))
         try call.require(found == pre, "\(WitnessFlaw.ofAnotherState(expected: pre, found: found))")
         try call.charge(evidence.replayGas)
-        guard let replay = try call.attempt({ try evidence.replayed(on: chain.spec(genesis, P256())) }),
+        guard let replay = try call.attempt({ try evidence.replayed(on: chain.spec(of: genesis, verifying: P256())) }),
             case .success(let outcome) = replay.outcome
         else { return (RunEnding(status: 1).root, 1) }
         let writes = keccak256(replay.writes.flatMap(\.rlp))

@@ -190,7 +190,7 @@ struct Rangers: SystemContract {
             throw call.reverted("this is not the council of height \(proof.height)")
         }
         let councils = ProvenCouncils(of: judged, in: proof.continuation)
-        let spec = context.spec(genesis, scheme)
+        let spec = context.spec(of: genesis, verifying: scheme)
         switch try call.verify(proof, on: spec, councils: councils, scheme: scheme) {
         case .success(let fault): return (fault, proof, judged)
         case .failure(let reason): throw call.reverted("the proof shows nothing: \(reason.revertText)")

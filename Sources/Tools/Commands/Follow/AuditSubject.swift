@@ -2,6 +2,7 @@ import ClientProfiles
 import Configuration
 import EthereumChain
 import Follower
+import NativeCalls
 import Primitives
 import SystemContracts
 
@@ -18,7 +19,9 @@ struct AuditSubject {
             guard requested == nil else {
                 throw ImportProblem.malformed(file: file, reason: "--client does not apply to a Firetower network")
             }
-            (network, profile) = (.council(try GenesisFile(file: file).genesis.spec), nil)
+            (network, profile) = (
+                .council(try GenesisFile(file: file).genesis.spec(features: InstalledFeatures.all)), nil
+            )
         } else {
             let (found, source) = try document.network(as: requested, servedBy: nodes)
             let origin =
