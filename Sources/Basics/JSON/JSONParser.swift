@@ -1,32 +1,5 @@
 public import Primitives
 
-/// Why bytes are not a JSON document that we read.
-public enum JSONError: Error, Equatable, Sendable, CustomStringConvertible {
-    case unexpectedEnd
-    case unexpectedByte(at: Int)
-    case invalidNumber(at: Int)
-    case invalidEscape(at: Int)
-    case invalidUTF8(at: Int)
-    case trailingBytes(at: Int)
-    case tooDeep(limit: Int)
-    case tooManyValues(limit: Int)
-    case numberTooLong(limit: Int)
-
-    public var description: String {
-        switch self {
-        case .unexpectedEnd: "unexpected end of JSON"
-        case .unexpectedByte(let offset): "unexpected byte at offset \(offset)"
-        case .invalidNumber(let offset): "invalid number at offset \(offset)"
-        case .invalidEscape(let offset): "invalid escape sequence at offset \(offset)"
-        case .invalidUTF8(let offset): "invalid UTF-8 in the string at offset \(offset)"
-        case .trailingBytes(let offset): "trailing bytes at offset \(offset)"
-        case .tooDeep(let limit): "nested deeper than \(limit) levels"
-        case .tooManyValues(let limit): "more than \(limit.counted("value"))"
-        case .numberTooLong(let limit): "number longer than \(limit.counted("digit"))"
-        }
-    }
-}
-
 /// How much JSON one document may hold.
 public struct JSONLimits: Sendable {
     /// Arrays and objects inside each other.
@@ -37,6 +10,13 @@ public struct JSONLimits: Sendable {
     public var numberBytesMax = 128
 
     public init() {}
+
+    /// For a local file, which may have any number of values.
+    package static var file: JSONLimits {
+        var limits = JSONLimits()
+        limits.valuesMax = .max
+        return limits
+    }
 }
 
 /// A strict reader of RFC 8259, total over all inputs: every byte string gives a value or an error.
@@ -44,29 +24,52 @@ public struct JSONLimits: Sendable {
 /// Ours instead of Foundation's: a call is read in about a microsecond instead of five, without the
 /// memory Foundation maps, and depth and size are bounded while reading. A lone surrogate escape,
 /// which no Unicode text can hold, becomes U+FFFD as in geth; bytes that are not UTF-8 are refused.
+///
+/// The lenient mode is for files that people write. It also accepts comments (`//`, `/* */`), trailing commas, Unicode
+/// white space, a byte-order mark and UTF-16. It refuses lone surrogates, and its errors name a line and a column.
 public struct JSONParser {
     private let input: Bytes
     private let limits: JSONLimits
     private var position = 0
     private var valuesLeft: Int
+    private let mode: Mode
+    private var search: Search?
 
-    private init(_ input: Bytes, _ limits: JSONLimits) {
-        (self.input, self.limits) = (input, limits)
+    private enum Mode {
+        case strict
+        /// Of two equal keys the later one counts.
+        case lenient
+        /// A key that occurs twice is an error, because only one of its values could count.
+        case lenientWithUniqueKeys
+    }
+
+    private var isLenient: Bool { mode != .strict }
+    private var lenientText: LenientText { LenientText(bytes: input) }
+
+    private init(_ input: Bytes, _ limits: JSONLimits, mode: Mode = .strict) {
+        (self.input, self.limits, self.mode) = (input, limits, mode)
         valuesLeft = limits.valuesMax
     }
 
     /// The value that `input` is, and nothing but white space around it.
     public static func parse(_ input: Bytes, limits: JSONLimits = JSONLimits()) throws(JSONError) -> JSONValue {
         var parser = JSONParser(input, limits)
-        parser.skipSpace()
-        let value = try parser.value(depth: 0)
-        parser.skipSpace()
+        let value = try parser.document()
         guard parser.position == input.count else { throw .trailingBytes(at: parser.position) }
         return value
     }
 
+    private mutating func document() throws(JSONError) -> JSONValue {
+        try skipSpace()
+        let value = try value(depth: 0)
+        try skipSpace()
+        return value
+    }
+
+    private static let anyValue = "a value: \"text\", a number, true, false, null, { or ["
+
     private mutating func value(depth: Int) throws(JSONError) -> JSONValue {
-        guard position < input.count else { throw .unexpectedEnd }
+        guard position < input.count else { throw unexpected(Self.anyValue) }
         guard valuesLeft > 0 else { throw .tooManyValues(limit: limits.valuesMax) }
         valuesLeft -= 1
         switch input[position] {
@@ -82,59 +85,66 @@ public struct JSONParser {
         case UInt8(ascii: "n"):
             try literal("null")
             return .null
-        case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"): return try .number(number())
-        default: throw .unexpectedByte(at: position)
+        case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"):
+            return try .number(isLenient ? lenientNumber() : number())
+        default: throw unexpected(Self.anyValue)
         }
     }
 
     private mutating func object(depth: Int) throws(JSONError) -> JSONObject {
-        guard depth <= limits.depthMax else { throw .tooDeep(limit: limits.depthMax) }
+        guard depth <= limits.depthMax || isLenient else { throw .tooDeep(limit: limits.depthMax) }
         position += 1
         var members = JSONObject()
-        skipSpace()
-        if try peek() == UInt8(ascii: "}") {
-            position += 1
-            return members
-        }
+        var names: Set<String>?
+        if mode == .lenientWithUniqueKeys { names = [] }
+        try skipSpace()
+        if take("}") { return members }
         while true {
-            skipSpace()
-            guard try peek() == UInt8(ascii: "\"") else { throw .unexpectedByte(at: position) }
+            guard isAt("\"") else { throw unexpected("a key in double quotes, or }") }
+            let start = position
             let name = try string()
-            skipSpace()
-            guard try next() == UInt8(ascii: ":") else { throw .unexpectedByte(at: position - 1) }
-            skipSpace()
-            try members.append(name, value(depth: depth))
-            skipSpace()
-            switch try next() {
-            case UInt8(ascii: ","): continue
-            case UInt8(ascii: "}"): return members
-            default: throw .unexpectedByte(at: position - 1)
+            if names?.insert(name).inserted == false {
+                throw lenientText.failure("duplicate key \"\(name)\"", at: start)
             }
+            try skipSpace()
+            guard take(":") else { throw missingColon(after: name) }
+            if isLenient {
+                members.append(name, try lenientValue(at: ".\(name)", from: start, depth: depth))
+            } else {
+                try skipSpace()
+                members.append(name, try value(depth: depth))
+            }
+            try skipSpace()
+            if take("}") { return members }
+            guard take(",") else { throw unexpected("a comma or }") }
+            try skipSpace()
+            if isLenient, take("}") { return members }
         }
     }
 
     private mutating func array(depth: Int) throws(JSONError) -> [JSONValue] {
-        guard depth <= limits.depthMax else { throw .tooDeep(limit: limits.depthMax) }
+        guard depth <= limits.depthMax || isLenient else { throw .tooDeep(limit: limits.depthMax) }
         position += 1
         var elements: [JSONValue] = []
-        skipSpace()
-        if try peek() == UInt8(ascii: "]") {
-            position += 1
-            return elements
-        }
+        try skipSpace()
+        if take("]") { return elements }
         while true {
-            skipSpace()
-            try elements.append(value(depth: depth))
-            skipSpace()
-            switch try next() {
-            case UInt8(ascii: ","): continue
-            case UInt8(ascii: "]"): return elements
-            default: throw .unexpectedByte(at: position - 1)
+            if isLenient {
+                let index = elements.count
+                elements.append(try lenientValue(at: "[\(index)]", from: position, depth: depth))
+            } else {
+                elements.append(try value(depth: depth))
             }
+            try skipSpace()
+            if take("]") { return elements }
+            guard take(",") else { throw unexpected("a comma or ]") }
+            try skipSpace()
+            if isLenient, take("]") { return elements }
         }
     }
 
     private mutating func literal(_ word: String) throws(JSONError) {
+        if isLenient, lenientText.word(at: position) != word { throw unexpected(Self.anyValue) }
         let end = position + word.utf8.count
         guard end <= input.count else { throw .unexpectedEnd }
         guard input[position..<end].elementsEqual(word.utf8) else { throw .unexpectedByte(at: position) }
@@ -182,13 +192,13 @@ public struct JSONParser {
                 position += 1
                 return text
             case UInt8(ascii: "\\"): return try escapedString(from: start)
-            case 0..<0x20: throw .unexpectedByte(at: position)
+            case 0..<0x20: throw unterminatedString(from: start)
             case let byte:
                 bits |= byte
                 position += 1
             }
         }
-        throw .unexpectedEnd
+        throw unterminatedString(from: start)
     }
 
     /// The string that began at `start` and has an escape at `position`.
@@ -198,16 +208,23 @@ public struct JSONParser {
             let byte = input[position]
             switch byte {
             case UInt8(ascii: "\""):
+                let text = try text(units[...], from: start)
                 position += 1
-                return try text(units[...], from: start)
-            case UInt8(ascii: "\\"): try escape(into: &units)
-            case 0..<0x20: throw .unexpectedByte(at: position)
+                return text
+            case UInt8(ascii: "\\"):
+                let backslash = position
+                do {
+                    try escape(into: &units)
+                } catch {
+                    throw isLenient ? invalidEscape(at: backslash, inStringFrom: start) : error
+                }
+            case 0..<0x20: throw unterminatedString(from: start)
             default:
                 units.append(byte)
                 position += 1
             }
         }
-        throw .unexpectedEnd
+        throw unterminatedString(from: start)
     }
 
     private mutating func escape(into units: inout Bytes) throws(JSONError) {
@@ -233,15 +250,20 @@ public struct JSONParser {
         if let scalar = Unicode.Scalar(first) { return scalar }
         guard first < 0xdc00, position + 1 < input.count, input[position] == UInt8(ascii: "\\"),
             input[position + 1] == UInt8(ascii: "u")
-        else { return "\u{fffd}" }
+        else { return try loneSurrogate(at: start) }
         let resume = position
         position += 2
         let second = try fourHexDigits(from: resume)
         guard (0xdc00..<0xe000).contains(second) else {
             position = resume
-            return "\u{fffd}"
+            return try loneSurrogate(at: start)
         }
         return Unicode.Scalar(0x10000 + (first - 0xd800) << 10 + (second - 0xdc00)) ?? "\u{fffd}"
+    }
+
+    private func loneSurrogate(at start: Int) throws(JSONError) -> Unicode.Scalar {
+        guard !isLenient else { throw .invalidEscape(at: start) }
+        return "\u{fffd}"
     }
 
     private mutating func fourHexDigits(from start: Int) throws(JSONError) -> UInt32 {
@@ -254,27 +276,153 @@ public struct JSONParser {
     }
 
     private func text(_ units: ArraySlice<UInt8>, from start: Int) throws(JSONError) -> String {
-        guard let text = String(validating: units, as: UTF8.self) else { throw .invalidUTF8(at: start) }
+        guard let text = String(validating: units, as: UTF8.self) else {
+            if isLenient { try lenientText.checkUTF8(in: start..<position) }
+            throw .invalidUTF8(at: start)
+        }
         return text
     }
 
-    private func peek() throws(JSONError) -> UInt8 {
-        guard position < input.count else { throw .unexpectedEnd }
-        return input[position]
+    @inline(__always)
+    private func isAt(_ character: Unicode.Scalar) -> Bool {
+        position < input.count && input[position] == UInt8(ascii: character)
+    }
+
+    @inline(__always)
+    private mutating func take(_ character: Unicode.Scalar) -> Bool {
+        guard isAt(character) else { return false }
+        position += 1
+        return true
     }
 
     private mutating func next() throws(JSONError) -> UInt8 {
-        let byte = try peek()
+        guard position < input.count else { throw .unexpectedEnd }
         position += 1
-        return byte
+        return input[position - 1]
     }
 
-    private mutating func skipSpace() {
+    @inline(__always)
+    private mutating func skipSpace() throws(JSONError) {
         while position < input.count {
             switch input[position] {
             case 0x20, 0x09, 0x0a, 0x0d: position += 1
-            default: return
+            default:
+                if isLenient { try skipLenientSpace() }
+                return
             }
         }
+    }
+}
+
+// Errors in the form of the current mode. None is inlined, so that the strict mode's loops stay small.
+extension JSONParser {
+    @inline(never)
+    private func unexpected(_ expected: String) -> JSONError {
+        if isLenient { return lenientText.unexpected(expected, at: position) }
+        return position < input.count ? .unexpectedByte(at: position) : .unexpectedEnd
+    }
+
+    @inline(never)
+    private func missingColon(after name: String) -> JSONError { unexpected("a colon after the key \"\(name)\"") }
+
+    @inline(never)
+    private func unterminatedString(from start: Int) -> JSONError {
+        encodingError(in: start..<position) ?? unexpected("a closing double quote")
+    }
+
+    @inline(never)
+    private func invalidEscape(at backslash: Int, inStringFrom start: Int) -> JSONError {
+        encodingError(in: start..<backslash)
+            ?? lenientText.failure(
+                "expected a JSON escape sequence such as \\n or \\u00e9; write a backslash as \\\\", at: backslash)
+    }
+
+    /// A string's encoding is checked at its end, but the lenient mode reports the error that comes first in the file.
+    private func encodingError(in range: Range<Int>) -> JSONError? {
+        guard isLenient else { return nil }
+        do {
+            try lenientText.checkUTF8(in: range)
+            return nil
+        } catch {
+            return error
+        }
+    }
+}
+
+// The lenient mode. It returns trees, because it accepts a few numbers (`1.e3`) that a `JSONValue` must not contain.
+extension JSONParser {
+    /// Reads a settings file, in which no object may have a key twice.
+    package static func parseLeniently(_ bytes: Bytes) throws(JSONError) -> JSONTree {
+        var parser = JSONParser(file: bytes, mode: .lenientWithUniqueKeys)
+        let value = try parser.document()
+        try parser.expectEndOfFile()
+        return JSONTree(value, keepingWideIntegers: true)
+    }
+
+    /// Reads a value and any objects that follow it, as other programs write them.
+    package static func parseSequenceLeniently(_ bytes: Bytes) throws(JSONError) -> [JSONTree] {
+        var parser = JSONParser(file: bytes, mode: .lenient)
+        var documents: [JSONTree] = []
+        repeat {
+            documents.append(JSONTree(try parser.document(), keepingWideIntegers: true))
+        } while parser.isAt("{")
+        try parser.expectEndOfFile()
+        return documents
+    }
+
+    /// The line and column of the key or element at `keyPath` (`limits.hosts[1]`) in the first document of `bytes`.
+    package static func place(of keyPath: String, in bytes: Bytes) -> (line: Int, column: Int)? {
+        var parser = JSONParser(file: bytes, mode: .lenient)
+        parser.search = Search(wanted: "." + keyPath)
+        // A syntax error after the key does not change where the key is.
+        _ = try? parser.document()
+        return parser.search?.found.map(parser.lenientText.place)
+    }
+
+    private struct Search {
+        let wanted: String
+        var path = ""
+        var found: Int?
+    }
+
+    private init(file bytes: Bytes, mode: Mode) {
+        self.init(TextEncoding.utf8(bytes), .file, mode: mode)
+    }
+
+    private func expectEndOfFile() throws(JSONError) {
+        guard position == input.count else { throw unexpected("the end of the file") }
+    }
+
+    /// Reads a value inside an object or array.
+    ///
+    /// - Parameters:
+    ///   - step: What the value adds to the key path.
+    ///   - start: Where its key begins, or the value itself in an array.
+    @inline(never)
+    private mutating func lenientValue(
+        at step: @autoclosure () -> String, from start: Int, depth: Int
+    ) throws(JSONError) -> JSONValue {
+        let outer = search?.path
+        search?.path += step()
+        if search?.path == search?.wanted { search?.found = start }
+        guard depth <= limits.depthMax else {
+            throw lenientText.failure(JSONError.tooDeep(limit: limits.depthMax).description, at: position)
+        }
+        try skipSpace()
+        let value = try value(depth: depth)
+        if let outer { search?.path = outer }
+        return value
+    }
+
+    @inline(never)
+    private mutating func lenientNumber() throws(JSONError) -> String {
+        let digits = try lenientText.number(at: position)
+        position += digits.utf8.count
+        return digits
+    }
+
+    @inline(never)
+    private mutating func skipLenientSpace() throws(JSONError) {
+        position = try lenientText.endOfSpace(from: position)
     }
 }

@@ -3,18 +3,30 @@ import Primitives
 extension JSONTree {
     /// The same document. Of two members with one name the later counts.
     package init(_ value: JSONValue) {
+        self.init(value, keepingWideIntegers: false)
+    }
+
+    /// - Parameter keepingWideIntegers: Whether integers from 2^63 to 2^256 − 1 stay exact instead of being rounded.
+    init(_ value: JSONValue, keepingWideIntegers: Bool) {
+        func tree(_ value: JSONValue) -> JSONTree { JSONTree(value, keepingWideIntegers: keepingWideIntegers) }
         switch value {
         case .null: self = .null
         case .bool(let value): self = .bool(value)
         case .number(let digits):
-            let number = Double(digits) ?? .nan
-            self = (Int64(digits) ?? Int64(exactly: number)).map(JSONTree.integer) ?? .number(number)
+            if let integer = Int64(digits) {
+                self = .integer(integer)
+            } else if keepingWideIntegers, let wide = try? UInt256(decimal: digits) {
+                self = .wide(wide)
+            } else {
+                let number = Double(digits) ?? .nan
+                self = Int64(exactly: number).map(JSONTree.integer) ?? .number(number)
+            }
         case .string(let text): self = .string(text)
-        case .array(let elements): self = .array(elements.map { JSONTree($0) })
+        case .array(let elements): self = .array(elements.map(tree))
         case .object(let object):
             self = .object(
                 [String: JSONTree](
-                    object.members.map { ($0.name, JSONTree($0.value)) }, uniquingKeysWith: { _, last in last }))
+                    object.members.map { ($0.name, tree($0.value)) }, uniquingKeysWith: { _, last in last }))
         }
     }
 }

@@ -77,41 +77,7 @@ extension JSONTree: ExpressibleByStringLiteral, ExpressibleByIntegerLiteral, Exp
     }
 }
 
-extension JSONTree: Codable {
-    /// Nesting beyond this is refused, so that a hostile document cannot exhaust the stack.
-    public static let depthMax = 64
-
-    public init(from decoder: any Decoder) throws {
-        guard decoder.codingPath.count <= Self.depthMax else {
-            throw DecodingError.dataCorrupted(
-                .init(codingPath: [], debugDescription: "nested deeper than \(Self.depthMax) levels"))
-        }
-        if let object = try? decoder.container(keyedBy: AnyKey.self) {
-            var members: [String: JSONTree] = [:]
-            for key in object.allKeys { members[key.stringValue] = try object.decode(JSONTree.self, forKey: key) }
-            self = .object(members)
-            return
-        }
-        if var array = try? decoder.unkeyedContainer() {
-            var items: [JSONTree] = []
-            while !array.isAtEnd { items.append(try array.decode(JSONTree.self)) }
-            self = .array(items)
-            return
-        }
-        let single = try decoder.singleValueContainer()
-        if single.decodeNil() {
-            self = .null
-        } else if let text = try? single.decode(String.self) {
-            self = .string(text)
-        } else if let value = try? single.decode(Bool.self) {
-            self = .bool(value)
-        } else if let value = try? single.decode(Int64.self) {
-            self = .integer(value)
-        } else {
-            self = .number(try single.decode(Double.self))
-        }
-    }
-
+extension JSONTree: Encodable {
     public func encode(to encoder: any Encoder) throws {
         switch self {
         case .object(let members):

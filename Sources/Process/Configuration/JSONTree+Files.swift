@@ -1,26 +1,24 @@
 @_exported public import JSON
 public import Primitives
 
-#if canImport(FoundationEssentials)
-    internal import FoundationEssentials
-#else
-    internal import Foundation
-#endif
-
 extension JSONTree {
     /// Reads the file of settings at `path`.
     public init(file path: String) throws(ConfigurationError) {
-        self = try SettingsText.parse(try SettingsFile.read(path), file: path)
+        self = try Self(settings: try SettingsFile.read(path), file: path)
     }
 
     /// Reads the documents in a file of another program, such as a genesis or a state dump, with the parser of settings.
     public static func documents(in bytes: Bytes, file: String) throws(ConfigurationError) -> [JSONTree] {
-        try SettingsText.parseSequence(bytes, file: file)
+        do {
+            return try JSONParser.parseSequenceLeniently(bytes)
+        } catch {
+            throw ConfigurationError(error, file: file)
+        }
     }
 
     /// The line and column of the key at `keyPath` in the first of those documents.
     public static func place(of keyPath: String, in bytes: Bytes) -> (line: Int, column: Int)? {
-        SettingsText.place(of: keyPath, in: bytes)
+        JSONParser.place(of: keyPath, in: bytes)
     }
 
     /// Reads the file of settings at `path` and makes a value of it. An error about a key says where that stands.
@@ -28,23 +26,38 @@ extension JSONTree {
         _ path: String, _ make: (JSONTree) throws(ConfigurationError) -> Value
     ) throws(ConfigurationError) -> Value {
         let bytes = try SettingsFile.read(path)
-        let document = try SettingsText.parse(bytes, file: path)
+        let document = try Self(settings: bytes, file: path)
         do throws(ConfigurationError) {
             return try make(document)
         } catch {
-            throw error.placed { SettingsText.place(of: $0, in: bytes) }
+            throw error.placed { JSONParser.place(of: $0, in: bytes) }
         }
     }
 
     /// Reads a whole document that a program wrote. `file` only names it in the error.
     public init(parsing bytes: Bytes, file: String) throws(ConfigurationError) {
         do {
-            self = try JSONDecoder().decode(JSONTree.self, from: Data(bytes))
-        } catch DecodingError.dataCorrupted(let context) {
-            let reason = context.underlyingError.map { "\($0)" } ?? context.debugDescription
-            throw .malformed(file: file, reason: reason)
+            self.init(try JSONParser.parse(TextEncoding.utf8(bytes), limits: .file))
         } catch {
-            throw .malformed(file: file, reason: "\(error)")
+            throw ConfigurationError(error, file: file)
+        }
+    }
+
+    private init(settings bytes: Bytes, file: String) throws(ConfigurationError) {
+        do {
+            self = try JSONParser.parseLeniently(bytes)
+        } catch {
+            throw ConfigurationError(error, file: file)
+        }
+    }
+}
+
+extension ConfigurationError {
+    fileprivate init(_ error: JSONError, file: String) {
+        if case .misplaced(let line, let column, let reason) = error {
+            self = .misplaced(file: file, line: line, column: column, reason: reason)
+        } else {
+            self = .malformed(file: file, reason: error.description)
         }
     }
 }
