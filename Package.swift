@@ -232,6 +232,7 @@ let executable: [Target] = [
 let samples: [Target] = [
     shell("Fixtures", uses: ["Primitives", "Compression"]),
     pure("SampleChain", uses: ["Primitives", "Crypto", "EVM", "Chain", "Validation", "SystemContracts", "Misconduct"]),
+    pure("ContractCases", uses: ["Primitives", "Crypto", "ABI", "EVM", "NativeCalls"]),
     pure("SealMaker", uses: ["Primitives", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "Seals"]),
     shell("FuzzCases", uses: ["Primitives", "Crypto", "EVM", "Fixtures"]),
     pure("WasmCases", uses: ["Primitives", "Wasm"]),
@@ -311,8 +312,19 @@ let tests: [Target] = [
         "SystemContractsTests",
         uses: [
             "Primitives", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "Wasm", "NativeCalls",
-            "Governance", "EconomyContracts", "ChildChainContracts", "SystemContracts", "Stewardship", "Misconduct",
-            "SampleChain",
+            "Governance", "SystemContracts", "Misconduct", "SampleChain", "ContractCases",
+        ]),
+    tests(
+        "EconomyTests",
+        uses: [
+            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "Governance", "EconomyContracts",
+            "SystemContracts", "Stewardship", "Misconduct", "SampleChain", "ContractCases",
+        ]),
+    tests(
+        "ChildChainTests",
+        uses: [
+            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "ChildChainContracts",
+            "SystemContracts", "Misconduct", "SampleChain", "ContractCases",
         ]),
     tests(
         "CourtTests",

@@ -1,3 +1,4 @@
+import ContractCases
 import EVM
 import Primitives
 import Testing

@@ -1,5 +1,6 @@
 import ABI
 import Chain
+import ContractCases
 import Crypto
 import EVM
 import NativeCalls
@@ -61,13 +62,17 @@ struct `A feature of rules version 11` {
                 try genesis([FeatureEntry(name: "notebook", parameters: [1])]),
                 .rejected("notebook", reason: "it takes no parameters")
             ),
-            (try genesis([FeatureEntry(name: "notebook")], accounts: []), .missingAccount("notebook", Notebook.address)),
+            (
+                try genesis([FeatureEntry(name: "notebook")], accounts: []),
+                .missingAccount("notebook", Notebook.address)
+            ),
         ]
         for (genesis, error) in cases { #expect(throws: error) { try genesis.spec(features: [Self.notebook]) } }
     }
 
     @Test func `cannot take the address of a built-in contract`() throws {
-        let squatter = ChainFeature(name: "squatter", accounts: { _ in [.native(SystemAddress.court)] }, contracts: { _ in [] })
+        let squatter = ChainFeature(
+            name: "squatter", accounts: { _ in [.native(SystemAddress.court)] }, contracts: { _ in [] })
         let genesis = try genesis([FeatureEntry(name: "squatter")])
         #expect(throws: FeatureError.addressTaken("squatter", SystemAddress.court)) {
             try genesis.spec(features: [squatter])

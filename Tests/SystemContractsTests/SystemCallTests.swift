@@ -1,3 +1,4 @@
+import ContractCases
 import Crypto
 import EVM
 import Primitives

@@ -1,4 +1,5 @@
 import Chain
+import ContractCases
 import EVM
 import Primitives
 import SampleChain

@@ -1,4 +1,5 @@
 import Chain
+import ContractCases
 import Crypto
 import EVM
 import FaultProofs

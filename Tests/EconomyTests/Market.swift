@@ -1,4 +1,5 @@
 import Chain
+import ContractCases
 import Crypto
 import EVM
 import FaultProofs
@@ -139,13 +140,5 @@ final class Market {
     func claim(_ proof: Bytes, by ranger: Address) throws -> Ending {
         try send(
             "claim(bytes,bytes)", [.bytes(proof), .bytes(council.rlp)], to: SystemAddress.rangers, from: ranger)
-    }
-}
-
-extension Ending {
-    /// Why a call has reverted; nil where it has not.
-    var reason: String? {
-        guard status == .reverted, case .message(let text) = RevertReason(output) else { return nil }
-        return text
     }
 }

@@ -1,38 +1,41 @@
+package import ABI
 import Crypto
-import EVM
-import Primitives
-
-@testable import NativeCalls
-@testable import SystemContracts
+package import EVM
+package import NativeCalls
+package import Primitives
 
 /// A state in memory that counts what is read, and can refuse to be.
-struct PlainState: StateReader {
-    struct Unreadable: Error, Equatable {}
+package struct PlainState: StateReader {
+    package struct Unreadable: Error, Equatable {
+        package init() {}
+    }
 
-    var accounts: [Address: Account] = [:]
-    var words: [Address: [UInt256: UInt256]] = [:]
-    var codes: [Hash32: Bytes] = [:]
-    var isUnreadable = false
+    package var accounts: [Address: Account] = [:]
+    package var words: [Address: [UInt256: UInt256]] = [:]
+    package var codes: [Hash32: Bytes] = [:]
+    package var isUnreadable = false
 
-    func account(_ address: Address) throws(Unreadable) -> Account? {
+    package init() {}
+
+    package func account(_ address: Address) throws(Unreadable) -> Account? {
         if isUnreadable { throw Unreadable() }
         return accounts[address]
     }
 
-    func storage(_ address: Address, _ slot: UInt256) throws(Unreadable) -> UInt256 {
+    package func storage(_ address: Address, _ slot: UInt256) throws(Unreadable) -> UInt256 {
         if isUnreadable { throw Unreadable() }
         return words[address]?[slot] ?? 0
     }
 
-    func code(_ hash: Hash32) throws(Unreadable) -> Bytes {
+    package func code(_ hash: Hash32) throws(Unreadable) -> Bytes {
         guard let code = codes[hash] else { throw Unreadable() }
         return code
     }
 
-    func hasStorage(_ address: Address) throws(Unreadable) -> Bool { words[address]?.isEmpty == false }
-    func blockHash(_ number: Height) throws(Unreadable) -> Hash32 { .zero }
+    package func hasStorage(_ address: Address) throws(Unreadable) -> Bool { words[address]?.isEmpty == false }
+    package func blockHash(_ number: Height) throws(Unreadable) -> Hash32 { .zero }
 
-    mutating func put(_ address: Address, balance: UInt256 = 0, code: Bytes = []) {
+    package mutating func put(_ address: Address, balance: UInt256 = 0, code: Bytes = []) {
         accounts[address] = Account(
             balance: balance, codeHash: code.isEmpty ? Account.emptyCodeHash : keccak256(code))
         codes[keccak256(code)] = code
@@ -40,15 +43,17 @@ struct PlainState: StateReader {
 }
 
 /// A contract that does whatever a contract can do, one thing a function.
-struct Notebook: SystemContract {
-    static let name = "Notebook"
-    static let address = Address(lastBytesOf: keccak256([1]))
-    static let events = [noted.declaration]
+package struct Notebook: SystemContract {
+    package static let name = "Notebook"
+    package static let address = Address(lastBytesOf: keccak256([1]))
+    package static let events = [noted.declaration]
 
-    static let noted = ContractEvent<Address, String, UInt256, Bytes>(
+    package static let noted = ContractEvent<Address, String, UInt256, Bytes>(
         "Noted", .indexed("author"), .indexed("title"), .plain("page"), .plain("text"))
 
-    func functions<State: StateReader>() -> [SystemFunction<State>] {
+    package init() {}
+
+    package func functions<State: StateReader>() -> [SystemFunction<State>] {
         [
             SystemFunction(NotebookABI.read, body: read),
             SystemFunction(NotebookABI.write, body: write),
@@ -101,31 +106,35 @@ struct Notebook: SystemContract {
         try call.transfer(amount, to: recipient)
     }
 
-    static let natives = NativeContracts([address: DeployedContract(Notebook())])
-    static let someone = Address(Bytes(repeating: 0xaa, count: 20))
+    package static let natives = NativeContracts([address: FeatureContract(Notebook()).contract])
+    package static let someone = Address(Bytes(repeating: 0xaa, count: 20))
 
     /// The data of a call.
-    static func data(_ signature: String, _ values: [ABIValue] = []) -> Bytes {
-        abiSelector(of: signature).selectorBytes + ABIValue.encode(values)
+    package static func data(_ signature: String, _ values: [ABIValue] = []) -> Bytes {
+        encodedCall(signature, values)
     }
 }
 
 extension BlockEnvironment {
-    static let sample = BlockEnvironment(
+    package static let sample = BlockEnvironment(
         chainID: 1, number: 7, timestamp: 1_700_000_000, beneficiary: .zero, gasLimit: 60_000_000,
         baseFeePerGas: 1, prevRandao: .zero)
 }
 
 /// How a call ended, with what it cost.
-struct Ending: Equatable {
-    var status: Outcome.Status
-    var gasUsed: Gas
-    var output: Bytes
+package struct Ending: Equatable {
+    package var status: Outcome.Status
+    package var gasUsed: Gas
+    package var output: Bytes
+
+    package init(status: Outcome.Status, gasUsed: Gas, output: Bytes) {
+        (self.status, self.gasUsed, self.output) = (status, gasUsed, output)
+    }
 }
 
 extension Journal<PlainState> {
     /// Calls a contract as an outermost call.
-    mutating func call(
+    package mutating func call(
         _ target: Address, _ data: Bytes, from caller: Address = Notebook.someone, value: UInt256 = 0,
         gas: Gas = 1_000_000, isStatic: Bool = false, natives: NativeContracts = Notebook.natives,
         height: UInt64? = nil
@@ -139,6 +148,14 @@ extension Journal<PlainState> {
                 caller: caller, target: .call(target), value: value, input: data, gas: gas, isStatic: isStatic),
             in: Environment(block: block, origin: caller, natives: natives), on: machine)
         return Ending(status: outcome.status, gasUsed: gas - outcome.gasLeft, output: machine.output)
+    }
+}
+
+extension Ending {
+    /// Why a call has reverted; nil where it has not.
+    package var reason: String? {
+        guard status == .reverted, case .message(let text) = RevertReason(output) else { return nil }
+        return text
     }
 }
 
