@@ -77,14 +77,13 @@ extension ABIMethod where Input == Void {
 public struct Named<Value: ABICodable>: Sendable, ExpressibleByStringLiteral {
     private let name: String
 
-    public init(_ name: String) { self.name = name }
     public init(stringLiteral name: String) { self.name = name }
 
     fileprivate var declaration: ABIParameter { ABIParameter(name, Value.abiType) }
 }
 
-/// Converts between a Swift tuple and a list of ABI values. Closures hide the parameter pack, because a generic type can
-/// have only one and a method needs two.
+/// Converts between a Swift tuple and a list of ABI values. Closures hide the parameter pack, because a generic type
+/// can have only one and a method needs two.
 private struct TupleCoding<Tuple>: Sendable {
     let parameters: [ABIParameter]
     let values: @Sendable (Tuple) -> [ABIValue]

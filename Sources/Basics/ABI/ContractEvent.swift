@@ -18,8 +18,8 @@ public struct ContractEvent<each Field: ABICodable>: Sendable {
 
     /// The fields of a log in the order of their declaration, or nil if the log is of another event.
     ///
-    /// - Throws: If the log has this event's topic but not its fields. An indexed `bytes` or `string` field also throws,
-    ///   because the log holds only its hash.
+    /// - Throws: If the log has this event's topic but not its fields. An indexed `bytes` or `string` field also
+    ///   throws, because the log holds only its hash.
     public func decode(topics: [Hash32], data: Bytes) throws(ABIError) -> (repeat each Field)? {
         guard topics.first == topic else { return nil }
         var values = DecodedValues(try declaration.values(topics: topics.dropFirst(), data: data))

@@ -5,7 +5,8 @@ enum BuiltInFeature: String, CaseIterable {
     case children, councilVotes, court, development, economy, fixedBaseFee, klaytnTransactions, parameterVotes, parent
 }
 
-// In version 11 the base parameters are followed by the code size limit and by one list of all features, sorted by name.
+// In version 11 the base parameters are followed by the code size limit and by one list of all features, sorted by
+// name.
 extension ChainRules {
     func encodeFeatureList(into list: inout RLPEncoder) {
         list.append(UInt64(codeBytesMax))

@@ -1,7 +1,7 @@
 public import Primitives
 
-// Every version starts with its number and the base parameters. The rest is in ChainRules+Legacy.swift for versions 2 to 10,
-// and in ChainRules+Features.swift for version 11.
+// Every version starts with its number and the base parameters. The rest is in ChainRules+Legacy.swift for versions 2
+// to 10, and in ChainRules+Features.swift for version 11.
 extension ChainRules: RLPEncodable, RLPDecodable {
     public func encode(into encoder: inout RLPEncoder) {
         encoder.list { list in

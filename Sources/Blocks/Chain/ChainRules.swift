@@ -161,8 +161,8 @@ public struct ChainRules: Hashable, Sendable {
     /// Whether there are chains above or below it.
     public var hasNeighbours: Bool { canHaveChildren || parent != nil }
 
-    /// The versions that a council can take up, and that the contracts of a chain of these versions accept in the genesis
-    /// of another chain. The bounds appear in revert data, so they must never change.
+    /// The versions that a council can take up, and that the contracts of a chain of these versions accept in the
+    /// genesis of another chain. The bounds appear in revert data, so they must never change.
     public static let versions: ClosedRange<UInt64> = 2...10
     /// The version that lists its features by name. Only a genesis can have it.
     public static let featureListVersion: UInt64 = 11

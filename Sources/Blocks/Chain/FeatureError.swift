@@ -2,7 +2,8 @@ public import Primitives
 
 /// Why the features in a chain's rules cannot be used. The first value is the feature's name.
 ///
-/// The descriptions can reach the revert data of native contracts on chains of rules version 11, so they must not change.
+/// The descriptions can reach the revert data of native contracts on chains of rules version 11, so they must not
+/// change.
 public enum FeatureError: Error, Hashable, Sendable, CustomStringConvertible {
     case tooMany(found: Int)
     case invalidName(String)
@@ -29,7 +30,8 @@ public enum FeatureError: Error, Hashable, Sendable, CustomStringConvertible {
         case .duplicate(let name): "the feature \(name) is listed twice"
         case .versionZero(let name): "the version of the feature \(name) must be at least 1"
         case .parametersTooLong(let name, let found):
-            "expected at most \(FeatureEntry.parameterBytesMax) bytes of parameters for the feature \(name), found \(found)"
+            "expected at most \(FeatureEntry.parameterBytesMax) bytes of parameters for the feature \(name), "
+                + "found \(found)"
         case .unknown(let name, let known):
             "this program does not have the feature \(name)"
                 + (known.isEmpty ? "" : " (it has \(known.joined(separator: ", ")))")

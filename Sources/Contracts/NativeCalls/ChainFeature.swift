@@ -4,8 +4,8 @@ package import EVM
 package import Primitives
 package import Validation
 
-/// What a feature adds to the chains that have it. Everything in here is a chain rule: it must be deterministic, and once
-/// released it can change only with a new version of the feature.
+/// What a feature adds to the chains that have it. Everything in here is a chain rule: it must be deterministic, and
+/// once released it can change only with a new version of the feature.
 package struct ChainFeature: Sendable {
     package let name: String
     /// Whether a chain with these rules has the feature.
@@ -23,8 +23,8 @@ package struct ChainFeature: Sendable {
     /// `ChainRules.feature(named:)`.
     ///
     /// - Parameters:
-    ///   - problem: Why the feature cannot run under these rules, or nil if it can. The other closures see only rules that
-    ///     passed. Rules can come from a transaction, so it must not trap on any.
+    ///   - problem: Why the feature cannot run under these rules, or nil if it can. The other closures see only rules
+    ///     that passed. Rules can come from a transaction, so it must not trap on any.
     ///   - accounts: What a genesis must contain, including a `GenesisAccount.native` for each contract.
     package init(
         name: String, versions: ClosedRange<UInt64> = 1...1,
@@ -43,7 +43,8 @@ package struct ChainFeature: Sendable {
         isEnabled = { $0.feature(named: name) != nil }
     }
 
-    /// A feature of rules versions 2 to 10. It has a field in `ChainRules`, and `Genesis` checks it and adds its accounts.
+    /// A feature of rules versions 2 to 10. It has a field in `ChainRules`, and `Genesis` checks it and adds its
+    /// accounts.
     package init(
         builtIn name: String, isEnabled: @escaping @Sendable (ChainRules) -> Bool,
         contracts: @escaping @Sendable (ChainContext) -> [FeatureContract],

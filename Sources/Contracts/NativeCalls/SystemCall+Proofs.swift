@@ -7,8 +7,9 @@ package import Validation
 extension SystemCall {
     /// Reads the genesis of another chain, at its price.
     ///
-    /// The result must not depend on what a node's program knows beyond this chain's own rules. So a chain of versions 2 to
-    /// 10 rejects version 11, and a chain of version 11 accepts only features that it has itself, in the same version.
+    /// The result must not depend on what a node's program knows beyond this chain's own rules. So a chain of versions
+    /// 2 to 10 rejects version 11, and a chain of version 11 accepts only features that it has itself, in the same
+    /// version.
     package mutating func genesis(_ encoded: Bytes, on chain: ChainContext) throws(Failure) -> Genesis {
         try charge(SystemGas.genesis(of: encoded.count))
         let genesis: Genesis

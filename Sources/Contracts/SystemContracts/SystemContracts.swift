@@ -33,7 +33,8 @@ extension Genesis {
     /// The chain that starts with this genesis, with the built-in features and those that its rules name.
     ///
     /// - Parameter features: All that the program has beyond the built-in ones.
-    /// - Throws: If the rules name a feature or version that is not in `features`, or the genesis does not suit a feature.
+    /// - Throws: If the rules name a feature or version that is not in `features`, or the genesis does not suit a
+    ///   feature.
     package func spec(
         features: [ChainFeature], verifying scheme: any SignatureScheme = P256()
     ) throws(FeatureError) -> ChainSpec {

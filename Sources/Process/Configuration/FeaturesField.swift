@@ -64,7 +64,8 @@ extension [FeatureEntry] {
 
 extension FeatureEntry {
     fileprivate var json: JSONTree {
-        var members: [String: JSONTree] = ["version": Int64(exactly: version).map { .integer($0) } ?? .string("\(version)")]
+        var members: [String: JSONTree] = [:]
+        members["version"] = Int64(exactly: version).map { JSONTree.integer($0) } ?? .string("\(version)")
         guard !parameters.isEmpty else { return .object(members) }
         if let named = FeatureParameters(bytes: parameters) {
             let values = named.all.map { ($0.name, JSONTree.string($0.value.description)) }

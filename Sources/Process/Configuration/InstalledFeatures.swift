@@ -3,8 +3,8 @@ internal import Synchronization
 
 /// The chain features that this program has beyond the built-in ones.
 ///
-/// The list is process-wide because it is a property of the executable, and the code that reads manifests and genesis files
-/// is below the modules of the features. Pure modules never read it: they get the list as an argument.
+/// The list is process-wide because it is a property of the executable, and the code that reads manifests and genesis
+/// files is below the modules of the features. Pure modules never read it: they get the list as an argument.
 package enum InstalledFeatures {
     private static let list = Mutex<[ChainFeature]>([])
 

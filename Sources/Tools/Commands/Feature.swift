@@ -9,7 +9,8 @@ import Synchronization
 
 /// Everything that one feature adds to the program, as plain values.
 package struct Feature: Sendable {
-    /// The rules entry, contracts and genesis accounts. Nil for the features of rules versions 2 to 10, which are built in.
+    /// The rules entry, contracts and genesis accounts. Nil for the features of rules versions 2 to 10, which are built
+    /// in.
     package var chain: ChainFeature?
     package var node: NodeFeature?
     /// The JSON-RPC methods that `follow` and `import` serve, which run no node.
