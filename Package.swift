@@ -111,21 +111,22 @@ let process: [Target] = [
         "EthRPC",
         uses: [
             "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs",
-            "SystemContracts", "Consensus", "Ranger", "RPCServer",
+            "Governance", "Consensus", "Ranger", "RPCServer",
         ]),
     // Methods for developers' tools: debug_, txpool_, ots_, anvil_, eth_simulateV1.
     shell(
         "DebugRPC",
         uses: [
-            "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls", "SystemContracts",
+            "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls", "Governance",
             "RPCServer", "EthRPC",
         ]),
     // council_, ranger_, klay_, testnet_. Assembles the method table and starts the server.
     shell(
         "ChainRPC",
         uses: [
-            "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs",
-            "SystemContracts", "Consensus", "Ranger", "RPCServer", "EthRPC", "DebugRPC", .nio, .nioPosix,
+            "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
+            "FaultProofs", "NativeCalls", "Governance", "EconomyContracts", "Consensus", "Ranger", "RPCServer",
+            "EthRPC", "DebugRPC", .nio, .nioPosix,
         ]),
     shell("RPC", uses: ["JSON", "RPCServer", "EthJSON", "EthRPC", "ChainRPC"]),
     // Goes over the chains of networks that others run, which it knows by their JSON-RPC alone.
@@ -140,7 +141,7 @@ let process: [Target] = [
     shell(
         "ChainClient",
         uses: [
-            "Primitives", "Compression", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess", "Network", "RPC",
+            "Primitives", "Compression", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess", "Network",
             "Configuration", .nio, .nioPosix, .nioHTTP1,
         ]),
     // A running node: performs the decisions of `Node` on sockets, disk and clock.
@@ -158,12 +159,12 @@ let featureServices: [Target] = [
     shell(
         "EconomyService",
         uses: [
-            "Primitives", "JSON", "EVM", "Chain", "Validation", "Calls", "SystemContracts", "RPCServer", "EthRPC",
-            "ChainRPC",
+            "Primitives", "JSON", "EVM", "Chain", "Validation", "Calls", "Governance", "EconomyContracts", "RPCServer",
+            "EthRPC", "ChainRPC",
         ]),
     shell(
         "ChildChainService",
-        uses: ["Primitives", "JSON", "Chain", "Validation", "Calls", "SystemContracts", "RPCServer", "EthRPC"]),
+        uses: ["Primitives", "JSON", "Chain", "Validation", "Calls", "ChildChainContracts", "RPCServer", "EthRPC"]),
 ]
 
 // Many nodes, simulated or as processes, what befalls them, and the program that people start.
@@ -251,8 +252,9 @@ let samples: [Target] = [
     shell(
         "RPCCases",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs",
-            "SystemContracts", "EthRPC", "RPC", "EconomyService", "ChildChainService", "SampleChain", .nio,
+            "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs",
+            "SystemContracts", "RPCServer", "EthRPC", "ChainRPC", "EconomyService", "ChildChainService", "SampleChain",
+            .nio,
         ]),
 ]
 
@@ -348,7 +350,7 @@ let tests: [Target] = [
         uses: [
             "Primitives", "Compression", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain",
             "Calls", "FaultProofs", "SystemContracts", "Consensus", "Ranger", "RPCServer", "EthJSON", "EthRPC",
-            "DebugRPC", "ChainRPC", "RPC", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
+            "ChainRPC", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
         ]),
     tests(
         "FollowerTests",

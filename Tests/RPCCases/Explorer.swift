@@ -1,10 +1,13 @@
 package import Calls
 package import Chain
+import ChainRPC
 import EVM
+package import EthRPC
 import EthereumChain
+package import JSON
 import NIOCore
 import Primitives
-package import RPC
+package import RPCServer
 package import SampleChain
 import Validation
 

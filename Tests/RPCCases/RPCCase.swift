@@ -1,7 +1,10 @@
 import Chain
+import ChainRPC
 import Crypto
+import EthRPC
+import JSON
 import Primitives
-import RPC
+import RPCServer
 import SampleChain
 import SystemContracts
 

@@ -1,6 +1,7 @@
+import EthRPC
+import JSON
 import NIOCore
 import Primitives
-import RPC
 import SampleChain
 
 /// Draws requests: most of them nearly right, from the document that the node publishes about itself.

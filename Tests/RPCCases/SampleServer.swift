@@ -2,10 +2,11 @@ import Calls
 import Chain
 import Crypto
 import EVM
+import EthRPC
 import EthereumChain
 import FaultProofs
 import Primitives
-import RPC
+import RPCServer
 import SampleChain
 import Synchronization
 import Validation

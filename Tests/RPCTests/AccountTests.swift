@@ -1,9 +1,10 @@
 import Chain
 import Crypto
 import EVM
+import EthRPC
 import EthereumChain
+import JSON
 import Primitives
-import RPC
 import Testing
 
 /// eth_sign, eth_signTransaction and eth_sendTransaction for development accounts.

@@ -8,8 +8,6 @@ import NIOCore
 import Primitives
 import Testing
 
-@testable import ChainRPC
-@testable import DebugRPC
 @testable import EthJSON
 @testable import EthRPC
 @testable import JSON

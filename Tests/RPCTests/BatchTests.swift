@@ -1,6 +1,8 @@
 import Chain
+import EthRPC
+import JSON
 import Primitives
-import RPC
+import RPCServer
 import Testing
 
 @Suite(.timeLimit(.minutes(5))) struct BatchTests {

@@ -1,10 +1,13 @@
 import Calls
 import Chain
+import ChainRPC
 import Crypto
+import EthRPC
 import EthereumChain
 import Fixtures
+import JSON
 import Primitives
-import RPC
+import RPCServer
 import Testing
 
 /// What testing_buildBlockV1 will not build; what it builds is among the recorded conversations.

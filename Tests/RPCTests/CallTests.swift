@@ -1,6 +1,8 @@
 import Chain
+import EthRPC
+import JSON
 import Primitives
-import RPC
+import RPCServer
 import Testing
 
 /// What JSON-RPC 2.0 says of single calls, over real HTTP.

@@ -1,9 +1,11 @@
 import Chain
 import Crypto
 import EVM
+import EthRPC
 import EthereumChain
+import JSON
 import Primitives
-import RPC
+import RPCServer
 import Testing
 
 /// eth_call and eth_estimateGas where code runs. Most code here is initcode: a call without recipient runs it.

@@ -1,8 +1,11 @@
 import Chain
+import ChainRPC
+import EthRPC
 import Fixtures
 import Foundation
+import JSON
 import Primitives
-import RPC
+import RPCServer
 import Testing
 import Trie
 

@@ -1,7 +1,7 @@
 import Fixtures
 import Foundation
+import JSON
 import Primitives
-import RPC
 import Testing
 
 /// rpc_modules and rpc.discover.

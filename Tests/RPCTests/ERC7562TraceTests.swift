@@ -1,5 +1,5 @@
+import JSON
 import Primitives
-import RPC
 import Testing
 
 /// erc7562Tracer, by which bundlers of account abstraction judge operations.

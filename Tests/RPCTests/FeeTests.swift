@@ -1,7 +1,7 @@
 import Chain
 import EthereumChain
+import JSON
 import Primitives
-import RPC
 import Testing
 
 @Suite(.timeLimit(.minutes(5))) struct FeeTests {

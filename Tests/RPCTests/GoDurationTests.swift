@@ -1,8 +1,5 @@
 import Testing
 
-@testable import ChainRPC
-@testable import DebugRPC
-@testable import EthJSON
 @testable import EthRPC
 @testable import JSON
 @testable import RPCServer

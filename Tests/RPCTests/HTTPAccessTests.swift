@@ -1,4 +1,6 @@
-import RPC
+import EthRPC
+import JSON
+import RPCServer
 import Testing
 
 /// Who may talk to a server on somebody's own machine.

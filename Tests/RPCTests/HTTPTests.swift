@@ -1,6 +1,9 @@
+import ChainRPC
+import EthRPC
+import JSON
 import NIOCore
 import Primitives
-import RPC
+import RPCServer
 import Testing
 
 @Suite(.timeLimit(.minutes(5))) struct HTTPTests {

@@ -1,6 +1,6 @@
+import JSON
 import NIOCore
 import Primitives
-import RPC
 import Testing
 
 @Suite struct JSONParserTests {

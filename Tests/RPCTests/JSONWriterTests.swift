@@ -1,7 +1,7 @@
 import Foundation
+import JSON
 import NIOCore
 import Primitives
-import RPC
 import Testing
 
 @Suite struct JSONWriterTests {

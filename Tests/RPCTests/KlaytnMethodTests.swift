@@ -1,8 +1,8 @@
 import Chain
 import Crypto
 import EthereumChain
+import JSON
 import Primitives
-import RPC
 import Testing
 
 /// klay_*, kaia_* and istanbul_*.

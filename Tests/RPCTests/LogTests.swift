@@ -1,8 +1,10 @@
 import Chain
 import Crypto
+import EthRPC
 import EthereumChain
+import JSON
 import Primitives
-import RPC
+import RPCServer
 import Testing
 
 /// eth_getLogs, and the logs of receipts.

@@ -1,9 +1,10 @@
 import Chain
 import Consensus
 import Crypto
+import EthRPC
 import FaultProofs
+import JSON
 import Primitives
-import RPC
 import SystemContracts
 import Testing
 

@@ -1,10 +1,12 @@
 import Chain
 import Crypto
 import EVM
+import EthRPC
 import EthereumChain
+import JSON
 import Primitives
-import RPC
 import RPCCases
+import RPCServer
 import SampleChain
 import Testing
 import Validation

@@ -1,7 +1,7 @@
 import Chain
 import Crypto
+import JSON
 import Primitives
-import RPC
 import Testing
 
 /// What callers may suppose about the state and the block while a call runs.

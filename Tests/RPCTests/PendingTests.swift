@@ -1,9 +1,11 @@
 import Chain
 import Crypto
 import EVM
+import EthRPC
 import EthereumChain
+import JSON
 import Primitives
-import RPC
+import RPCServer
 import Synchronization
 import Testing
 import Trie

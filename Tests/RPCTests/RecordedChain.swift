@@ -2,11 +2,12 @@ import Calls
 import Chain
 import Crypto
 import EVM
+import EthRPC
 import EthereumChain
 import Fixtures
 import Foundation
+import JSON
 import Primitives
-import RPC
 import Testing
 
 /// The head of the chain that recorded conversations are about: its header, and the state after it.

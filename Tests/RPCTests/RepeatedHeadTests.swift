@@ -1,5 +1,5 @@
+import JSON
 import Primitives
-import RPC
 import Testing
 
 @Suite(.timeLimit(.minutes(5))) struct `Calls that repeat their head` {

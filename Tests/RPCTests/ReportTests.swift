@@ -5,9 +5,6 @@ import Primitives
 import Ranger
 import Testing
 
-@testable import ChainRPC
-@testable import DebugRPC
-@testable import EthJSON
 @testable import EthRPC
 @testable import JSON
 @testable import RPCServer

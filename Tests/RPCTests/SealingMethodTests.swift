@@ -1,8 +1,9 @@
 import Chain
 import Crypto
+import EthRPC
 import EthereumChain
+import JSON
 import Primitives
-import RPC
 import Testing
 
 /// Methods from the time of miners, and transactions as they were sent.

@@ -1,7 +1,8 @@
 import Chain
 import Crypto
+import EthRPC
+import JSON
 import Primitives
-import RPC
 import Testing
 
 /// eth_sendRawTransaction and what becomes of a transaction.

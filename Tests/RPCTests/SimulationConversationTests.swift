@@ -1,9 +1,12 @@
 import Calls
+import ChainRPC
 import EVM
+import EthRPC
 import EthereumChain
 import Fixtures
+import JSON
 import Primitives
-import RPC
+import RPCServer
 import Testing
 
 /// The recorded conversations of eth_simulateV1 and its kin, held on their own chain: every hash and root in them is ours too.

@@ -1,8 +1,10 @@
 import Chain
 import EVM
+import EthRPC
 import EthereumChain
+import JSON
 import Primitives
-import RPC
+import RPCServer
 import Testing
 import Trie
 

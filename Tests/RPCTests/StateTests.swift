@@ -2,8 +2,8 @@ import Chain
 import Crypto
 import EVM
 import EthereumChain
+import JSON
 import Primitives
-import RPC
 import Testing
 import Trie
 

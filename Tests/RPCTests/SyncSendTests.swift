@@ -1,7 +1,9 @@
 import Chain
 import Crypto
+import EthRPC
+import JSON
 import Primitives
-import RPC
+import RPCServer
 import Testing
 
 /// eth_sendRawTransactionSync.

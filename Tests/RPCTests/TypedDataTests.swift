@@ -2,9 +2,6 @@ import Crypto
 import Primitives
 import Testing
 
-@testable import ChainRPC
-@testable import DebugRPC
-@testable import EthJSON
 @testable import EthRPC
 @testable import JSON
 @testable import RPCServer

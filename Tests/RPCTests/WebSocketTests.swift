@@ -4,9 +4,6 @@ import Primitives
 import Synchronization
 import Testing
 
-@testable import ChainRPC
-@testable import DebugRPC
-@testable import EthJSON
 @testable import EthRPC
 @testable import JSON
 @testable import RPCServer

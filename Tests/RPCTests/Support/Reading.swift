@@ -1,7 +1,7 @@
 import Chain
 import Crypto
+import JSON
 import Primitives
-import RPC
 import Testing
 
 /// Reads values back out of JSON answers, as a stock client would.

@@ -1,11 +1,12 @@
 import Calls
 import Chain
 import EVM
+import EthRPC
 import EthereumChain
 import Fixtures
 import Foundation
+import JSON
 import Primitives
-import RPC
 import Testing
 import Validation
 

@@ -2,9 +2,10 @@ import Calls
 import Chain
 import Crypto
 import EVM
+import EthRPC
 import EthereumChain
+import JSON
 import Primitives
-import RPC
 import Synchronization
 import SystemContracts
 import Trie

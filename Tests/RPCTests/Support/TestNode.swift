@@ -1,8 +1,9 @@
 import Chain
 import Crypto
+import EthRPC
 import FaultProofs
 import Primitives
-import RPC
+import RPCServer
 import Ranger
 import Synchronization
 

@@ -1,9 +1,12 @@
+import ChainRPC
+import EthRPC
+import JSON
 import NIOCore
 import NIOHTTP1
 import NIOPosix
 import Primitives
-import RPC
 import RPCCases
+import RPCServer
 import Testing
 
 /// A real server on loopback over a chain in memory.

@@ -2,8 +2,8 @@ import Calls
 import Chain
 import EVM
 import Foundation
+import JSON
 import Primitives
-import RPC
 import Testing
 import Trie
 import Validation

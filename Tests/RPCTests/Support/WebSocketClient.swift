@@ -1,5 +1,6 @@
+import JSON
 import Primitives
-import RPC
+import RPCServer
 import Testing
 
 /// A WebSocket client that can also say what no client should.

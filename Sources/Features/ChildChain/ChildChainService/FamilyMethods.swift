@@ -1,10 +1,10 @@
 import Calls
 import Chain
+import ChildChainContracts
 package import EthRPC
 import JSON
 import Primitives
 package import RPCServer
-import SystemContracts
 import Validation
 
 /// The methods about a chain's parent and children. Chains of other networks have none.

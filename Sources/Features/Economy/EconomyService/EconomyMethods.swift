@@ -2,11 +2,12 @@ import Calls
 import Chain
 import ChainRPC
 import EVM
+import EconomyContracts
 package import EthRPC
+import Governance
 import JSON
 import Primitives
 package import RPCServer
-import SystemContracts
 import Validation
 
 /// economy_*: who has what at stake, and what contributions have brought. Only on chains with an economy.

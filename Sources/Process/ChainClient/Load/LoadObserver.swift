@@ -1,6 +1,6 @@
 internal import Configuration
+internal import JSON
 package import Primitives
-internal import RPC
 
 /// Follows the blocks of one node and notes when transactions that were sent to others appear there.
 package struct LoadObserver: Sendable {

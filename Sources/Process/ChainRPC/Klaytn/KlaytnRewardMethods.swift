@@ -1,12 +1,13 @@
-import DebugRPC
-import EthRPC
-import RPCServer
-import JSON
 import Calls
 import Chain
+import DebugRPC
+import EconomyContracts
+import EthRPC
 import EthereumChain
+import Governance
+import JSON
 import Primitives
-import SystemContracts
+import RPCServer
 import Validation
 
 /// What Klaytn tells of rewards, stakes and supply.

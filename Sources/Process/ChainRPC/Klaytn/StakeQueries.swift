@@ -1,8 +1,8 @@
 import Chain
 package import EthRPC
+package import Governance
 package import Primitives
 package import RPCServer
-package import SystemContracts
 import Validation
 
 extension RPCContext {

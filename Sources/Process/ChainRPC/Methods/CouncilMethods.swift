@@ -1,13 +1,15 @@
+import ABI
 import Calls
 import Chain
 import Consensus
 import Crypto
 import EthRPC
+import Governance
 import JSON
 import NIOCore
+import NativeCalls
 import Primitives
 import RPCServer
-import SystemContracts
 import Validation
 
 /// council_*: who seals, who sealed, and why a round failed.

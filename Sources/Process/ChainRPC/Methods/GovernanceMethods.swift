@@ -2,10 +2,10 @@ import Calls
 import Chain
 import Crypto
 import EthRPC
+import Governance
 import JSON
 import Primitives
 import RPCServer
-import SystemContracts
 import Validation
 
 /// istanbul_propose and governance_vote with their kin: what Klaytn's operators vote with.

@@ -1,12 +1,13 @@
 import Calls
 import Chain
+import EconomyContracts
 import EthRPC
 import FaultProofs
+import Governance
 import JSON
 import NIOCore
 import Primitives
 import RPCServer
-import SystemContracts
 import Validation
 
 /// ranger_*: what was found wrong, with the proofs.

@@ -4,11 +4,11 @@ import Crypto
 import EVM
 package import EthRPC
 import EthereumChain
+import Governance
 import JSON
 import Primitives
 package import RPCServer
 import Synchronization
-import SystemContracts
 import Validation
 
 /// evm_*, hardhat_* and anvil_*: time and state at will, on chains for development.

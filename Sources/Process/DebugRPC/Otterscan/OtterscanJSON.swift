@@ -3,10 +3,10 @@ import Chain
 import EVM
 import EthRPC
 import EthereumChain
+import Governance
 import JSON
 package import Primitives
 package import RPCServer
-import SystemContracts
 import Validation
 
 extension LoadedBlock {

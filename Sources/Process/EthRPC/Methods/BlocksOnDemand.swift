@@ -1,9 +1,9 @@
 import Calls
 import Chain
+import Governance
 import Primitives
 import RPCServer
 import Synchronization
-import SystemContracts
 
 /// Waits for transactions where a chain for development makes a block for each.
 final class BlocksOnDemand: Sendable {
