@@ -66,6 +66,7 @@ let featureRules: [Target] = [
     pure(
         "CourtContracts",
         uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "Wasm", "NativeCalls"]),
+    pure("CourtAgents", uses: ["Primitives", "Crypto", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts"]),
 ]
 
 // The assembly of a chain from its genesis and its features.
@@ -87,8 +88,6 @@ let node: [Target] = [
     pure(
         "Stewardship",
         uses: ["Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts"]),
-    // What solvers and challengers do before the court.
-    pure("Advocacy", uses: ["Primitives", "Crypto", "Wasm", "SystemContracts"]),
     // Nodes that break the rules on purpose.
     pure(
         "Misconduct",
@@ -157,6 +156,11 @@ let process: [Target] = [
 // What features add to a running node: JSON-RPC methods and background agents.
 let featureServices: [Target] = [
     shell(
+        "CourtService",
+        uses: [
+            "Primitives", "Chain", "ChainAccess", "CourtAgents", "Configuration", "ChainClient", "NodeHost", .logging,
+        ]),
+    shell(
         "EconomyService",
         uses: [
             "Primitives", "JSON", "EVM", "Chain", "Validation", "Calls", "Governance", "EconomyContracts", "RPCServer",
@@ -189,22 +193,26 @@ let tools: [Target] = [
     shell(
         "Launcher",
         uses: [
-            "Primitives", "Crypto", "Chain", "FaultProofs", "Wasm", "ChainAccess", "NativeCalls", "SystemContracts",
-            "Advocacy", "Network", "Configuration", "ChainClient", "Lab", .nioPosix,
+            "Primitives", "Crypto", "Chain", "FaultProofs", "ChainAccess", "NativeCalls", "CourtAgents",
+            "SystemContracts", "Network", "Configuration", "ChainClient", "Lab", .nioPosix,
         ]),
     // Deploys the token bridge between a chain and its child, and moves tokens over it.
     shell(
         "Bridge",
-        uses: ["Primitives", "Crypto", "EVM", "Chain", "SystemContracts", "Configuration", "ChainClient", "Launcher"]),
+        uses: [
+            "Primitives", "Crypto", "EVM", "Chain", "ChainAccess", "SystemContracts", "Configuration", "ChainClient",
+            "Launcher",
+        ]),
     // The sample programs and contracts that `firetower example` gives.
     shell("Examples", uses: [], plugins: ["EmbedFiles"]),
     shell(
         "Commands",
         uses: [
             "Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
-            "FaultProofs", "Wasm", "NativeCalls", "SystemContracts", "Node", "Stewardship", "Misconduct", "Storage",
-            "RPCServer", "EthRPC", "RPC", "Follower", "Configuration", "ChainClient", "NodeHost", "Lab", "Simulator",
-            "Scenarios", "ClientProfiles", "Launcher", "Bridge", "Examples", .nio, .nioPosix, .logging, .arguments,
+            "FaultProofs", "ChainAccess", "NativeCalls", "SystemContracts", "Node", "Stewardship", "Misconduct",
+            "Storage", "RPCServer", "EthRPC", "RPC", "Follower", "Configuration", "ChainClient", "NodeHost", "Lab",
+            "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Bridge", "Examples", .nio, .nioPosix, .logging,
+            .arguments,
         ]),
 ]
 
@@ -219,7 +227,12 @@ let featureCommands: [Target] = [
             "NodeHost", "ChildChainService", "Launcher", "Commands", .logging,
         ]),
 
-    shell("CourtCommands", uses: ["Configuration", "ChainClient", "NodeHost", "Launcher", "Commands", .logging]),
+    shell(
+        "CourtCommands",
+        uses: [
+            "Primitives", "Crypto", "JSON", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts", "CourtAgents",
+            "Configuration", "ChainClient", "CourtService", "Launcher", "Commands", .arguments,
+        ]),
 ]
 
 // The executable, with the list of its features.
@@ -240,7 +253,7 @@ let samples: [Target] = [
     pure(
         "CourtCases",
         uses: [
-            "Primitives", "EVM", "Chain", "Validation", "Wasm", "SystemContracts", "Advocacy", "SampleChain",
+            "Primitives", "EVM", "Chain", "Validation", "Wasm", "CourtAgents", "SystemContracts", "SampleChain",
             "WasmCases",
         ]),
     shell(
@@ -331,7 +344,7 @@ let tests: [Target] = [
     tests(
         "CourtTests",
         uses: [
-            "Primitives", "Crypto", "Chain", "Validation", "FaultProofs", "Wasm", "SystemContracts", "Advocacy",
+            "Primitives", "Crypto", "Chain", "Validation", "FaultProofs", "Wasm", "CourtAgents", "SystemContracts",
             "Misconduct", "SampleChain", "WasmCases", "CourtCases",
         ]),
     tests("ConsensusTests", uses: ["Primitives", "Crypto", "Chain", "Consensus"]),

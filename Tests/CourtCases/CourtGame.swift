@@ -1,4 +1,4 @@
-import Advocacy
+import CourtAgents
 import Chain
 import Primitives
 import SystemContracts

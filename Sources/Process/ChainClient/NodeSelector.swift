@@ -125,7 +125,7 @@ final class NodeSelector: Sendable {
         throw failure ?? .unavailable(reason: "no node URL was given")
     }
 
-    private static func client(_ address: RPCAddress, timeout: Duration) -> RPCClient {
+    static func client(_ address: RPCAddress, timeout: Duration) -> RPCClient {
         var options = RPCClientOptions()
         (options.timeout, options.takesPacked) = (timeout, false)
         return RPCClient(address, options)

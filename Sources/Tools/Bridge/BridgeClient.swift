@@ -1,4 +1,5 @@
 internal import Chain
+internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 package import Crypto
@@ -103,7 +104,8 @@ package struct BridgeClient: Sendable {
     /// - Throws: If either chain has sealed an invalid block.
     func requireSoundChains() async throws(TestnetError) {
         for side in [parent, child] {
-            try await ChainEnd.requireSoundChain(at: side.network.runningNodes.map { RPCAddress($0.rpc) })
+            let nodes = side.network.runningNodes.map { RPCAddress($0.rpc) }
+            try await onChain { () throws(ChainError) in try await ChainClient.requireSoundChain(at: nodes) }
         }
     }
 
@@ -126,7 +128,7 @@ package struct BridgeClient: Sendable {
             try await side.requireGasMoney(sender)
             report("Deploying the bridge on \(side.name).")
             do throws(TestnetError) {
-                for code in contracts.creationCodes { try await DeploymentProxy().deploy(code, on: side.chain) }
+                for code in contracts.creationCodes { try await side.chain.deploy(code) }
             } catch {
                 throw try await side.explained(error, payer: sender)
             }

@@ -1,4 +1,6 @@
+internal import ChainClient
 internal import Chain
+internal import ChainAccess
 internal import Configuration
 internal import Launcher
 internal import Primitives
@@ -15,7 +17,8 @@ struct BridgeContracts: Sendable {
     let bridge: Address
 
     init(parent: UInt64, child: UInt64) throws(TestnetError) {
-        let proxy = try DeploymentProxy()
+        let proxy: DeploymentProxy
+        do throws(ChainError) { proxy = try DeploymentProxy() } catch { throw .chain(error) }
         let blueprints = [try Self.code("TwinToken"), try Self.code("TwinCollectible")]
         let arguments =
             [parent.abiValue, child.abiValue] + blueprints.map { proxy.address(of: $0).abiValue }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ChainAccess
 import Configuration
 import Launcher
 import Misconduct
@@ -132,10 +133,13 @@ extension Injection.Fault {
 }
 
 /// Does what a test asks for. Where that cannot be done the program exits with 2, so that it is no answer.
-func answering<Value>(_ work: () async throws -> Value) async throws -> Value {
+package func answering<Value>(_ work: () async throws -> Value) async throws -> Value {
     do {
         return try await work()
     } catch let error as TestnetError {
+        Console.complain("Error: \(error)\n")
+        throw ExitCode(2)
+    } catch let error as ChainError {
         Console.complain("Error: \(error)\n")
         throw ExitCode(2)
     }

@@ -45,7 +45,7 @@ struct RegisterCommand: AsyncParsableCommand {
 
 extension RPCAddress {
     /// The address that an option holds.
-    init(option: String, _ text: String) throws {
+    package init(option: String, _ text: String) throws {
         do throws(RPCAddressError) {
             try self.init(parsing: text)
         } catch {

@@ -28,8 +28,6 @@ package struct RootCommand: AsyncParsableCommand {
             CommandGroup(name: "Fault", subcommands: TestnetCommand.forFaults + [VerifyFaultCommand.self]),
             CommandGroup(name: "Lab", subcommands: TestnetCommand.forTheLab + [SimulateCommand.self]),
             CommandGroup(name: "Bridge", subcommands: [BridgeCommand.self]),
-
-            CommandGroup(name: "Court", subcommands: [TaskCommand.self, SolverCommand.self, ChallengerCommand.self]),
         ]
     }
 

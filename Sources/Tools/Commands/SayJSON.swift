@@ -1,6 +1,6 @@
-import Configuration
+package import Configuration
 
 /// Prints `document` over several lines.
-func sayJSON(_ document: JSONTree) {
+package func sayJSON(_ document: JSONTree) {
     say(String(decoding: document.json(pretty: true).dropLast(), as: UTF8.self))
 }

@@ -1,7 +1,7 @@
-import ArgumentParser
+package import ArgumentParser
 import ChainClient
 import Configuration
-import Launcher
+package import Launcher
 
 /// `firetower testnet …`: the commands for networks by their longer form. All are also those of the program itself.
 struct TestnetCommand: AsyncParsableCommand {
@@ -33,16 +33,18 @@ struct TestnetCommand: AsyncParsableCommand {
 }
 
 /// Where the network is.
-struct FolderOptions: ParsableArguments {
+package struct FolderOptions: ParsableArguments {
     @Option(name: .customLong("dir"), help: "The network's directory.")
-    var directory = Invocation.usualDirectory
+    package var directory = Invocation.usualDirectory
     @Option(
         help: ArgumentHelp(
             "Use a child chain of the network, such as shop, or shop/till for a child of that chain.",
             valueName: "name"))
-    var child: String?
+    package var child: String?
 
-    func validate() throws {
+    package init() {}
+
+    package func validate() throws {
         // As a shell leaves it of a variable that is not set.
         guard !directory.isEmpty else { throw ValidationError("--dir: expected a directory, found an empty string") }
         do {
@@ -52,7 +54,7 @@ struct FolderOptions: ParsableArguments {
         }
     }
 
-    var folder: NetworkFolder {
+    package var folder: NetworkFolder {
         let own = NetworkFolder(directory)
         // It was read before, by `validate`.
         return child.flatMap { try? own.child($0) } ?? own
@@ -76,7 +78,7 @@ struct FolderOptions: ParsableArguments {
         return node.url
     }
 
-    func network() throws -> LocalNetwork { try LocalNetwork(folder) }
+    package func network() throws -> LocalNetwork { try LocalNetwork(folder) }
 }
 
 /// Which program the nodes run.
@@ -103,10 +105,10 @@ struct NodeOptions: ParsableArguments {
 }
 
 /// A duration on the command line: "1s", "250ms", "0".
-struct DurationArgument: ExpressibleByArgument {
-    let duration: Duration
+package struct DurationArgument: ExpressibleByArgument {
+    package let duration: Duration
 
-    init?(argument: String) {
+    package init?(argument: String) {
         guard let duration = Duration(text: argument) else { return nil }
         self.duration = duration
     }
@@ -115,7 +117,7 @@ struct DurationArgument: ExpressibleByArgument {
         self.duration = duration
     }
 
-    var defaultValueDescription: String { duration.text }
+    package var defaultValueDescription: String { duration.text }
 }
 
 struct UpCommand: AsyncParsableCommand {
@@ -311,7 +313,7 @@ struct ResetCommand: AsyncParsableCommand {
 }
 
 /// Runs `work` to its end, which Ctrl-C or SIGTERM brings about early: the command then fails as shells expect.
-func interruptible<Value: Sendable>(
+package func interruptible<Value: Sendable>(
     _ work: @Sendable @escaping () async throws(TestnetError) -> Value
 ) async throws -> Value {
     let result = await untilInterrupted { () async -> Result<Value, TestnetError> in
@@ -326,6 +328,6 @@ func interruptible<Value: Sendable>(
 }
 
 /// Prints a line at once, also into a pipe.
-func say(_ line: String) {
+package func say(_ line: String) {
     Console.print(line)
 }

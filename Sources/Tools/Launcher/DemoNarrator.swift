@@ -28,15 +28,15 @@ public final class DemoNarrator: Sendable {
     }
 
     /// Prints a paragraph.
-    func say(_ text: String) { Console.print(text + "\n") }
+    package func say(_ text: String) { Console.print(text + "\n") }
 
-    func showDashboard(of network: LocalNetwork, named name: String? = nil) {
+    package func showDashboard(of network: LocalNetwork, named name: String? = nil) {
         guard let node = network.record.nodes.first else { return }
         say("Dashboard\(name.map { " of \($0)" } ?? ""): \(node.url)")
     }
 
     /// Announces the next step, and waits for Enter if the user asked for that and the input has not ended.
-    func step(_ title: String) async throws(TestnetError) {
+    package func step(_ title: String) async throws(TestnetError) {
         let (number, waits) = state.withLock { state in
             state.steps += 1
             return state

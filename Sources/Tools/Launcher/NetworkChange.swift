@@ -1,5 +1,6 @@
 internal import Chain
 internal import Configuration
+internal import CourtAgents
 internal import Crypto
 internal import NativeCalls
 internal import Primitives
@@ -226,7 +227,7 @@ struct Demand {
         let purses = genesis.rules.economy.map { [Provision.purse.klay, (Provision.purse + $0.rangerBond).klay] } ?? []
         return genesis.accounts.allSatisfy { account in
             wanted[account.address] != nil || own.contains(account.address) || purses.contains(account.balance)
-                || (manifest.rangersChallenge && account.balance == CourtParty.rangersPurse)
+                || (manifest.rangersChallenge && account.balance == RangerChallenger.startingBalance)
         }
             && manifest.alloc.allSatisfy { account in
                 guard let found = there[account.address] else { return account.isEmpty }

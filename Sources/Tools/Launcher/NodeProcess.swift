@@ -94,7 +94,7 @@ public struct NodeProcess: Sendable {
         return try await Self.kill(identity, name: name)
     }
 
-    static func stop(
+    package static func stop(
         _ identity: ProcessIdentity, name: String, within deadline: Duration = Self.stopDeadline
     ) async throws(TestnetError) -> End {
         identity.send(SIGTERM)

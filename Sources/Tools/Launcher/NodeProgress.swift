@@ -17,7 +17,7 @@ extension LocalNetwork {
     ///   - complaint: What is said after `deadline`: "block 7 did not come".
     ///   - reason: The rest of it.
     /// - Throws: `.waitGivenUp` on Ctrl-C.
-    func wait(
+    package func wait(
         within deadline: Duration, every interval: Duration = .milliseconds(50),
         orSay complaint: @autoclosure () -> String, _ reason: @autoclosure () -> String,
         until isThere: () async throws(TestnetError) -> Bool

@@ -1,7 +1,9 @@
 internal import Chain
+internal import ChainAccess
 internal import ChainClient
 public import Configuration
-internal import Crypto
+internal import CourtAgents
+package import Crypto
 internal import NativeCalls
 internal import Primitives
 
@@ -106,7 +108,7 @@ public struct Provision: Sendable {
         return accounts
     }
 
-    static func account(_ index: UInt32, of wallet: HDWallet) throws(TestnetError) -> AccountKey {
+    package static func account(_ index: UInt32, of wallet: HDWallet) throws(TestnetError) -> AccountKey {
         do throws(KeyError) {
             return try wallet.account(index)
         } catch {
@@ -221,8 +223,13 @@ public struct Provision: Sendable {
     private func challengers(_ rangers: ArraySlice<NodeKey>) throws(TestnetError) -> [GenesisAccount] {
         guard manifest.rangersChallenge, manifest.parent == nil else { return [] }
         return try rangers.map { (key) throws(TestnetError) in
-            GenesisAccount(address: try CourtParty.account(ofRanger: key).address, balance: CourtParty.rangersPurse)
+            GenesisAccount(address: try Self.challengerAddress(of: key), balance: RangerChallenger.startingBalance)
         }
+    }
+
+    /// The account with which a ranger challenges false claims.
+    static func challengerAddress(of ranger: NodeKey) throws(TestnetError) -> Address {
+        do throws(ChainError) { return try RangerChallenger.account(of: ranger).address } catch { throw .chain(error) }
     }
 
     /// Members' nodes pay for gas from accounts of their own, so that they are in nobody's way who uses the accounts that

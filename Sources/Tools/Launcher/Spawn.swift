@@ -12,7 +12,7 @@ internal import ChainClient
 #endif
 
 /// Starts processes that outlive the launcher.
-enum Spawn {
+package enum Spawn {
     /// How often a program that somebody writes to is tried, and how long to wait between, in microseconds.
     private static let (busyTries, busyPause): (Int, UInt32) = (50, 5_000)
 
@@ -20,7 +20,7 @@ enum Spawn {
     ///
     /// Its input is /dev/null and both outputs append to `log`; it inherits no other file and no signal setting.
     /// - Returns: The number of the process.
-    static func detached(
+    package static func detached(
         executable: String, arguments: [String], log: String
     ) throws(TestnetError) -> Int32 {
         closeOnExec()

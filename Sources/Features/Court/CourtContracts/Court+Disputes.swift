@@ -32,7 +32,7 @@ extension Court {
         _ stretch: CourtMove, of id: UInt64, _ witness: Bytes, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) -> Bool {
         let (post, _) = try replay(&call, stretch.program, from: stretch.states[0], steps: stretch.steps, witness)
-        try call.emit(Self.replayed, id, stretch.root, call.caller, stretch.first, stretch.steps)
+        try call.emit(CourtABI.replayed, id, stretch.root, call.caller, stretch.first, stretch.steps)
         return post == stretch.states[1]
     }
 

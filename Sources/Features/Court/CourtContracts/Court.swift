@@ -14,7 +14,7 @@ struct Court: SystemContract {
     static let name = "Court"
     static let address = SystemAddress.court
     static let events = [
-        deployed.declaration, claimed.declaration, challenged.declaration, reported.declaration, replayed.declaration,
+        deployed.declaration, claimed.declaration, challenged.declaration, reported.declaration, CourtABI.replayed.declaration,
         decided.declaration,
     ]
 
@@ -22,8 +22,6 @@ struct Court: SystemContract {
     static let claimed = ContractEvent<UInt64, Address, Hash32, UInt8, Bytes>(
         "Claimed", .indexed("id"), .indexed("owner"), .indexed("program"), .plain("status"), .plain("output"))
     static let challenged = replyEvent("Challenged"), reported = replyEvent("Reported")
-    static let replayed = ContractEvent<UInt64, UInt64, Address, UInt64, UInt64>(
-        "Replayed", .indexed("id"), .indexed("root"), .indexed("caller"), .plain("first"), .plain("steps"))
     static let decided = ContractEvent<UInt64, UInt64, Address, Bool, UInt256, UInt256>(
         "Verdict", .indexed("id"), .indexed("root"), .indexed("winner"), .plain("upheld"), .plain("paid"),
         .plain("burned"))

@@ -1,7 +1,7 @@
 public import ABI
 public import Primitives
 
-/// The functions of the Court contract at `SystemAddress.court`.
+/// The functions and shared events of the Court contract at `SystemAddress.court`.
 public enum CourtABI {
     public static let deploy = ABIMethod<(UInt8, Bytes), Hash32>.nonpayable(
         "deploy", "machine", "code", returns: "program")
@@ -27,4 +27,7 @@ public enum CourtABI {
     public static let move = ABIMethod<UInt64, (CourtMove, UInt8, Bool)>.view(
         "move", "id", returns: "move", "verdict", "takesReplies")
     public static let input = ABIMethod<UInt64, Bytes>.view("input", "id", returns: "input")
+
+    public static let replayed = ContractEvent<UInt64, UInt64, Address, UInt64, UInt64>(
+        "Replayed", .indexed("id"), .indexed("root"), .indexed("caller"), .plain("first"), .plain("steps"))
 }

@@ -13,11 +13,6 @@ public struct Solution: Hashable, Sendable {
     public init(steps: UInt64, ending: RunEnding, checkpoints: [Hash32]) {
         (self.steps, self.ending, self.checkpoints) = (steps, ending, checkpoints)
     }
-
-    /// As court and market take it: uint64, uint8, bytes, bytes32[].
-    public var arguments: [ABIValue] {
-        [steps.abiValue, ending.status.abiValue, .bytes(ending.output), checkpoints.abiValue]
-    }
 }
 
 /// What can be done about a move.
@@ -105,7 +100,6 @@ public enum CourtCall {
     public static func open(from first: UInt64) -> Bytes { CourtABI.open.data(first) }
     public static func move(_ id: UInt64) -> Bytes { CourtABI.move.data(id) }
     public static func input(_ id: UInt64) -> Bytes { CourtABI.input.data(id) }
-    public static func isProgram(_ name: Hash32) -> Bytes { CourtABI.isProgram.data(name) }
     public static func program(_ name: Hash32) -> Bytes { CourtABI.program.data(name) }
 
     /// What `program` answers; nil where it is for another machine.

@@ -283,7 +283,7 @@ public struct EconomyDemo: Sendable {
 }
 
 /// What a story has told must be so.
-func check(_ holds: Bool, _ claim: @autoclosure () -> String) throws(TestnetError) {
+package func check(_ holds: Bool, _ claim: @autoclosure () -> String) throws(TestnetError) {
     guard holds else { throw .operation("the demo failed", reason: "expected that \(claim())") }
 }
 

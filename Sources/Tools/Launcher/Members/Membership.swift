@@ -1,5 +1,6 @@
 public import Chain
 public import Configuration
+internal import CourtAgents
 internal import Crypto
 public import Primitives
 internal import SystemContracts
@@ -54,7 +55,7 @@ public struct Membership: Sendable {
             return (settings, try NodeKeyFile.read(settings.keyPath))
         }
         guard settings.rangersChallenge, settings.parentNode == nil else { return }
-        _ = try await network.fund(CourtParty.account(ofRanger: key).address, with: CourtParty.rangersPurse)
+        _ = try await network.fund(Provision.challengerAddress(of: key), with: RangerChallenger.startingBalance)
     }
 
     /// Lets a node that is there already into the council.

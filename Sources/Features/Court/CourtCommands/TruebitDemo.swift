@@ -1,17 +1,21 @@
-internal import Chain
-internal import ChainClient
-internal import Configuration
-internal import Crypto
-internal import Primitives
-internal import SystemContracts
-internal import Wasm
+import ABI
+import Chain
+import ChainClient
+import Configuration
+import Crypto
+import Primitives
+import ChainAccess
+import CourtAgents
+import CourtContracts
+import Launcher
+import Wasm
 
 /// One computation three times, on real processes: solved honestly, lied about and refuted at once, lied about and halved
 /// down to one step. All figures are read from the chain.
-public struct TruebitDemo: Sendable {
+struct TruebitDemo: Sendable {
     private let network: LocalNetwork
     private let executable: String
-    private let market: TaskMarket
+    private let market: MarketClient
     private let question: TaskQuestion
     private let narrator: DemoNarrator
 
@@ -34,28 +38,27 @@ public struct TruebitDemo: Sendable {
     }
 
     /// Starts the network.
-    public init(
+    init(
         _ folder: NetworkFolder, executable: String, basePort: Int, narrator: DemoNarrator
-    ) async throws(TestnetError) {
-        let (module, header) = try configured { () throws(ConfigurationError) in
-            (try ShippedFile.compiled("dogecoin", "module"), try ShippedFile.compiled("dogecoin", "header"))
-        }
-        question = try TaskQuestion(module: module, named: "the Dogecoin header check", input: header)
+    ) async throws {
+        question = try TaskQuestion(
+            module: ShippedFile.compiled("dogecoin", "module"), named: "the Dogecoin header check",
+            input: ShippedFile.compiled("dogecoin", "header"))
         var wishes = Up.Wishes()
         (wishes.rangers, wishes.blockTime, wishes.basePort) = (1, Self.blockTime, basePort)
         let (network, _) = try await Up(folder, executable: executable).run(wishes) { _ in }
         let giver = try Provision.account(0, of: HDWallet(mnemonic: network.record.mnemonic))
-        market = try await TaskMarket(network.record.nodes.map { RPCAddress($0.rpc) }, key: giver)
+        market = try MarketClient(network.chainClient(), payer: giver)
         (self.network, self.executable, self.narrator) = (network, executable, narrator)
     }
 
-    public func run() async throws(TestnetError) {
+    func run() async throws(TestnetError) {
         narrator.showDashboard(of: network)
         var terms = TaskTerms()
         (terms.window, terms.deadline) = (Self.window, Self.deadline)
         try await narrator.step("An honest solver checks the proof of work of a Dogecoin header")
         let honest = try await trial(terms, [["solver"], ["challenger"]], endsAs: .finished)
-        let truth = try await market.task(honest.task).result
+        let truth = try await task(honest.task).result
         try check(truth?.output.starts(with: Bytes(repeating: 0, count: 32)) == true, "the header is valid")
         narrator.say(
             "The solver ran scrypt for \(honest.steps.counted("step")) and claimed that the header is valid. A "
@@ -104,7 +107,9 @@ public struct TruebitDemo: Sendable {
         _ terms: TaskTerms, _ parties: [[String]], endsAs state: MarketTask.Progress
     ) async throws(TestnetError) -> Bill {
         try await with(parties) { () async throws(TestnetError) in
-            try await bill(of: wait(for: market.post(question, terms).id, toBe: state))
+            let posted = try await onChain { () throws(ChainError) in try await market.post(question, terms) }
+            let task = try await wait(for: posted.id, toBe: state)
+            return try await onChain { () throws(ChainError) in try await bill(of: task) }
         }
     }
 
@@ -131,48 +136,53 @@ public struct TruebitDemo: Sendable {
         return try outcome.get()
     }
 
+    private func task(_ id: UInt64) async throws(TestnetError) -> MarketTask {
+        try await onChain { () throws(ChainError) in try await market.task(id) }
+    }
+
     private var logPath: String { "\(network.folder.path)/court.log" }
     private var advice: String { "run the demo with --keep and read the solver and challenger log, \(logPath)" }
 
     /// Until the task has had a claim, and is in that state.
     private func wait(for id: UInt64, toBe state: MarketTask.Progress) async throws(TestnetError) -> MarketTask {
-        var task = try await market.task(id)
+        var task = try await self.task(id)
         try await network.wait(
             within: Self.patience, every: Self.blockTime, orSay: "timed out waiting for task \(id)", advice
         ) {
             () async throws(TestnetError) in
-            task = try await market.task(id)
+            task = try await self.task(id)
             return task.isClosed || (task.claim != 0 && task.state == state)
         }
         try check(task.state == state, "task \(id) is \(state)")
         return task
     }
 
-    private func bill(of task: MarketTask) async throws(TestnetError) -> Bill {
-        let (end, root) = (market.end, UInt256(task.claim))
-        let heights = try await task.postedAt...end.head()
-        // The first event about a claim is its making; all later ones of the dispute name it as their root.
-        var logs = Array(try await end.logs(of: SystemAddress.court, [nil, root], in: heights).prefix(1))
-        logs += try await end.logs(of: SystemAddress.court, [nil, nil, root], in: heights)
-        let replay = keccak256(Bytes("Replayed(uint64,uint64,address,uint64,uint64)".utf8)).hex
-        var (hashes, replayed): ([JSONTree], UInt64) = ([], 0)
-        for log in logs {
-            if let hash = log["transactionHash"], hash != hashes.last { hashes.append(hash) }
-            guard log["topics"]?.items?.first?.text == replay else { continue }
-            replayed += UInt256(bigEndian: try ChainEnd.bytes(log["data"] ?? .null).suffix(32)).truncatedToUInt64
+    private func bill(of task: MarketTask) async throws(ChainError) -> Bill {
+        let (chain, root) = (market.chain, UInt256(task.claim).hash)
+        let heights = try await task.postedAt...chain.height()
+        func logs(_ topics: [[Hash32]]) async throws(ChainError) -> [ChainLog] {
+            try await chain.allLogs(matching: LogQuery(contract: SystemAddress.court, topics: topics), in: heights)
         }
-        let receipts = try await end.results(hashes.map { RPCRequest("eth_getTransactionReceipt", $0) })
-        let gases = receipts.compactMap { $0["gasUsed"]?.unsigned }
-        let blocks = receipts.compactMap { $0["blockNumber"]?.unsigned }
-        try check(
-            hashes.count > 1 && gases.count == hashes.count && blocks.count == hashes.count,
-            "every transaction of the dispute has a receipt")
-        let first = try await end.block(at: blocks[0]).block
-        let last = try await end.block(at: blocks[blocks.count - 1]).block
+        var receipts: [ChainReceipt] = []
+        var replayed: UInt64 = 0
+        // The first event about a claim is its creation. All later events of the dispute name it as their root.
+        for log in try await Array(logs([[], [root]]).prefix(1)) + logs([[], [], [root]]) {
+            replayed += try decoding("a Replayed event") {
+                try CourtABI.replayed.decode(topics: log.topics, data: log.data)?.4 ?? 0
+            }
+            guard log.transaction != receipts.last?.transaction else { continue }
+            guard let receipt = try await chain.receipt(of: log.transaction) else {
+                throw .malformed("transaction \(log.transaction.hex) has a log but no receipt")
+            }
+            receipts.append(receipt)
+        }
+        guard receipts.count > 1 else { throw .malformed("claim \(task.claim) has no transaction that decided it") }
+        let first = try await chain.sealedBlock(at: receipts[0].height).block
+        let last = try await chain.sealedBlock(at: receipts[receipts.count - 1].height).block
         return Bill(
-            task: task.id, steps: try await end.moves([task.claim], at: heights.upperBound)[0].move.steps,
-            claimGas: gases[0],
-            gases: Array(gases.dropFirst()), blocks: last.header.number - first.header.number,
+            task: task.id, steps: try await chain.courtMoves([task.claim], at: heights.upperBound)[0].move.steps,
+            claimGas: receipts[0].gasUsed, gases: receipts.dropFirst().map(\.gasUsed),
+            blocks: last.header.number - first.header.number,
             milliseconds: last.extension.timestampMilliseconds - first.extension.timestampMilliseconds,
             replayed: replayed)
     }

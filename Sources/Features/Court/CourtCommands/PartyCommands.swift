@@ -1,7 +1,11 @@
 import ArgumentParser
+import ChainAccess
+import Commands
+import CourtAgents
+import CourtService
 import Launcher
 import Primitives
-import SystemContracts
+import CourtContracts
 
 struct SolverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -41,7 +45,7 @@ struct SolverCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await options.work(
-            as: lie == nil ? .solver : .liar, solving: CourtParty.Solving(rewardMin: rewardMin.peb, lieAt: lie?.choice))
+            as: lie == nil ? .solver : .liar, solving: CourtAgentSettings.Solving(rewardMin: rewardMin.peb, lieAt: lie?.choice))
     }
 }
 
@@ -71,13 +75,15 @@ struct PartyOptions: ParsableArguments {
     @OptionGroup var limit: StepLimitOptions
     @OptionGroup var chain: CourtAccountOptions
 
-    func work(as usual: CourtAccountOptions.UsualAccount, solving: CourtParty.Solving? = nil, parts: UInt64? = nil)
+    func work(as usual: CourtAccountOptions.UsualAccount, solving: CourtAgentSettings.Solving? = nil, parts: UInt64? = nil)
         async throws
     {
-        var party = CourtParty(
-            try chain.place.nodes(), key: try chain.payer(usual), tell: { say($0) },
-            complain: { Console.complain("\($0)\n") })
-        (party.solving, party.parts, party.stepsMax) = (solving, parts, limit.stepsMax)
-        try await interruptible { [party] () throws(TestnetError) in try await party.run() }
+        let nodes = try chain.place.nodes()
+        var settings = CourtAgentSettings(key: try chain.payer(usual), solving: solving)
+        (settings.parts, settings.stepsMax) = (parts, limit.stepsMax)
+        let daemon = CourtDaemon(settings, nodes: nodes, log: { say($0) }, warn: { Console.complain("\($0)\n") })
+        _ = try await interruptible { () throws(TestnetError) in
+            try await onChain { () throws(ChainError) in try await daemon.run() }
+        }
     }
 }

@@ -1,58 +1,59 @@
-internal import Chain
-public import ChainClient
-internal import Configuration
-public import Crypto
-internal import Primitives
-internal import SystemContracts
+import Chain
+import ChainClient
+import ChainAccess
+import CourtAgents
+import CourtService
+import Crypto
+import Primitives
 
 /// A solver and a challenger that work on a single task (`task post --solve`).
 ///
 /// They run inside the calling process, so they cannot outlive it. They ignore all other tasks and claims, because they
 /// would not stay to defend a deposit there.
-public struct TaskWorkers: Sendable {
-    public struct Outcome: Sendable {
-        public internal(set) var task: MarketTask
+struct TaskWorkers: Sendable {
+    struct Outcome: Sendable {
+        var task: MarketTask
         /// Why the solver did not take the task, if that ended the wait.
-        public internal(set) var refusal: String?
+        var refusal: String?
         /// False if a worker had to be stopped, and may still have a deposit in the court.
-        public internal(set) var isSettled = true
+        var isSettled = true
     }
 
     private enum Event: Sendable {
         case followed(MarketTask)
-        case workerEnded(CourtParty.Ending)
+        /// Nil if the worker was cancelled.
+        case workerEnded(CourtAgent.Completion?)
         case timedOut
     }
 
     /// The development accounts that a network funds by default.
-    public static let accountCount: UInt32 = 10
+    static let accountCount: UInt32 = 10
     /// Lower accounts are the defaults of `task post`, `solver` and `challenger`, which may be running too.
     private static let firstSpareAccount = 4
     private static let workerCount = 2
 
-    private let market: TaskMarket
-    private let nodes: [RPCAddress]
+    private let market: MarketClient
     private let keys: [AccountKey]
 
     /// Selects the accounts. Call it before posting, so that no reward is locked in a task that cannot be worked on.
     ///
     /// - Parameter accounts: The development accounts, in order.
-    public init(
-        for terms: TaskTerms, on market: TaskMarket, nodes: [RPCAddress], accounts: [AccountKey]
-    ) async throws(TestnetError) {
-        let needed = SolverDesk.balanceNeeded(for: terms, deposit: try await market.deposit(for: terms))
+    init(
+        for terms: TaskTerms, on market: MarketClient, accounts: [AccountKey]
+    ) async throws(ChainError) {
+        let needed = terms.solverBalanceNeeded(deposit: try await terms.deposit(on: market.chain))
         var funded: [(index: Int, key: AccountKey)] = []
-        for (index, key) in accounts.enumerated() where key.address != market.end.key?.address {
-            if try await market.end.balance(of: key.address) >= needed { funded.append((index, key)) }
+        for (index, key) in accounts.enumerated() where key.address != market.payer.address {
+            if try await market.chain.balance(of: key.address) >= needed { funded.append((index, key)) }
         }
         guard funded.count >= Self.workerCount else {
-            throw .operation(
+            throw .failed(
                 "cannot start a solver and a challenger",
                 reason: "expected \(Self.workerCount) development accounts besides the task owner's with at least "
                     + "\(needed.formattedKLAY) each, found \(funded.count). Fund more accounts, or lower --deposit")
         }
         let spare = funded.filter { $0.index >= Self.firstSpareAccount }
-        (self.market, self.nodes, keys) = (market, nodes, (spare.count >= Self.workerCount ? spare : funded).map(\.key))
+        (self.market, keys) = (market, (spare.count >= Self.workerCount ? spare : funded).map(\.key))
     }
 
     /// Runs until the task is closed and both workers have their deposits back, or until the timeout or cancellation.
@@ -60,29 +61,28 @@ public struct TaskWorkers: Sendable {
     /// - Parameters:
     ///   - report: Receives each change of the task's state.
     ///   - log: Receives the workers' progress, and the errors after which they retry.
-    public func work(
+    func work(
         on task: MarketTask, timeout: Duration, format: ResultFormat, report: @escaping @Sendable (MarketTask) -> Void,
         log: @escaping @Sendable (String) -> Void
-    ) async throws(TestnetError) -> Outcome {
+    ) async throws(ChainError) -> Outcome {
         let workers = ["solver", "challenger"].enumerated().map { position, role in
             // Consecutive tasks get different accounts, so that concurrent commands do not compete for nonces.
             let key = keys[((Int(clamping: task.id - 1) % keys.count) * Self.workerCount + position) % keys.count]
             let prefixed: @Sendable (String) -> Void = { log("\(role): \($0)") }
-            var worker = CourtParty(nodes, key: key, tell: prefixed, complain: prefixed)
+            var worker = CourtAgentSettings(key: key, solving: position == 0 ? CourtAgentSettings.Solving() : nil)
             (worker.onlyTask, worker.stepsMax, worker.format) = (task.id, task.stepsMax, format)
-            if position == 0 { worker.solving = CourtParty.Solving(rewardMin: 0, lieAt: nil) }
-            return worker
+            return CourtDaemon(worker, nodes: market.chain.addresses, log: prefixed, warn: prefixed)
         }
-        return try await withTaskGroup(of: Result<Event, TestnetError>.self) { group in
-            func start(_ work: @escaping @Sendable () async throws(TestnetError) -> Event) {
+        return try await withTaskGroup(of: Result<Event, ChainError>.self) { group in
+            func start(_ work: @escaping @Sendable () async throws(ChainError) -> Event) {
                 group.addTask {
-                    do throws(TestnetError) { return .success(try await work()) } catch { return .failure(error) }
+                    do throws(ChainError) { return .success(try await work()) } catch { return .failure(error) }
                 }
             }
-            start { () throws(TestnetError) in
-                .followed(try await market.follow(task, within: timeout, orAt: nodes, tell: report))
+            start { () throws(ChainError) in
+                .followed(try await market.follow(task, timeout: timeout, report: report))
             }
-            for worker in workers { start { () throws(TestnetError) in .workerEnded(try await worker.work()) } }
+            for worker in workers { start { () throws(ChainError) in .workerEnded(try await worker.run()) } }
             start {
                 await pause(timeout)
                 return .timedOut
@@ -92,16 +92,16 @@ public struct TaskWorkers: Sendable {
     }
 
     private static func collect(
-        from group: inout TaskGroup<Result<Event, TestnetError>>, _ initial: Outcome
-    ) async -> Result<Outcome, TestnetError> {
-        var (outcome, running, failure) = (initial, workerCount + 1, TestnetError?.none)
+        from group: inout TaskGroup<Result<Event, ChainError>>, _ initial: Outcome
+    ) async -> Result<Outcome, ChainError> {
+        var (outcome, running, failure) = (initial, workerCount + 1, ChainError?.none)
         while let event = await group.next() {
             running -= 1
             switch event {
             case .success(.followed(let task)): outcome.task = task
-            case .success(.workerEnded(.settled)): break
-            case .success(.workerEnded(.cancelled)): outcome.isSettled = false
-            case .success(.workerEnded(.skipped(let reason))):
+            case .success(.workerEnded(.settled?)): break
+            case .success(.workerEnded(nil)): outcome.isSettled = false
+            case .success(.workerEnded(.skipped(let reason)?)):
                 outcome.refusal = reason
                 group.cancelAll()
             case .success(.timedOut): group.cancelAll()

@@ -1,11 +1,14 @@
 import ArgumentParser
 import Chain
 import ChainClient
+import ChainAccess
+import Commands
 import Configuration
+import CourtAgents
 import Crypto
 import Launcher
 import Primitives
-import SystemContracts
+import CourtContracts
 import Wasm
 
 /// Which chain: that of a network's folder, or of any node.
@@ -35,12 +38,15 @@ struct CourtPlaceOptions: ParsableArguments {
         return Invocation.alone("\(arguments) --rpc \(url)")
     }
 
-    /// The same, unless the chain is proven to be at fault.
-    @discardableResult
-    func soundNodes() async throws -> [RPCAddress] {
+    /// - Throws: If no node responds, the chain has sealed an invalid block, or it has no court.
+    func client() async throws -> ChainClient {
         let nodes = try nodes()
-        try await ChainEnd.requireSoundChain(at: nodes)
-        return nodes
+        try await ChainClient.requireSoundChain(at: nodes)
+        var options = ChainClient.Options()
+        options.reportWait = { Console.complain("\($0)\n") }
+        let chain = rpc.isEmpty ? try folder.network().chainClient() : try await ChainClient(nodes, options)
+        try await chain.requireCourt()
+        return chain
     }
 }
 
@@ -81,14 +87,14 @@ struct CourtAccountOptions: ParsableArguments {
         HDWallet(mnemonic: place.rpc.isEmpty ? try place.folder.network().record.mnemonic : TestnetManifest().mnemonic)
     }
 
-    func market() async throws -> TaskMarket { try await TaskMarket(place.soundNodes(), key: payer(.giver)) }
+    func market() async throws -> MarketClient { try MarketClient(await place.client(), payer: payer(.giver)) }
 }
 
 struct StepLimitOptions: ParsableArguments {
     @Option(
         name: [.long, .customLong("max-steps")],
         help: ArgumentHelp("The maximum number of steps to execute.", valueName: "steps"))
-    var stepsMax: UInt64 = CourtParty.stepsMaxUsual
+    var stepsMax: UInt64 = CourtAgentSettings.defaultStepsMax
 
     func validate() throws { try require(stepsMax, of: "steps-max", in: 1...CourtMove.stepsMax) }
 }

@@ -19,7 +19,7 @@ public enum ResultFormat: Sendable {
         result.status == 0 ? string(for: result.output) : result.description
     }
 
-    func abbreviatedString(for result: RunEnding) -> String {
+    package func abbreviatedString(for result: RunEnding) -> String {
         guard result.status == 0, result.output.count > Self.abbreviatedBytesMax else { return string(for: result) }
         return string(for: Bytes(result.output.prefix(Self.abbreviatedBytesMax))) + "…"
     }

@@ -1,9 +1,14 @@
 import ArgumentParser
+import ChainAccess
+import ChainClient
+import Commands
 import Configuration
+import CourtAgents
+import CourtService
 import Crypto
 import Launcher
 import Primitives
-import SystemContracts
+import CourtContracts
 import Wasm
 
 struct TaskCommand: AsyncParsableCommand {
@@ -126,9 +131,9 @@ struct TaskPostCommand: AsyncParsableCommand {
         if let workers {
             result = try await run(workers, on: task, timeout: timeout)
         } else {
-            result = (try await market.follow(task, within: timeout, orAt: chain.place.nodes(), tell: report), nil)
+            result = (try await market.follow(task, timeout: timeout, report: report), nil)
         }
-        try await chain.place.soundNodes()
+        try await ChainClient.requireSoundChain(at: chain.place.nodes())
         return result
     }
 
@@ -136,10 +141,10 @@ struct TaskPostCommand: AsyncParsableCommand {
         { [json, format = output.format] task in if !json { say(task.summary(format: format)) } }
     }
 
-    private func workers(for terms: TaskTerms, on market: TaskMarket) async throws -> TaskWorkers {
+    private func workers(for terms: TaskTerms, on market: MarketClient) async throws -> TaskWorkers {
         let wallet = try chain.wallet()
         let accounts = try (0..<TaskWorkers.accountCount).map { try wallet.account($0) }
-        return try await TaskWorkers(for: terms, on: market, nodes: chain.place.nodes(), accounts: accounts)
+        return try await TaskWorkers(for: terms, on: market, accounts: accounts)
     }
 
     private func run(_ workers: TaskWorkers, on task: MarketTask, timeout: Duration) async throws -> (
@@ -149,10 +154,10 @@ struct TaskPostCommand: AsyncParsableCommand {
         // Standard output stays what it is without --solve, for scripts that read it.
         let log: @Sendable (String) -> Void = { Console.complain("\($0)\n") }
         let (outcome, isInterrupted) = try await interruptible { () throws(TestnetError) in
-            (
-                try await workers.work(on: task, timeout: timeout, format: format, report: report, log: log),
-                Task.isCancelled
-            )
+            let outcome = try await onChain { () throws(ChainError) in
+                try await workers.work(on: task, timeout: timeout, format: format, report: report, log: log)
+            }
+            return (outcome, Task.isCancelled)
         }
         if let refusal = outcome.refusal { return (outcome.task, "the solver skipped the task (\(refusal))") }
         if !outcome.isSettled {
@@ -178,7 +183,7 @@ struct TaskListCommand: AsyncParsableCommand {
     @OptionGroup var place: CourtPlaceOptions
 
     func run() async throws {
-        let tasks = try await TaskMarket(place.soundNodes()).latest(last)
+        let tasks = try await ShippedTaskMarket().market.latest(last, on: place.client())
         guard !json else { return sayJSON(.array(tasks.map(\.json))) }
         for line in tasks.isEmpty ? ["no tasks"] : MarketTask.table(of: tasks, format: output.format).lines {
             say(line)
@@ -206,8 +211,8 @@ struct TaskMarketCommand: AsyncParsableCommand {
     @OptionGroup var chain: CourtAccountOptions
 
     func run() async throws {
-        let market = try await chain.market()
-        try await market.open()
-        say(market.address.hex)
+        let client = try await chain.market()
+        try await client.deploy()
+        say(client.market.address.hex)
     }
 }

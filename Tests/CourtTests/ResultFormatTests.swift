@@ -1,7 +1,7 @@
 import Primitives
 import Testing
 
-@testable import Launcher
+@testable import CourtAgents
 
 struct `The output of a task as text` {
     @Test(arguments: [

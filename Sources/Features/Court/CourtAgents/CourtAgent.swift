@@ -1,0 +1,148 @@
+package import ChainAccess
+import Chain
+import CourtContracts
+package import Primitives
+
+/// A solver or a challenger (docs/tasks.md).
+///
+/// It reads everything from the chain or computes it again, so it may be killed at any time. A step waits neither for a
+/// block nor for a computation.
+package struct CourtAgent: Sendable {
+    /// Why an agent with `onlyTask` has nothing left to do.
+    package enum Completion: Hashable, Sendable {
+        /// The task is closed, and none of the agent's deposits remains in its disputes.
+        case settled
+        /// The solver will not solve the task, and no other solver has submitted a claim.
+        case skipped(reason: String)
+    }
+
+    private let settings: CourtAgentSettings
+    private let market: TaskMarket
+    private let jobs: any JobRunner
+
+    // The state below is valid only while the chain grows: a rollback gives the numbers of moves and tasks to others.
+    private var actions: CourtActionSender
+    private var disputes: DisputeTracker
+    private var solver: TaskSolver?
+    private var docket = OpenDocket()
+    private var programs = ProgramCache()
+    /// The era in which the state was first read.
+    private var era: UInt64?
+    /// The latest block that was seen.
+    private var head: BlockSummary?
+    /// Whether everything was read at `head`. A failed request can leave a part behind.
+    private var isUpToDate = false
+    private var laggingSteps = 0
+    /// With `onlyTask`: that task, and every claim that was seen for it.
+    private var task: MarketTask?
+    private var claims: Set<UInt64> = []
+
+    /// Steps to wait for a node that is behind the one used before. After that, the network was probably created again.
+    private static let laggingStepsMax = 50
+
+    package init(_ settings: CourtAgentSettings, market: TaskMarket, jobs: any JobRunner) {
+        (self.settings, self.market, self.jobs) = (settings, market, jobs)
+        actions = CourtActionSender(settings)
+        disputes = DisputeTracker(settings, jobs: jobs)
+        solver = settings.solving.map { TaskSolver(settings, $0, market: market, jobs: jobs) }
+    }
+
+    /// Whether a move is being computed. The next step should then come soon.
+    package var isComputingMove: Bool { disputes.isComputing }
+
+    /// Nil while there is work left, and always for an agent that works on all tasks.
+    package var completion: Completion? {
+        guard let task, isUpToDate, actions.isIdle, !moves.contains(where: { $0.move.owner == settings.account }) else {
+            return nil
+        }
+        if task.isClosed { return .settled }
+        guard task.claim == 0, let reason = solver?.reason(forSkipping: task.id) else { return nil }
+        return .skipped(reason: reason)
+    }
+
+    /// The undecided moves that concern this agent.
+    private var moves: [DocketEntry] {
+        settings.onlyTask == nil ? docket.entries : docket.entries.filter { claims.contains($0.move.root) }
+    }
+
+    /// Reads the chain and sends what is due. It needs no clock, because its retries are counted in blocks.
+    ///
+    /// - Returns: What happened, and the error that ended the step early. The next step resumes after any error.
+    package mutating func step(on chain: some ChainView) async -> (events: [CourtAgentEvent], failure: ChainError?) {
+        var events: [CourtAgentEvent] = []
+        do throws(ChainError) {
+            try await advance(on: chain, &events)
+            return (events, nil)
+        } catch {
+            return (events, error)
+        }
+    }
+
+    private mutating func advance(on chain: some ChainView, _ events: inout [CourtAgentEvent]) async throws(ChainError) {
+        // Results first, so that the head is not older than they are.
+        try await actions.update(on: chain)
+        guard let head = try await followHead(on: chain, &events) else { return }
+        if !isUpToDate { try await read(on: chain, at: head.height) }
+        while let action = try await actions.nextSuccess(on: chain, at: head.height, &events) {
+            disputes.didSend(action)
+            solver?.didSend(action)
+        }
+        actions.reportWaits(at: head.height, &events)
+        let replies = try await disputes.actions(on: chain, at: head.height, &programs, &events)
+        let others = try await solver?.actions(on: chain, at: head.height, sentBy: actions, &programs, &events) ?? []
+        try await actions.send(urgent: replies, others: others, on: chain, at: head, &events)
+    }
+
+    /// Moves to the latest block, and discards all state if the previous one was rolled back.
+    ///
+    /// - Returns: Nil if the node is behind what the agent has seen.
+    private mutating func followHead(
+        on chain: some ChainView, _ events: inout [CourtAgentEvent]
+    ) async throws(ChainError) -> BlockSummary? {
+        let latest = try await chain.head()
+        if let head, latest != head {
+            if latest.height < head.height, laggingSteps < Self.laggingStepsMax,
+                try await chain.latestRecovery()?.era ?? 0 <= era ?? 0
+            {
+                laggingSteps += 1
+                return nil
+            }
+            if try await chain.summary(of: .height(head.height)) != head {
+                events.append(.reloaded(discarded: head.height))
+                disputes.cancelJobs()
+                solver?.cancelJobs()
+                self = CourtAgent(settings, market: market, jobs: jobs)
+            }
+        }
+        if era == nil { era = try await chain.latestRecovery()?.era ?? 0 }
+        (isUpToDate, head, laggingSteps) = (isUpToDate && latest == head, latest, 0)
+        return latest
+    }
+
+    private mutating func read(on chain: some ChainView, at height: Height) async throws(ChainError) {
+        try await docket.read(on: chain, at: height)
+        if let id = settings.onlyTask, try await market.count(on: chain, at: height) >= id {
+            task = try await market.tasks([id], on: chain, at: height).first
+            if let task { claims.insert(task.claim) }
+        }
+        disputes.update(moves)
+        try await solver?.read(on: chain, at: height, moves: docket.entries)
+        isUpToDate = true
+    }
+}
+
+/// A line for the log of a `CourtAgent`.
+package enum CourtAgentEvent: Hashable, Sendable {
+    case progress(String)
+    case warning(String)
+    /// The agent has discarded its state, because this block is no longer in the chain.
+    case reloaded(discarded: Height)
+
+    /// - Parameter node: The node that the agent reads.
+    package func text(node: String) -> String {
+        switch self {
+        case .progress(let text), .warning(let text): text
+        case .reloaded(let height): "reloading all state: block \(height) at \(node) was rolled back"
+        }
+    }
+}

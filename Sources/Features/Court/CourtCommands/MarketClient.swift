@@ -1,0 +1,122 @@
+import ABI
+import Chain
+import ChainAccess
+import ChainClient
+import CourtAgents
+import CourtContracts
+import CourtService
+import Crypto
+import Primitives
+import Wasm
+
+/// A program with its input.
+struct TaskQuestion: Sendable {
+    let module, input: Bytes
+    let program: WasmProgram
+
+    /// - Parameter name: Of the module, for errors.
+    init(module: Bytes, named name: String, input: Bytes) throws(ChainError) {
+        try Computation.validate(input: input)
+        do throws(WasmError) { program = try WasmProgram(module: module) } catch {
+            throw .failed("\(name) is not a valid program for the court", reason: "\(error)")
+        }
+        (self.module, self.input) = (module, input)
+    }
+
+    /// Runs the program locally. Nil if it has not finished after `stepsMax` steps.
+    func answer(stepsMax: UInt64) -> (ending: RunEnding, steps: UInt64)? {
+        let machine = WasmMachine(program, input: input)
+        machine.run(stepsMax)
+        return machine.ending.map { ($0, machine.steps) }
+    }
+}
+
+/// What the owner of tasks does on the market. Each operation waits for its transactions.
+struct MarketClient: Sendable {
+    let chain: ChainClient
+    let payer: AccountKey
+    private let shipped: ShippedTaskMarket
+
+    private static let pollInterval = Duration.milliseconds(100)
+    /// A solver that is running has collected its reward by then.
+    private static let closingDelay = Duration.seconds(3)
+
+    var market: TaskMarket { shipped.market }
+
+    /// - Parameter chain: Must have a court.
+    init(_ chain: ChainClient, payer: AccountKey) throws(ChainError) {
+        (self.chain, self.payer, shipped) = (chain, payer, try ShippedTaskMarket())
+    }
+
+    /// Does nothing if the market is deployed already.
+    func deploy() async throws(ChainError) {
+        try await DeploymentProxy().deploy(shipped.creationCode, on: chain, from: payer)
+    }
+
+    func task(_ id: UInt64) async throws(ChainError) -> MarketTask { try await market.task(id, on: chain) }
+
+    /// Deploys the market and the program first if they are missing.
+    func post(_ question: TaskQuestion, _ terms: TaskTerms) async throws(ChainError) -> MarketTask {
+        let balance = try await chain.balance(of: payer.address)
+        guard balance >= terms.reward else {
+            let (reward, found) = terms.reward.formattedKLAY(versus: balance)
+            throw .failed("\(payer.address) cannot offer a reward of \(reward)", reason: "its balance is \(found)")
+        }
+        try await deploy()
+        let name = CourtCall.name(of: question.program.lowered)
+        if try await !chain.read(CourtABI.isProgram, name, of: SystemAddress.court) {
+            try await chain.send(ContractCall(to: SystemAddress.court, data: CourtCall.deploy(question.module)), from: payer)
+        }
+        let call = try await market.posting(program: name, input: question.input, terms, on: chain)
+        let receipt = try await chain.send(call, from: payer)
+        guard let log = receipt.logs.first,
+            let id = try decoding("the Posted event", { try TaskMarketABI.posted.decode(topics: log.topics, data: log.data)?.0 })
+        else { throw .failed("the receipt has no Posted event", reason: "see transaction \(receipt.transaction.hex)") }
+        return try await task(id)
+    }
+
+    /// Pays the solver of a task whose claim is upheld, or refunds the reward of one that has expired.
+    func close(_ id: UInt64) async throws(ChainError) -> MarketTask {
+        let found = try await task(id)
+        guard !found.isClosed else { return found }
+        guard let call = market.closing(found) else {
+            throw .failed("task \(id) cannot be closed yet", reason: found.summary())
+        }
+        try await chain.send(call, from: payer)
+        return try await task(id)
+    }
+
+    /// Reports each change of a task, and closes the task if nobody else does.
+    ///
+    /// - Returns: The task once it is closed, or as it is at the timeout or on cancellation.
+    func follow(
+        _ posted: MarketTask, timeout: Duration, report: (MarketTask) -> Void
+    ) async throws(ChainError) -> MarketTask {
+        var (last, since, notice) = (posted, ContinuousClock.now, WaitNotice(chain))
+        let end = since + timeout
+        var failure: ChainError?
+        while !last.isClosed, ContinuousClock.now < end, !Task.isCancelled {
+            await pause(Self.pollInterval)
+            await notice.reportIfDue(failure?.description)
+            var found = last
+            do throws(ChainError) {
+                found = try await task(posted.id)
+                if market.closing(found) != nil, found.state == last.state, .now > since + Self.closingDelay {
+                    found = try await close(posted.id)
+                }
+                failure = nil
+            } catch {
+                // A node may be restarting, or the solver closed the task first. The error counts only if it persists.
+                failure = error
+            }
+            guard (found.postedAt, found.giver, found.program) == (posted.postedAt, posted.giver, posted.program) else {
+                throw .failed("task \(posted.id) was replaced by a different task", reason: "the chain was rolled back")
+            }
+            guard found.summary() != last.summary() else { continue }
+            (last, since) = (found, .now)
+            report(found)
+        }
+        if let failure, !Task.isCancelled { throw failure }
+        return last
+    }
+}

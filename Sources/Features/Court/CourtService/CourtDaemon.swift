@@ -1,0 +1,77 @@
+import Chain
+package import ChainAccess
+package import ChainClient
+import Configuration
+package import CourtAgents
+package import Primitives
+
+/// Runs a solver or a challenger against real nodes.
+package struct CourtDaemon: Sendable {
+    private let settings: CourtAgentSettings
+    private let nodes: [RPCAddress]
+    private let log, warn: @Sendable (String) -> Void
+
+    private static let interval = Duration.milliseconds(100)
+    private static let intervalInDispute = Duration.milliseconds(20)
+    private static let intervalAfterFailure = Duration.milliseconds(250)
+    /// A node that takes longer to respond is replaced, because a challenge period may be running.
+    private static let requestTimeout = Duration.seconds(5)
+
+    /// - Parameter nodes: Of one chain. The daemon contacts no others.
+    package init(
+        _ settings: CourtAgentSettings, nodes: [RPCAddress], log: @escaping @Sendable (String) -> Void,
+        warn: @escaping @Sendable (String) -> Void
+    ) {
+        (self.settings, self.nodes, self.log, self.warn) = (settings, nodes, log, warn)
+    }
+
+    /// Works until it is cancelled, or until an agent with `onlyTask` has nothing left to do.
+    ///
+    /// - Returns: Nil if it was cancelled.
+    /// - Throws: Only at the start, if no node responds or the chain has no court.
+    @discardableResult
+    package func run() async throws(ChainError) -> CourtAgent.Completion? {
+        let chain = try await connect()
+        var agent = CourtAgent(settings, market: try ShippedTaskMarket().market, jobs: ThreadJobRunner())
+        var lastFailure: ChainError?
+        while !Task.isCancelled {
+            let (events, failure) = await agent.step(on: chain)
+            for event in events {
+                let line = event.text(node: chain.address.endpoint.description)
+                if case .warning = event { warn(line) } else { log(line) }
+            }
+            if let failure, failure != lastFailure, !Task.isCancelled { warn(failure.description) }
+            lastFailure = failure
+            if let completion = agent.completion { return completion }
+            let interval = agent.isComputingMove ? Self.intervalInDispute : Self.interval
+            await pause(failure == nil ? interval : Self.intervalAfterFailure)
+        }
+        return nil
+    }
+
+    /// A failure here is final, so these requests have the client's longer default timeout.
+    private func connect() async throws(ChainError) -> ChainClient {
+        let first = try await ChainClient(nodes)
+        try await first.requireCourt()
+        let balance = try await first.balance(of: settings.account)
+        let subject = settings.onlyTask.map { "task \($0)" } ?? (settings.solving == nil ? "claims" : "tasks")
+        log("watching \(subject) on chain \(first.chainID) as \(settings.account) (balance \(balance.formattedKLAY))")
+        var options = ChainClient.Options()
+        options.timeout = Self.requestTimeout
+        return ChainClient(nodes, chainID: first.chainID, startingAt: nodes.firstIndex(of: first.address) ?? 0, options)
+    }
+}
+
+/// The task market that is built into the program.
+package struct ShippedTaskMarket: Sendable {
+    package let creationCode: Bytes
+    /// Its address follows from the code (EIP-1014), so it is the same on all chains and no other contract can take it.
+    package let market: TaskMarket
+
+    package init() throws(ChainError) {
+        do throws(ConfigurationError) { creationCode = try ShippedFile.compiled("TaskMarket", "bytecode") } catch {
+            throw .failed("cannot load the task market", reason: error.description)
+        }
+        market = TaskMarket(at: try DeploymentProxy().address(of: creationCode))
+    }
+}

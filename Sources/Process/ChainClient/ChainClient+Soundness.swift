@@ -1,0 +1,26 @@
+public import ChainAccess
+import JSON
+
+extension ChainClient {
+    private static let soundnessTimeout = Duration.seconds(2)
+
+    /// Throws if one of `nodes` has stopped for a proven fault.
+    ///
+    /// All nodes are asked, because validators that have sealed an invalid block continue to respond as usual. A node
+    /// that does not respond is ignored.
+    public static func requireSoundChain(at nodes: [RPCAddress]) async throws(ChainError) {
+        let hasFault = await withTaskGroup(of: Bool.self) { group in
+            for node in nodes { group.addTask { await hasStopped(node) } }
+            return await group.contains(true)
+        }
+        guard hasFault else { return }
+        throw .failed(
+            "the council has sealed an invalid block, so results on this chain cannot be trusted",
+            reason: "`firetower status` shows the fault, and `firetower recover` resumes from the last valid block")
+    }
+
+    private static func hasStopped(_ node: RPCAddress) async -> Bool {
+        let client = NodeSelector.client(node, timeout: soundnessTimeout)
+        return (try? await client.results(of: [RPCRequest("ranger_status")]))?[0]["stopped"]?.isNull == false
+    }
+}
