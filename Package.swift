@@ -271,6 +271,22 @@ let samples: [Target] = [
         ]),
 ]
 
+// A minimal feature, and a program that has it. It shows that a feature needs no edit outside its own folder.
+let sampleFeature: [Target] = [
+    pure("HeartbeatContracts", uses: ["Primitives", "ABI", "EVM", "Chain", "NativeCalls"]),
+    pure("HeartbeatAgents", uses: ["Crypto", "ChainAccess", "HeartbeatContracts"]),
+    shell(
+        "HeartbeatService",
+        uses: [
+            "Crypto", "JSON", "ABI", "Chain", "Validation", "ChainAccess", "NativeCalls", "RPCServer", "EthRPC",
+            "Configuration", "ChainClient", "NodeHost", "HeartbeatContracts", "HeartbeatAgents", .logging,
+        ]),
+    shell(
+        "HeartbeatCommands",
+        uses: ["ChainAccess", "Launcher", "Commands", "HeartbeatContracts", "HeartbeatService", .arguments]),
+    program("SampleNode", uses: ["Commands", "HeartbeatCommands"]),
+]
+
 // Other people's tests, fuzzing and measurements: programs of their own, since they only make sense in release.
 let trials: [Target] = [
     program(
@@ -418,7 +434,8 @@ let package = Package(
         folder("Sources/Basics", basics), folder("Sources/Blocks", blocks), folder("Sources/Contracts", contracts),
         features(featureRules), folder("Sources/Contracts", assembly), folder("Sources/Node", node),
         folder("Sources/Process", process), features(featureServices), folder("Sources/Tools", tools),
-        features(featureCommands), executable, folder("Tests", samples), trials, tests,
+        features(featureCommands), executable, folder("Tests", samples), folder("Tests/SampleFeature", sampleFeature),
+        trials, tests,
         [.plugin(name: "EmbedFiles", capability: .buildTool())],
     ].flatMap { $0 },
     swiftLanguageModes: [.v6]

@@ -16,6 +16,11 @@ enum NodeProgram {
         return file
     }
 
+    /// The debug build of the program that has the feature in Tests/SampleFeature.
+    static func samplePath() throws -> String {
+        try products().appending(path: "SampleNode").path(percentEncoded: false)
+    }
+
     private static func products() throws -> URL {
         #if canImport(Darwin)
             let bundle = Bundle.allBundles.first { $0.bundlePath.hasSuffix(".xctest") }

@@ -21,8 +21,8 @@ struct SourceFile {
     /// `Trie` for `Sources/Basics/Trie/TriePath.swift`.
     var module: String {
         let parts = path.split(separator: "/")
-        let place =
-            if parts.starts(with: ["Sources", "Features"]) { 3 } else if parts.first == "Sources" { 2 } else { 1 }
+        let isFeature = parts.starts(with: ["Sources", "Features"]) || parts.starts(with: ["Tests", "SampleFeature"])
+        let place = (parts.first == "Sources" ? 2 : 1) + (isFeature ? 1 : 0)
         return parts.count > place + 1 ? String(parts[place]) : ""
     }
 
