@@ -178,8 +178,9 @@ let tools: [Target] = [
     pure(
         "Simulator",
         uses: [
-            "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess",
-            "SystemContracts", "Consensus", "Ranger", "Node", "Stewardship", "Misconduct", "Lab",
+            "Primitives", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "Wasm",
+            "ChainAccess", "CourtContracts", "CourtAgents", "SystemContracts", "Consensus", "Ranger", "Node",
+            "Stewardship", "Misconduct", "Lab",
         ]),
     // Reads the scenario files of the lab.
     shell("Scenarios", uses: ["Primitives", "FaultProofs", "Configuration", "Lab"]),
@@ -360,8 +361,9 @@ let tests: [Target] = [
     tests(
         "CourtTests",
         uses: [
-            "Primitives", "Crypto", "Chain", "Validation", "FaultProofs", "Wasm", "CourtAgents", "SystemContracts",
-            "Misconduct", "SampleChain", "WasmCases", "CourtCases",
+            "Primitives", "Crypto", "Chain", "Validation", "FaultProofs", "Wasm", "ChainAccess", "CourtContracts",
+            "CourtAgents", "SystemContracts", "Misconduct", "Configuration", "Simulator", "SampleChain", "WasmCases",
+            "CourtCases",
         ]),
     tests("ConsensusTests", uses: ["Primitives", "Crypto", "Chain", "Consensus"]),
     tests(

@@ -81,7 +81,7 @@ extension SimulatedScenario {
             fault: generator.oneOf(faults), level: .sealed, height: generator.pick(2...8), seed: generator.next())
     }
 
-    private func drawAccident(_ generator: inout SeededGenerator) -> Accident {
+    func drawAccident(_ generator: inout SeededGenerator) -> Accident {
         let phase = UInt64(safetyPhase.milliseconds)
         let time = Duration.milliseconds(generator.pick(100...phase))
         let lasting = Duration.milliseconds(generator.pick(50...2_000))

@@ -37,6 +37,12 @@ extension Oracle {
         case usurped(machine: String, height: Height)
         /// A node cannot read what it has written itself.
         case badDisk(machine: String, why: String)
+        /// The court has upheld a false result although an honest challenger was running.
+        case falseResult(task: UInt64)
+        /// A move of an honest solver or challenger was refuted.
+        case depositLost(move: UInt64, by: Address)
+        /// A task or a dispute did not end.
+        case courtStalled(String)
         /// Too much happened: something is looping.
         case endless(steps: Int)
 
@@ -75,6 +81,9 @@ extension Oracle {
             case .moneyLost(let wallet, let peb): "balances: wallet \(wallet) lost \(peb.formattedKLAY)"
             case .lettersWait(let down, let up):
                 "cross-chain messages: \(down.grouped) undelivered to the child chain, \(up.grouped) to the parent chain"
+            case .falseResult(let task): "court: the false result of task \(task) became final"
+            case .depositLost(let move, let owner): "deposits: honest \(owner.short) lost its deposit on move \(move)"
+            case .courtStalled(let reason): "court liveness: \(reason)"
             case .badDisk(let machine, let why): "disks: \(machine): \(why)"
             case .endless(let steps): "liveness: still busy after \(steps.counted("step"))"
             }

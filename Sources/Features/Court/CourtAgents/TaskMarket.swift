@@ -74,12 +74,14 @@ package struct TaskMarket: Sendable {
         let finished = tasks.indices.filter { tasks[$0].state == .finished }
         let results = try await chain.read(
             TaskMarketABI.result, each: finished.map { ids[$0] }, of: address, at: .height(height))
-        for (index, result) in zip(finished, results) { tasks[index].result = RunEnding(status: result.0, output: result.1) }
+        for (index, result) in zip(finished, results) {
+            tasks[index].result = RunEnding(status: result.0, output: result.1)
+        }
         return tasks
     }
 
     /// The contract stores only the hash of the input. The bytes are in a log.
-    func input(of task: MarketTask, on chain: some ChainView) async throws(ChainError) -> Bytes {
+    package func input(of task: MarketTask, on chain: some ChainView) async throws(ChainError) -> Bytes {
         let query = LogQuery(contract: address, topics: [[TaskMarketABI.posted.topic], [UInt256(task.id).hash]])
         guard let log = try await chain.logs(matching: query, in: task.postedAt...task.postedAt).first else {
             throw .malformed("block \(task.postedAt) has no Posted event for task \(task.id)")

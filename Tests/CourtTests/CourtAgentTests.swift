@@ -1,0 +1,140 @@
+import Chain
+import ChainAccess
+import Configuration
+import CourtAgents
+import CourtContracts
+import Crypto
+import Primitives
+import Testing
+import Validation
+
+@testable import Simulator
+
+/// One validator and one task with a false claim, whose cheating solver has gone. The test steps an agent by hand.
+private struct FalseClaim {
+    var network: CourtNetwork
+    private(set) var lines: [String] = []
+
+    static let challenger = CourtAgentSettings(key: CourtNetwork.account(3))
+    private static let stepsMax = 300
+
+    init(changingRules change: (inout ChainRules) -> Void = { _ in }) async throws {
+        var scenario = SimulatedScenario(seed: Seed(1))
+        (scenario.council, scenario.rangers, scenario.transfers, scenario.blockTime) = (1, 0, 0, .seconds(1))
+        var terms = TaskTerms()
+        terms.window = 100
+        network = CourtNetwork(
+            scenario, marketCode: try ShippedFile.compiled("TaskMarket", "bytecode"), tasks: [terms], loops: 4,
+            changingRules: change)
+        let solving = CourtAgentSettings.Solving(lieAt: { $0 / 2 })
+        var cheater = network.startAgent(CourtAgentSettings(key: CourtNetwork.account(2), solving: solving))
+        try await run(&cheater, until: "submitted a false result for task 1")
+    }
+
+    func view() throws -> SimulatedChainView { try #require(network.view()) }
+
+    /// Lets one interval pass, and steps the agent once.
+    ///
+    /// - Returns: What the agent has sent.
+    @discardableResult
+    mutating func step(_ agent: inout CourtAgent, isDelivered: Bool = true) async throws -> [Transaction] {
+        await network.advance()
+        let view = try view()
+        let (events, failure) = await agent.step(on: view)
+        try #require(failure == nil)
+        lines += events.map { $0.text(node: "cn1") }
+        if isDelivered { network.world.accept(view) }
+        return view.submitted.map(\.transaction)
+    }
+
+    /// Steps the agent until it logs a new line that contains `text`.
+    mutating func run(_ agent: inout CourtAgent, until text: String) async throws {
+        lines = []
+        for _ in 0..<Self.stepsMax where !hasLogged(text) { try await step(&agent) }
+        try #require(hasLogged(text), "\(lines)")
+    }
+
+    /// Steps the agent until it sends a transaction.
+    mutating func nextTransaction(of agent: inout CourtAgent, isDelivered: Bool = true) async throws -> Transaction {
+        var sent: [Transaction] = []
+        for _ in 0..<Self.stepsMax where sent.isEmpty { sent = try await step(&agent, isDelivered: isDelivered) }
+        return try #require(sent.first, "\(lines)")
+    }
+
+    func hasLogged(_ text: String) -> Bool { lines.contains { $0.firstRange(of: text) != nil } }
+
+    func verdicts() async throws -> [MoveVerdict] { try await network.moves(on: view()).map(\.verdict) }
+}
+
+/// The loop of the solver and the challenger, in situations that are too rare to leave to a seed.
+@Suite struct CourtAgentTests {
+    @Test func `a challenger that restarts while its move is pending does not make the move again`() async throws {
+        var claim = try await FalseClaim()
+        var settings = FalseClaim.challenger
+        settings.parts = 2
+        var agent = claim.network.startAgent(settings)
+        _ = try await claim.nextTransaction(of: &agent)
+
+        claim.network.world.pause(0)
+        agent = claim.network.startAgent(settings)
+        try await claim.run(&agent, until: "checked claim 1: the result is wrong")
+        for _ in 0..<10 { #expect(try await claim.step(&agent).isEmpty) }
+        #expect(try await claim.verdicts() == [.open], "the challenge must still be pending")
+
+        claim.network.world.resume(0)
+        for _ in 0..<30 { #expect(try await claim.step(&agent).isEmpty) }
+        #expect(try await claim.verdicts() == [.open, .open])
+    }
+
+    @Test func `a challenger sends a lost transaction again`() async throws {
+        var claim = try await FalseClaim()
+        var agent = claim.network.startAgent(FalseClaim.challenger)
+        let lost = try await claim.nextTransaction(of: &agent, isDelivered: false)
+        #expect(try await claim.nextTransaction(of: &agent).hash == lost.hash)
+        try await claim.run(&agent, until: "refuted claim 1 by replaying")
+        #expect(try await claim.verdicts() == [.fallen])
+    }
+
+    @Test func `a challenger reloads its state after a rollback, and the false claim still falls`() async throws {
+        var claim = try await FalseClaim()
+        let before = try await claim.view().height()
+        var agent = claim.network.startAgent(FalseClaim.challenger)
+        try await claim.run(&agent, until: "refuted claim 1 by replaying")
+
+        claim.network.world.decide(at: 0, back: try await claim.view().height() - before)
+        try await claim.run(&agent, until: "was rolled back")
+        for _ in 0..<40 { try await claim.step(&agent) }
+        #expect(try claim.view().latestRecovery()?.height == before)
+        #expect(try await claim.verdicts() == [.fallen])
+    }
+
+    @Test func `a challenger reprices a move that the base fee has passed`() async throws {
+        // The gas target is so low that one large transaction multiplies the base fee.
+        var claim = try await FalseClaim { $0.elasticity = 1_000 }
+        var agent = claim.network.startAgent(FalseClaim.challenger)
+        let first = try await claim.nextTransaction(of: &agent, isDelivered: false)
+
+        var burner = TransactionSender(key: CourtNetwork.account(5))
+        let view = try claim.view()
+        // The INVALID opcode consumes all gas.
+        try await burner.submit(ContractCall(to: nil, data: [0xfe]), gasLimit: TransactionSender.gasMax, on: view)
+        claim.network.world.accept(view)
+        for _ in 0..<20 where try claim.view().fees().baseFee <= first.maxFeePerGas { await claim.network.advance() }
+        let baseFee = try claim.view().fees().baseFee
+        try #require(baseFee > first.maxFeePerGas)
+
+        let second = try await claim.nextTransaction(of: &agent)
+        #expect(second.nonce == first.nonce && second.data == first.data && second.maxFeePerGas > baseFee)
+        try await claim.run(&agent, until: "refuted claim 1 by replaying")
+    }
+
+    @Test func `an action that keeps failing is logged at failures 1, 2, 4 and 8`() async throws {
+        var claim = try await FalseClaim()
+        // This account has no balance.
+        var agent = claim.network.startAgent(CourtAgentSettings(key: CourtNetwork.account(9)))
+        try await claim.run(&agent, until: "could not refute claim 1")
+        let first = try await claim.view().height()
+        for _ in 0..<100 where try await claim.view().height() < first + 10 { try await claim.step(&agent) }
+        #expect(claim.lines.count { $0.hasPrefix("could not refute claim 1") } == 4)
+    }
+}
