@@ -64,6 +64,9 @@ let featureRules: [Target] = [
         "ChildChainContracts",
         uses: ["Primitives", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "NativeCalls"]),
     pure(
+        "ChildChainAgents",
+        uses: ["Primitives", "Crypto", "ABI", "Chain", "FaultProofs", "ChainAccess", "ChildChainContracts"]),
+    pure(
         "CourtContracts",
         uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "Wasm", "NativeCalls"]),
     pure("CourtAgents", uses: ["Primitives", "Crypto", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts"]),
@@ -168,7 +171,10 @@ let featureServices: [Target] = [
         ]),
     shell(
         "ChildChainService",
-        uses: ["Primitives", "JSON", "Chain", "Validation", "Calls", "ChildChainContracts", "RPCServer", "EthRPC"]),
+        uses: [
+            "Primitives", "Crypto", "JSON", "Chain", "Validation", "Calls", "ChainAccess", "ChildChainContracts",
+            "ChildChainAgents", "RPCServer", "EthRPC", "Configuration", "ChainClient", "NodeHost", .logging,
+        ]),
 ]
 
 // Many nodes, simulated or as processes, what befalls them, and the program that people start.
@@ -179,8 +185,8 @@ let tools: [Target] = [
         "Simulator",
         uses: [
             "Primitives", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "Wasm",
-            "ChainAccess", "CourtContracts", "CourtAgents", "SystemContracts", "Consensus", "Ranger", "Node",
-            "Stewardship", "Misconduct", "Lab",
+            "ChainAccess", "ChildChainContracts", "ChildChainAgents", "CourtContracts", "CourtAgents",
+            "SystemContracts", "Consensus", "Ranger", "Node", "Stewardship", "Misconduct", "Lab",
         ]),
     // Reads the scenario files of the lab.
     shell("Scenarios", uses: ["Primitives", "FaultProofs", "Configuration", "Lab"]),
@@ -194,26 +200,18 @@ let tools: [Target] = [
     shell(
         "Launcher",
         uses: [
-            "Primitives", "Crypto", "Chain", "FaultProofs", "ChainAccess", "NativeCalls", "CourtAgents",
-            "SystemContracts", "Network", "Configuration", "ChainClient", "Lab", .nioPosix,
-        ]),
-    // Deploys the token bridge between a chain and its child, and moves tokens over it.
-    shell(
-        "Bridge",
-        uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "ChainAccess", "SystemContracts", "Configuration", "ChainClient",
-            "Launcher",
+            "Primitives", "Crypto", "Chain", "ChainAccess", "NativeCalls", "CourtAgents", "SystemContracts", "Network",
+            "Configuration", "ChainClient", "Lab", .nioPosix,
         ]),
     // The sample programs and contracts that `firetower example` gives.
     shell("Examples", uses: [], plugins: ["EmbedFiles"]),
     shell(
         "Commands",
         uses: [
-            "Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
+            "Primitives", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
             "FaultProofs", "ChainAccess", "NativeCalls", "SystemContracts", "Node", "Stewardship", "Misconduct",
             "Storage", "RPCServer", "EthRPC", "RPC", "Follower", "Configuration", "ChainClient", "NodeHost", "Lab",
-            "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Bridge", "Examples", .nio, .nioPosix, .logging,
-            .arguments,
+            "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Examples", .nio, .nioPosix, .logging, .arguments,
         ]),
 ]
 
@@ -224,8 +222,16 @@ let featureCommands: [Target] = [
     shell(
         "ChildChainCommands",
         uses: [
-            "Primitives", "Crypto", "Chain", "Validation", "SystemContracts", "RPC", "Configuration", "ChainClient",
-            "NodeHost", "ChildChainService", "Launcher", "Commands", .logging,
+            "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "ChildChainContracts", "ChildChainAgents",
+            "Configuration", "ChainClient", "NodeHost", "ChildChainService", "Launcher", "Commands", .arguments,
+        ]),
+    // Deploys the token bridge between a chain and its child, and moves tokens over it.
+    shell(
+        "BridgeCommands",
+        uses: [
+            "Primitives", "Crypto", "ABI", "EVM", "Chain", "ChainAccess", "ChildChainContracts", "ChildChainAgents",
+            "Configuration", "ChainClient", "ChildChainService", "Launcher", "Commands", "ChildChainCommands",
+            .arguments,
         ]),
 
     shell(
@@ -240,7 +246,7 @@ let featureCommands: [Target] = [
 let executable: [Target] = [
     program(
         "NodeCommand", in: "Sources/NodeCommand",
-        uses: ["Commands", "EconomyCommands", "ChildChainCommands", "CourtCommands"])
+        uses: ["Commands", "EconomyCommands", "ChildChainCommands", "BridgeCommands", "CourtCommands"])
 ]
 
 // What several tests share.
@@ -355,8 +361,8 @@ let tests: [Target] = [
     tests(
         "ChildChainTests",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "ChildChainContracts",
-            "SystemContracts", "Misconduct", "SampleChain", "ContractCases",
+            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess", "ChildChainContracts",
+            "ChildChainAgents", "SystemContracts", "Misconduct", "Simulator", "SampleChain", "ContractCases",
         ]),
     tests(
         "CourtTests",
@@ -416,9 +422,9 @@ let tests: [Target] = [
         "ProcessTests",
         uses: [
             "Primitives", "Compression", "Crypto", "JSON", "Chain", "Validation", "EthereumChain", "Calls",
-            "FaultProofs", "ChainAccess", "SystemContracts", "Node", "Misconduct", "Storage", "RPC", "Configuration",
-            "ChainClient", "NodeHost", "ClientProfiles", "Launcher", "Commands", "SampleChain", "RPCCases", .nio,
-            .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
+            "FaultProofs", "ChainAccess", "ChildChainAgents", "SystemContracts", "Node", "Misconduct", "Storage", "RPC",
+            "Configuration", "ChainClient", "NodeHost", "ChildChainService", "ClientProfiles", "Launcher", "Commands",
+            "ChildChainCommands", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
         ]),
     tests("TidyTests", uses: []),
 ]

@@ -1,7 +1,8 @@
+import BridgeCommands
 import ChildChainCommands
 import Commands
 import CourtCommands
 import EconomyCommands
 
 /// The features of the program. This list and Package.swift are the only places outside a feature's folder that name it.
-let features: [Feature] = [.economy, .childChains, .court]
+let features: [Feature] = [.economy, .childChains, .bridge, .court]

@@ -1,5 +1,9 @@
 import Chain
+import ChainAccess
 import ChainClient
+import ChildChainAgents
+import ChildChainCommands
+import ChildChainService
 import Configuration
 import Crypto
 import Foundation
@@ -29,7 +33,7 @@ extension Processes {
         ) async throws {
             guard let parent = family.last, family.count < generations else { return try await body(family) }
             var manifest = TestnetManifest()
-            manifest.stand(below: try await ChainEnd(RPCAddress(parent.record.nodes[0].rpc)).placement())
+            manifest.stand(below: try await parent.network.chainClient().placement())
             (manifest.parentNode, manifest.children) = (parent.record.nodes[0].url, true)
             try await TestNetwork.run(council: council, rangers: 1, manifest) { child in
                 #expect(try await child.network.settle())
@@ -57,7 +61,7 @@ extension Processes {
             for account in child.record.accounts.map(\.address) + [relay] {
                 sum = sum + (try await balance(child, account))
             }
-            let answer = try await ChainEnd(RPCAddress(parent.record.nodes[0].rpc)).ask(
+            let answer = try await parent.network.chainClient().call(
                 SystemAddress.mailbox, MailboxCall.lane(to: child.record.chainID))
             #expect(sum == UInt256(try Hash32(checking: answer.suffix(32))), "what people have below is kept above")
             return sum
@@ -67,8 +71,8 @@ extension Processes {
             async throws
         {
             let key = try AccountKey(network.record.accounts[index].secret)
-            try await ChainEnd(RPCAddress(network.record.nodes[0].rpc), key: key)
-                .sendMoney(amount, to: other.record.chainID)
+            try await network.network.chainClient()
+                .send(.transfer(amount, to: key.address, on: other.record.chainID), from: key)
         }
 
         @Test
@@ -96,7 +100,7 @@ extension Processes {
                 #expect((1...3).contains(members.count), "who signed it has no seat any more")
                 #expect(try await sum(child, below: parent) == before, "nobody has lost anything")
                 let standing = try #require(
-                    try await ChainEnd(RPCAddress(parent.record.nodes[0].rpc)).standing(of: child.record.chainID))
+                    try await parent.network.chainClient().registration(of: child.record.chainID))
                 #expect(standing.era == 1 && standing.bond < 400 * Self.klay)
                 // The parent takes what the others seal, and letters go on.
                 let account = child.record.accounts[5].address
@@ -121,7 +125,7 @@ extension Processes {
                 try #require(try await command("inject", "hidden-mint", "--wait", "30s", on: child))
                 try #require(try await command("up", on: parent))
                 try await until("it is sent back", within: .seconds(40)) {
-                    try await ChainEnd(RPCAddress(parent.record.nodes[0].rpc)).standing(of: child.record.chainID)?.era
+                    try await parent.network.chainClient().registration(of: child.record.chainID)?.era
                         == 1
                 }
             }
@@ -138,12 +142,13 @@ extension Processes {
                 _ = try await Links(child.network).partition([["cn1", "cn2", "cn3", "cn4"], ["rn1"]])
                 let before = try await child.head(of: ranger)
                 let key = try AccountKey(parent.record.accounts[0].secret)
-                let council = try await Relay(
-                    parent: ChainEnd(RPCAddress(parent.record.nodes[0].rpc), key: key),
-                    child: ChainEnd(RPCAddress(child.record.nodes[0].rpc), key: key), period: 10)
+                let chains = try await ChainLineage(
+                    ancestors: [parent.network.chainClient()], child: ChainClient([RPCAddress(child.record.nodes[0].rpc)]))
+                var council = try await Relayer(key: key, genesis: LineageGenesis(of: chains), checkpointInterval: 10)
+                let start = ContinuousClock.now
                 try await until("the ranger has the next block from above", within: .seconds(40)) {
                     // Whoever comes second finds the work done.
-                    _ = try? await council.step()
+                    _ = await council.step(on: chains, at: .now - start)
                     return try await child.head(of: ranger) > before
                 }
             }
@@ -161,10 +166,69 @@ extension Processes {
                 try await wait(for: 1_005 * Self.klay, of: account, on: child)
                 let first = try parent.node("cn1")
                 #expect(try await parent.network.kill(first) == .killed)
-                let key = try AccountKey(parent.record.accounts[5].secret)
-                try await ChainEnd(RPCAddress(parent.node("cn2").rpc), key: key)
-                    .sendMoney(5 * Self.klay, to: child.record.chainID)
+                try await send(5 * Self.klay, of: 5, from: parent, to: child)
                 try await wait(for: 1_010 * Self.klay, of: account, on: child)
+            }
+        }
+
+        @Test
+        func `gets messages while the parent's node in its configuration is partitioned off`() async throws {
+            try await family(council: 1) { chains in
+                let (parent, child) = (chains[0], chains[1])
+                let key = try AccountKey(parent.record.accounts[5].secret)
+                try await wait(for: 1_000 * Self.klay, of: key.address, on: child)
+                _ = try await Links(parent.network).partition([["cn1"], ["cn2", "cn3", "cn4"]])
+                try await ChainClient([RPCAddress(parent.node("cn2").rpc)])
+                    .send(.transfer(5 * Self.klay, to: key.address, on: child.record.chainID), from: key)
+                try await wait(for: 1_005 * Self.klay, of: key.address, on: child)
+            }
+        }
+
+        @Test
+        func `relays to its parent after a node of the root has crashed, also after a restart`() async throws {
+            try await family(3, council: 1) { chains in
+                let (root, middle, last) = (chains[0], chains[1], chains[2])
+                let account = last.record.accounts[9].address
+                try await wait(for: 100 * Self.klay, of: account, on: last)
+                #expect(try await root.network.kill(root.node("cn1")) == .killed)
+                try await send(40 * Self.klay, of: 9, from: last, to: middle)
+                try await wait(for: 940 * Self.klay, of: account, on: middle)
+                // The middle chain's configuration names only the node that has crashed.
+                for command in ["down", "up"] {
+                    let run = try await NodeProgram.run(command, "--dir", middle.folder.path)
+                    try #require(run.succeeded, "\(run.testDescription)")
+                }
+                try await send(60 * Self.klay, of: 9, from: last, to: middle)
+                try await wait(for: 1_000 * Self.klay, of: account, on: middle)
+            }
+        }
+
+        @Test
+        func `reprices a checkpoint that the parent's base fee has overtaken`() async throws {
+            try await TestNetwork.run(council: 1, rangers: 0, TestnetManifest()) { parent in
+                try await below([parent], 2, 1) { chains in
+                    let (child, node, client) = (chains[1], parent.record.nodes[0], parent.network.chainClient())
+                    let account = child.record.accounts[9].address
+                    try await wait(for: 1_000 * Self.klay, of: account, on: child)
+                    let (fee, from): (UInt256, Height) = (25_000_000_000, try await client.height() + 60)
+                    let vote = try await NodeProgram.run(
+                        "vote", "kip71.lowerboundbasefee", "\(fee)", "--height", "\(from)", "--dir", parent.folder.path)
+                    try #require(vote.succeeded, "\(vote.testDescription)")
+                    _ = try await parent.call(node, "evm_setAutomine", false)
+                    try await until("a checkpoint is pending") {
+                        try await parent.call(node, "txpool_status")["pending"]?.unsigned ?? 0 > 0
+                    }
+                    try #require(try await client.fees().baseFee < fee / 2, "the checkpoint has the old price")
+                    // A cheat code takes a block of its own, which leaves the checkpoint in the pool.
+                    try await until("the base fee has risen") {
+                        _ = try await parent.call(node, "evm_increaseTime", 0)
+                        return try await client.fees().baseFee >= fee
+                    }
+                    _ = try await parent.call(node, "evm_setIntervalMining", 100)
+                    let before = try await balance(parent, account)
+                    try await send(5 * Self.klay, of: 9, from: child, to: parent)
+                    try await wait(for: before + 5 * Self.klay, of: account, on: parent)
+                }
             }
         }
 
@@ -175,20 +239,18 @@ extension Processes {
                 let accounts = child.record.accounts.map(\.address)
                 try await wait(for: 1_000 * Self.klay, of: accounts[9], on: child)
                 _ = try await child.inject("hidden-mint", level: "S")
-                let address = RPCAddress(parent.record.nodes[0].rpc)
+                let client = parent.network.chainClient()
                 try await until("it is frozen") {
-                    try await ChainEnd(address).standing(of: child.record.chainID)?.isFrozen == true
+                    try await client.registration(of: child.record.chainID)?.isFrozen == true
                 }
                 let before = try await balance(parent, accounts[9])
                 let payer = try AccountKey(parent.record.accounts[0].secret)
-                let relay = try await Relay(
-                    parent: ChainEnd(address, key: payer), child: ChainEnd(RPCAddress(child.node("rn1").rpc)), period: 1
-                )
+                let exit = try await ForcedExit(parent: client, child: ChainClient([RPCAddress(child.node("rn1").rpc)]))
                 // Where the last good block is older than the letter that brought it, that comes back.
-                #expect(try await !relay.leave([accounts[9]]).isEmpty)
+                #expect(try await !exit.withdraw([accounts[9]], paidBy: payer).isEmpty)
                 #expect(try await balance(parent, accounts[9]) == before + 1_000 * Self.klay)
                 // Whoever has left is refused, but not if the letter was all there was.
-                _ = try? await relay.leave([accounts[9]])
+                _ = try? await exit.withdraw([accounts[9]], paidBy: payer)
                 #expect(try await balance(parent, accounts[9]) == before + 1_000 * Self.klay, "once is enough")
             }
         }
@@ -202,9 +264,9 @@ extension Processes {
                 // Its letters are still under way, and one more is sent.
                 try await send(5 * Self.klay, of: 8, from: parent, to: child)
                 try await child.folder.goHome { _ in }
-                let end = try await ChainEnd(RPCAddress(parent.record.nodes[0].rpc))
-                #expect(try await end.letters(to: child.record.chainID).held == 0)
-                let standing = try #require(try await end.standing(of: child.record.chainID))
+                let end = parent.network.chainClient()
+                #expect(try await end.messageCounts(with: child.record.chainID).held == 0)
+                let standing = try #require(try await end.registration(of: child.record.chainID))
                 #expect(standing.isFrozen && standing.bond == 0)
                 #expect(try await balance(parent, accounts[9]) == before + 1_000 * Self.klay)
                 #expect(child.network.runningNodes.isEmpty)

@@ -1,6 +1,7 @@
 package import ArgumentParser
 import Configuration
 package import EthRPC
+package import JSON
 package import Launcher
 package import NativeCalls
 package import NodeHost
@@ -17,6 +18,16 @@ package struct Feature: Sendable {
     package var methodsWithoutNode: (@Sendable (RPCContext) -> [RPCMethod])?
     package var commands: [FeatureCommand]
     package var demos: [Demo]
+    /// Completes the options of a new child chain before `up` creates it. It also gets the chain ids that are in use.
+    package var beforeCreate: (@Sendable (Up.Wishes, _ takenChainIDs: [UInt64]) async throws -> Up.Wishes)?
+    /// Runs in `up` once the network produces blocks.
+    package var afterUp: (@Sendable (LocalNetwork, _ isNew: Bool) async throws -> Void)?
+    /// Runs before `reset --child` deletes a chain, unless that is forced. If it throws, the chain is kept.
+    package var beforeChildReset: (@Sendable (NetworkFolder) async throws -> Void)?
+    /// Lines for the end of `status`.
+    package var statusLines: (@Sendable (LocalNetwork) async -> [String])?
+    /// Fields for each node's object in `status --json`.
+    package var statusFields: (@Sendable (LocalNetwork) async -> [String: JSONTree])?
 
     package init(
         chain: ChainFeature? = nil, node: NodeFeature? = nil,

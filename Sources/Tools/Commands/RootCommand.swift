@@ -27,7 +27,6 @@ package struct RootCommand: AsyncParsableCommand {
             CommandGroup(name: "Node", subcommands: TestnetCommand.forNodes),
             CommandGroup(name: "Fault", subcommands: TestnetCommand.forFaults + [VerifyFaultCommand.self]),
             CommandGroup(name: "Lab", subcommands: TestnetCommand.forTheLab + [SimulateCommand.self]),
-            CommandGroup(name: "Bridge", subcommands: [BridgeCommand.self]),
         ]
     }
 
@@ -43,7 +42,7 @@ package struct RootCommand: AsyncParsableCommand {
             name: "Other",
             subcommands: [
                 ExampleCommand.self, RunCommand.self, ContinueCommand.self, ReadyCommand.self, ImportCommand.self,
-                FollowCommand.self, RegisterCommand.self, RelayCommand.self, LeaveCommand.self,
+                FollowCommand.self,
             ] + Feature.commands(in: "Other") + [BenchCommand.self, TestnetCommand.self])
     }
 

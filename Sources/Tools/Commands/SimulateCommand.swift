@@ -1,6 +1,5 @@
 import ArgumentParser
 import Configuration
-import Dispatch
 import Lab
 import Launcher
 import Primitives
@@ -9,7 +8,7 @@ import Simulator
 import Synchronization
 
 /// `node simulate --seed N`: runs of the whole network, each drawn from a number.
-struct SimulateCommand: ParsableCommand {
+struct SimulateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "simulate", abstract: "Run a deterministic simulation of a network and print the result.",
         discussion: """
@@ -96,18 +95,22 @@ struct SimulateCommand: ParsableCommand {
         guard blocks == nil || honest else { throw ValidationError("--blocks requires --honest") }
     }
 
-    func run() throws {
+    func run() async throws {
         if let file = scenario { return try runLab(file) }
         let series = Series(command: self)
         let clock = ContinuousClock()
         let start = clock.now
-        DispatchQueue.concurrentPerform(iterations: jobs) { _ in
-            while let seed = series.next() {
-                let report =
-                    family
-                    ? Simulation.runFamily(seed: seed, keepsTrace: trace)
-                    : Simulation.run(scenario(seed), keepsTrace: trace, keepsNotes: trace)
-                series.add(report, at: clock.now - start)
+        await withDiscardingTaskGroup { group in
+            for _ in 0..<jobs {
+                group.addTask {
+                    while let seed = series.next() {
+                        let report =
+                            family
+                            ? await Simulation.runFamily(seed: seed, keepsTrace: trace)
+                            : Simulation.run(scenario(seed), keepsTrace: trace, keepsNotes: trace)
+                        series.add(report, at: clock.now - start)
+                    }
+                }
             }
         }
         let tally = series.sum

@@ -30,13 +30,16 @@ struct StatusCommand: AsyncParsableCommand {
         reader.close()
         let condition = ChainCondition(statuses, in: ChainSurroundings(network))
         if json {
-            let parent = await FamilySurvey.above(network)
-            sayJSON(.array(statuses.map { $0.json(in: condition, below: parent) }))
+            var fields: [String: JSONTree] = [:]
+            for hook in Feature.installed.compactMap(\.statusFields) { fields.merge(await hook(network)) { $1 } }
+            sayJSON(.array(statuses.map { $0.json(in: condition, adding: fields) }))
         } else {
             for line in Reports.status(statuses, condition, of: network) { say(line) }
             let economy = await EconomySurvey.lines(of: network)
             for line in economy.isEmpty ? [] : [""] + economy { say(line) }
-            for line in await FamilySurvey.lines(of: network) { say(line) }
+            for hook in Feature.installed.compactMap(\.statusLines) {
+                for line in await hook(network) { say(line) }
+            }
         }
         if check, condition.cause != nil { throw ExitCode(1) }
     }

@@ -61,7 +61,7 @@ package struct FolderOptions: ParsableArguments {
     }
 
     /// The network above the child; nil where none was asked for.
-    var above: NetworkFolder? {
+    package var above: NetworkFolder? {
         guard let child else { return nil }
         let names = child.split(separator: "/").dropLast()
         let own = NetworkFolder(directory)
@@ -113,7 +113,7 @@ package struct DurationArgument: ExpressibleByArgument {
         self.duration = duration
     }
 
-    init(_ duration: Duration) {
+    package init(_ duration: Duration) {
         self.duration = duration
     }
 
@@ -220,7 +220,8 @@ struct UpCommand: AsyncParsableCommand {
                 say("up \(seconds) s after the first node started. \(condition.text)")
             }
         }
-        try await settle(network, isNew: isNew)
+        for hook in Feature.installed.compactMap(\.afterUp) { try await hook(network, isNew) }
+        listChildren(of: network)
         say("for scripts: \(network.folder.recordPath), \(network.folder.environmentPath)")
         if Container.isOurs { try await Container.keep(network.folder) }
     }
@@ -235,36 +236,18 @@ struct UpCommand: AsyncParsableCommand {
                 try await up.run(wishes) { Console.complain("\($0)\n") }
             }
         }
-        guard let node = wishes.parentNode, isNew else { return try await run(wishes) }
+        guard wishes.parentNode != nil, isNew else { return try await run(wishes) }
         func placed(besides taken: [UInt64]) async throws -> Up.Wishes {
             var wishes = wishes
-            wishes.parent = try await ChainEnd(RPCAddress(option: "parent", node)).placement(besides: taken)
             if options.child != nil, wishes.manifest?.document["basePort"] == nil { wishes.basePort = basePort ?? 0 }
-            try wishes.merged.requireMoneyFromAbove()
+            for hook in Feature.installed.compactMap(\.beforeCreate) { wishes = try await hook(wishes, taken) }
             return wishes
         }
         guard let above = options.above else { return try await run(placed(besides: [])) }
         return try await above.placing { try await run(placed(besides: $0)) }
     }
 
-    /// Sees to the chain's place among others.
-    private func settle(_ network: LocalNetwork, isNew: Bool) async throws {
-        do {
-            if try await interruptible({ () throws(TestnetError) in try await network.settle() }) {
-                say(
-                    "chain \(network.record.chainID) is registered with its parent chain. In a few seconds each "
-                        + "account will receive a tenth of its balance there")
-                if network.record.rangers.isEmpty {
-                    Console.complain(
-                        "warning: this chain has no ranger, so invalid blocks will not be reported to the "
-                            + "parent chain\n")
-                }
-            }
-        } catch {
-            if isNew || error is ExitCode { throw error }
-            // It goes on without: what the two have to tell each other waits.
-            Console.complain("warning: cannot connect this chain to its parent chain: \(error.readableDescription)\n")
-        }
+    private func listChildren(of network: LocalNetwork) {
         for (name, child) in network.folder.children {
             let isUp = (try? LocalNetwork(child).runningNodes.isEmpty) == false
             say(
@@ -298,28 +281,20 @@ struct ResetCommand: AsyncParsableCommand {
 
     func run() async throws {
         if options.child != nil, !now, try options.folder.holdsNetwork() {
-            let folder = options.folder
-            do {
-                try await interruptible { () throws(TestnetError) in try await folder.goHome { say($0) } }
-            } catch let error as TestnetError {
-                if case .waitGivenUp = error { throw error }
-                throw TestnetError.operation(
-                    "the child chain was not deleted, because its users' funds could not be withdrawn",
-                    reason: "\(error). To delete it anyway: \(Invocation.testnet("reset --force", in: folder.path))")
-            }
+            for hook in Feature.installed.compactMap(\.beforeChildReset) { try await hook(options.folder) }
         }
         try await options.folder.reset { say($0) }
     }
 }
 
 /// Runs `work` to its end, which Ctrl-C or SIGTERM brings about early: the command then fails as shells expect.
-package func interruptible<Value: Sendable>(
-    _ work: @Sendable @escaping () async throws(TestnetError) -> Value
+package func interruptible<Value: Sendable, Failure: Error>(
+    _ work: @Sendable @escaping () async throws(Failure) -> Value
 ) async throws -> Value {
-    let result = await untilInterrupted { () async -> Result<Value, TestnetError> in
-        do throws(TestnetError) { return .success(try await work()) } catch { return .failure(error) }
+    let result = await untilInterrupted { () async -> Result<Value, any Error> in
+        do { return .success(try await work()) } catch { return .failure(error) }
     }
-    if case .failure(let error) = result, case .interrupted = error {
+    if case .failure(let error as TestnetError) = result, case .interrupted = error {
         say(error.description)
         // 128 and the number of SIGINT.
         throw ExitCode(130)

@@ -1,4 +1,4 @@
-internal import Chain
+package import Chain
 public import ChainClient
 internal import Configuration
 internal import Primitives
@@ -19,7 +19,7 @@ public struct LocalNetwork: Sendable {
     }
 
     /// What the chain began with.
-    func genesis() throws(TestnetError) -> Genesis {
+    package func genesis() throws(TestnetError) -> Genesis {
         try configured { () throws(ConfigurationError) in try GenesisFile(file: folder.genesisPath) }.genesis
     }
 
@@ -158,7 +158,7 @@ public struct LocalNetwork: Sendable {
 /// Does `work` for all items at once, and returns or throws when all of it has ended.
 ///
 /// The first failure cancels the rest, and is thrown.
-func together<Item: Sendable, Value: Sendable>(
+package func together<Item: Sendable, Value: Sendable>(
     _ items: [Item], _ work: @Sendable @escaping (Item) async throws(TestnetError) -> Value
 ) async throws(TestnetError) -> [Value] {
     let outcome = await withTaskGroup(

@@ -106,7 +106,7 @@ public struct NodeStatus: Sendable {
     }
 
     /// For `status --json`. Every key is always there; what is not known is null.
-    public func json(in condition: ChainCondition, below parent: JSONTree? = nil) -> JSONTree {
+    public func json(in condition: ChainCondition, adding fields: [String: JSONTree] = [:]) -> JSONTree {
         func number(_ value: UInt64?) -> JSONTree { value.map { .integer(Int64(clamping: $0)) } ?? .null }
         func text(_ value: String?) -> JSONTree { value.map { .string($0) } ?? .null }
         var members: [String: JSONTree] = [
@@ -124,7 +124,7 @@ public struct NodeStatus: Sendable {
             "silentThrough": number(silentThrough), "hasSeat": hasSeat.map { .bool($0) } ?? .null,
             "chain": condition.json,
         ]
-        members["parent"] = parent
+        members.merge(fields) { $1 }
         if node.role == .ranger {
             members["validatedHeight"] = number(ranger?.validatedHeight)
             members["followedHeight"] = number(ranger?.followedHeight)

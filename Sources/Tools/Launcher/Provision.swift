@@ -24,7 +24,7 @@ public struct Provision: Sendable {
     }
 
     /// Rewards and funds are paid to accounts of the same mnemonic, so that tests can spend them.
-    static let rewardAccountsFrom = DevelopmentWallet.rewardAccounts.lowerBound
+    package static let rewardAccountsFrom = DevelopmentWallet.rewardAccounts.lowerBound
     static let pocFundAccount = DevelopmentWallet.rewardAccounts.upperBound
     static let kirFundAccount: UInt32 = 2001
 

@@ -2,7 +2,7 @@ internal import Configuration
 internal import Primitives
 
 /// What `watch` shows at one moment, as text. Knows no terminal.
-struct WatchFrame {
+package struct WatchFrame {
     let record: NetworkRecord
     var statuses: [NodeStatus]
     let condition: ChainCondition
@@ -100,7 +100,7 @@ struct WatchFrame {
         return table.lines
     }
 
-    enum Style: String {
+    package enum Style: String {
         case bold = "1"
         case red = "1;31"
         case green = "32"
@@ -124,7 +124,7 @@ struct WatchFrame {
     /// `text` cut to `columns` characters, without control characters, in `style`.
     ///
     /// Some of it comes from nodes that may lie: nothing in it may reach the terminal as a command.
-    static func cut(_ text: String, _ columns: Int, _ style: Style? = nil) -> String {
+    package static func cut(_ text: String, _ columns: Int, _ style: Style? = nil) -> String {
         let plain = String(text.unicodeScalars.map { $0.properties.generalCategory == .control ? " " : Character($0) })
         let short = plain.count > columns ? String(plain.prefix(max(0, columns - 1))) + "…" : plain
         return style.map { "\u{1B}[\($0.rawValue)m\(short)\u{1B}[0m" } ?? short

@@ -142,11 +142,6 @@ extension World {
         }
         if !hadForked, oracle.fork != nil { revealAfterFork() }
         if !block.block.transactions.isEmpty { receipts[block.hash] = block.validated.receipts }
-        if origin.spec.rules.hasNeighbours, mail[block.hash] == nil {
-            mail[block.hash] = block.validated.receipts.flatMap(\.logs).filter {
-                $0.address == SystemAddress.mailbox || $0.address == SystemAddress.chainRegistry
-            }
-        }
         let delay = scenario.losesLatestBlocks ? generator.pick(1...100) : 0
         machines[index].disk.settle(at: now)
         machines[index].disk.append(

@@ -63,8 +63,6 @@ public struct World: Sendable {
     static let recoveredMax = 4_096
     public var genesis: Genesis { origin.spec.genesis }
     let origin: SimulatedNetwork.Origin
-    /// What the contracts between chains have told in each block, where there are others.
-    var mail: [Hash32: [Log]] = [:]
     /// The receipts of each block with transactions that a machine has appended.
     var receipts: [Hash32: [Receipt]] = [:]
     let calls = SimulatedCalls()

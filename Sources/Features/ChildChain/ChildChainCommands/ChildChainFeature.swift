@@ -1,25 +1,81 @@
+import ArgumentParser
+import ChainAccess
+import ChainClient
 import ChildChainService
 package import Commands
+import Configuration
 import Launcher
 import NodeHost
 
 extension Feature {
     /// Child chains, their checkpoints and cross-chain messages.
-    package static let childChains = Feature(
-        node: { node in
-            let link = try ParentLink(in: node)
-            var result = NodeExtension(methods: { childChainMethods($0, parent: link) })
-            if let link { result.agents = [{ await link.run() }] }
-            return result
-        },
-        methodsWithoutNode: { childChainMethods($0, parent: nil) },
-        demos: [
-            Demo(
-                "service-chain",
-                summary: "A child chain forges KLAY and is rolled back; no user loses any. Under two minutes."
-            ) { stage in
-                try await ServiceChainDemo(stage.folder, executable: stage.executable, narrator: stage.narrator)
-                    .run(basePort: stage.basePort)
-            }
-        ])
+    package static var childChains: Feature {
+        var feature = Feature(
+            node: { node in
+                let link = try ParentLink(in: node)
+                var result = NodeExtension(methods: { childChainMethods($0, parent: link) })
+                if let link { result.agents = [{ await link.run() }] }
+                return result
+            },
+            methodsWithoutNode: { childChainMethods($0, parent: nil) },
+            commands: [
+                FeatureCommand(RegisterCommand.self, in: "Child chain"),
+                FeatureCommand(RelayCommand.self, in: "Child chain"),
+                FeatureCommand(LeaveCommand.self, in: "Child chain"),
+            ],
+            demos: [
+                Demo(
+                    "service-chain",
+                    summary: "A child chain forges KLAY and is rolled back; no user loses any. Under two minutes."
+                ) { stage in
+                    try await ServiceChainDemo(stage.folder, executable: stage.executable, narrator: stage.narrator)
+                        .run(basePort: stage.basePort)
+                }
+            ])
+        feature.beforeCreate = { try await place($0, besides: $1) }
+        feature.afterUp = { try await connectToParent($0, isNew: $1) }
+        feature.beforeChildReset = { try await withdrawFunds(of: $0) }
+        feature.statusLines = { await FamilySurvey.lines(of: $0) }
+        feature.statusFields = { await FamilySurvey.above($0).map { ["parent": $0] } ?? [:] }
+        return feature
+    }
+}
+
+/// Gives a new child chain its parent terms and its chain id.
+private func place(_ wishes: Up.Wishes, besides taken: [UInt64]) async throws -> Up.Wishes {
+    guard let node = wishes.parentNode else { return wishes }
+    var wishes = wishes
+    wishes.parent = try await ChainClient.forCommand(at: [RPCAddress(option: "parent", node)]).placement(besides: taken)
+    try wishes.merged.requireMoneyFromAbove()
+    return wishes
+}
+
+private func connectToParent(_ network: LocalNetwork, isNew: Bool) async throws {
+    do {
+        guard try await interruptible({ try await network.settle() }) else { return }
+        say(
+            "chain \(network.record.chainID) is registered with its parent chain. In a few seconds each "
+                + "account will receive a tenth of its balance there")
+        if network.record.rangers.isEmpty {
+            Console.complain(
+                "warning: this chain has no ranger, so invalid blocks will not be reported to the parent chain\n")
+        }
+    } catch {
+        if isNew || error is ExitCode { throw error }
+        // An existing chain can run without its parent: messages and checkpoints wait.
+        Console.complain("warning: cannot connect this chain to its parent chain: \(error.readableDescription)\n")
+    }
+}
+
+private func withdrawFunds(of folder: NetworkFolder) async throws {
+    do {
+        try await interruptible { try await folder.goHome { say($0) } }
+    } catch {
+        if case TestnetError.waitGivenUp = error { throw error }
+        if error is ExitCode || error as? ChainError == .cancelled { throw error }
+        throw TestnetError.operation(
+            "the child chain was not deleted, because its users' funds could not be withdrawn",
+            reason: "\(error.readableDescription). To delete it anyway: "
+                + Invocation.testnet("reset --force", in: folder.path))
+    }
 }

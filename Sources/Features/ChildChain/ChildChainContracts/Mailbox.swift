@@ -23,7 +23,7 @@ struct Mailbox: SystemContract {
     static let sent = ContractEvent<UInt64, Address, UInt64, Address, UInt256, UInt64, Bytes, UInt64>(
         "Sent", .indexed("chain"), .indexed("from"), .plain("number"), .plain("to"), .plain("value"), .plain("gas"),
         .plain("data"), .plain("answers"))
-    private static let delivered = ContractEvent<UInt64, Address, UInt64, Bool, Bytes>(
+    static let delivered = ContractEvent<UInt64, Address, UInt64, Bool, Bytes>(
         "Delivered", .indexed("chain"), .indexed("to"), .plain("number"), .plain("succeeded"), .plain("output"))
     private static let returned = ContractEvent<UInt64, Address, UInt64, UInt256, Bytes>(
         "Returned", .indexed("chain"), .indexed("from"), .plain("number"), .plain("value"), .plain("reason"))

@@ -20,6 +20,9 @@ public enum MailboxABI {
     public static let lastWord = ABIMethod<(UInt64, Address, UInt256, Bytes, [Bytes]), (Bool, UInt256)>.view(
         "lastWord", "chain", "account", "slot", "header", "witness", returns: "isContract", "word")
 
+    /// Emitted on the destination chain for each message, whether or not its call succeeded.
+    public static let delivered = Mailbox.delivered
+
     /// Not a function of the mailbox: it calls this on the sender of a message that failed on the other chain.
     public static let letterReturned = ABIMethod<(UInt64, UInt64, Bytes), Void>.payable(
         "letterReturned", "chain", "number", "reason")

@@ -26,6 +26,12 @@ extension NetworkFolder {
         return (parts[0], names.joined(separator: "/"))
     }
 
+    /// The folder that has this one among its children. Nil for the folder of the root chain.
+    package var enclosing: NetworkFolder? {
+        guard place.child != nil, let last = path.ranges(of: "/\(Self.childrenName)/").last else { return nil }
+        return NetworkFolder(String(path[..<last.lowerBound]))
+    }
+
     /// The networks in `children`, by their names.
     public var children: [(name: String, folder: NetworkFolder)] {
         let place = "\(path)/\(Self.childrenName)"

@@ -6,6 +6,8 @@ internal import Primitives
 public struct Placement: Sendable, Hashable {
     public let parent: ParentTerms
     public let chainID: UInt64
+
+    package init(parent: ParentTerms, chainID: UInt64) { (self.parent, self.chainID) = (parent, chainID) }
 }
 
 extension TestnetManifest {

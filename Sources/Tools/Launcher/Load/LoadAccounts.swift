@@ -5,7 +5,7 @@ internal import Crypto
 internal import Primitives
 
 /// The accounts that send load: further accounts of the network's mnemonic, funded by the development accounts.
-struct LoadAccounts {
+package struct LoadAccounts {
     let network: LocalNetwork
     let client: RPCClient
 
@@ -20,11 +20,11 @@ struct LoadAccounts {
     }
 
     /// Their place in the wallet, well away from accounts that people use.
-    static let firstIndex: UInt32 = 100_000
+    package static let firstIndex: UInt32 = 100_000
     private static let fundingDeadline = Duration.seconds(60)
 
     /// The places of those that pay the fees of others: few, as with services.
-    static let feePayerIndices: Range<UInt32> = firstIndex - 20..<firstIndex
+    package static let feePayerIndices: Range<UInt32> = firstIndex - 20..<firstIndex
 
     /// Who pays for `count` senders in turn, with the money for that.
     func feePayers(for count: Int, needEach: UInt256) async throws(TestnetError) -> [AccountKey] {

@@ -1,4 +1,6 @@
 import Chain
+import ChainAccess
+import ChildChainAgents
 import Crypto
 import EVM
 import Misconduct
@@ -7,7 +9,7 @@ import Primitives
 import SystemContracts
 import Validation
 
-/// A chain and one below it, each with its own weather and liars, and couriers between them.
+/// A chain and one below it, each with its own weather and liars, and the shipping relayers between them.
 ///
 /// Nothing leaves a wallet but letters to its owner on the other chain, and there are no fees. So everybody must have what
 /// they had, whatever happens.
@@ -15,11 +17,15 @@ struct Family: Sendable {
     private(set) var parent: World
     private(set) var child: World
     private var generator: SeededGenerator
-    private let couriers: [Courier]
+    /// Empty until the child is registered. The first reads honest nodes. The second reads any node of the child, and so
+    /// also submits checkpoints for invalid blocks.
+    private var relayers: [Relayer] = []
+    /// One for each machine of the child.
+    private var followers: [ParentFollower]
     private var clients: [Traveller]
     private var now: Duration = .zero
     private(set) var violation: Oracle.Violation?
-    /// What people and couriers did, line by line.
+    /// What users and relayers did, line by line.
     private(set) var trace: [String] = []
     private let keepsTrace: Bool
 
@@ -27,6 +33,11 @@ struct Family: Sendable {
     /// Peb that each wallet has in the beginning, all on the parent.
     static let fortune = SimulatedNetwork.klay(1_000)
     private static let founder = SimulatedNetwork.rangerAccount(100)
+    private static let relayKeys = [SimulatedNetwork.rangerAccount(101), SimulatedNetwork.rangerAccount(102)]
+    /// Enough to request missing blocks.
+    private static let relayFunds = SimulatedNetwork.klay(100)
+    /// Sends corrupted copies of the relayers' transactions ahead of them.
+    private static let forger = SimulatedNetwork.rangerAccount(103)
     private static let bond = SimulatedNetwork.klay(400)
 
     /// Between two looks at the chains.
@@ -43,36 +54,37 @@ struct Family: Sendable {
             SimulatedScenario.drawnRelative(from: seed.value &* 2 &+ 1, isParent: false)
         )
         (above.safetyPhase, below.safetyPhase) = (Self.busyPhase, Self.busyPhase)
-        let genesis = SimulatedNetwork.parentGenesis(
-            council: above.council, accounts: [Self.founder.address: Self.bond], fortune: Self.fortune)
+        var accounts = [Self.founder.address: Self.bond]
+        for key in Self.relayKeys { accounts[key.address] = Self.relayFunds }
+        let genesis = SimulatedNetwork.parentGenesis(council: above.council, accounts: accounts, fortune: Self.fortune)
         parent = World(above, on: SimulatedNetwork.Origin(genesis))
         child = World(
             below,
             on: SimulatedNetwork.Origin(SimulatedNetwork.childGenesis(council: below.council, below: genesis)))
         (parent.keepsTrace, child.keepsTrace) = (keepsTrace, keepsTrace)
         (parent.keepsNotes, child.keepsNotes) = (false, false)
-        couriers = (0..<2).map { Courier(key: SimulatedNetwork.rangerAccount(101 + $0), isClumsy: $0 == 1) }
+        followers = child.machines.map { _ in ParentFollower() }
         clients = (0..<SimulatedNetwork.walletCount).map { Traveller(wallet: $0) }
     }
 
     /// Runs until all that was sent has come, and everybody's money was counted.
-    static func run(seed: Seed, keepsTrace: Bool = false) -> Family {
+    static func run(seed: Seed, keepsTrace: Bool = false) async -> Family {
         var family = Family(seed: seed, keepsTrace: keepsTrace)
         // The child is known from some moment on, which bad weather can put off.
         var founded = Duration.zero
         while family.violation == nil, family.now < max(busyPhase, founded + busyPhase / 2), family.now < patience {
-            family.step(isBusy: true)
+            await family.step(isBusy: true)
             if founded == .zero, family.isKnown(to: family.parent.sight()) { founded = family.now }
         }
         let deadline = family.now + patience
-        while family.violation == nil, family.now < deadline, !family.isSettled { family.step(isBusy: false) }
+        while family.violation == nil, family.now < deadline, !family.isSettled { await family.step(isBusy: false) }
         if family.violation == nil { family.judge() }
         return family
     }
 
     // MARK: One look
 
-    private mutating func step(isBusy: Bool) {
+    private mutating func step(isBusy: Bool) async {
         now += Self.interval
         _ = parent.run(until: now)
         _ = child.run(until: now)
@@ -80,8 +92,9 @@ struct Family: Sendable {
         guard violation == nil else { return }
         let (above, below) = (parent.sight(), child.sight())
         guard isKnown(to: above) else { return found(above) }
-        obey(above)
-        for courier in couriers where generator.chance(50) { carry(by: courier, above, below) }
+        for index in followers.indices where generator.chance(40) { await follow(at: index) }
+        if relayers.isEmpty { await startRelayers() }
+        for index in relayers.indices where generator.chance(50) { await relay(by: index) }
         for index in clients.indices {
             // What waits may need all the money that there is.
             let hasTime = clients[index].hasSentAll(on: above) && clients[index].hasSentAll(on: below)
@@ -92,66 +105,79 @@ struct Family: Sendable {
         count(above, below)
     }
 
-    private func isKnown(to parent: Sight) -> Bool {
-        parent.ask(SystemAddress.chainRegistry, RegistryCall.child(Self.childID)) != nil
-    }
+    private func isKnown(to parent: Sight) -> Bool { parent.registration(of: Self.childID) != nil }
 
     /// Makes the child known to its parent.
     private mutating func found(_ sight: Sight) {
-        // Liars can leave a refutation out of as many blocks on end, and bad weather keeps it from one or two more.
-        let window = UInt64(parent.genesis.council.whole.faultTolerance) + 3
-        let data = RegistryCall.register(child.genesis, window: window)
-        let order = Courier.Order(contract: SystemAddress.chainRegistry, data: data, value: Self.bond)
-        send(order, of: Self.founder, to: \.parent, sight, 4_000_000)
+        // Faulty proposers can leave a refutation out of as many blocks in a row, and network failures keep it from one or
+        // two more. The announcement before it can be delayed in the same way.
+        let window = 2 * (UInt64(parent.genesis.council.whole.faultTolerance) + 3)
+        let call = ContractCall.registry(RegistryCall.register(child.genesis, window: window), value: Self.bond)
+        let nonce = sight.account(Self.founder.address).nonce
+        parent.offerToSome(
+            SimulatedNetwork.call(call, nonce: nonce, gas: 4_000_000, of: Self.founder, on: sight.chainID))
     }
 
-    /// Nodes of the child go on as the registry says, each when it looks there.
-    private mutating func obey(_ sight: Sight) {
-        let answer = sight.ask(SystemAddress.chainRegistry, RegistryCall.child(Self.childID))
-        guard let standing = answer.flatMap({ RegistryCall.standing(in: $0) }), standing.era > 0 else { return }
-        for index in child.machines.indices where child.machines[index].node != nil {
-            let identity = child.machines[index].disk.eras.identity.genesis
-            guard identity != standing.identity, generator.chance(40) else { continue }
-            let next = parent.verdicts(through: sight.head.height).first { $0.previous == identity }
-            if let next { child.followVerdict(next, at: index) }
-        }
-    }
-
-    private mutating func carry(by courier: Courier, _ above: Sight, _ below: Sight) {
-        for (world, sight, orders) in [
-            (\Family.parent, above, courier.ordersAbove(above, child)),
-            (\Family.child, below, courier.ordersBelow(parent, below)),
-        ] {
-            // As a relay does, it tries each on the state that it knows.
-            let possible = orders.compactMap { order in
-                sight.gas(for: order, from: courier.key.address).map { (order, $0) }
+    /// A node of the child reads the registry, and does what that says.
+    private mutating func follow(at index: Int) async {
+        guard let above = parent.view(), let own = child.view(of: index) else { return }
+        let identity = child.machines[index].disk.eras.identity.genesis
+        do throws(ChainError) {
+            let chains = ChainLineage(ancestors: [above], child: own)
+            switch try await followers[index].step(on: chains, inEra: identity, at: now) {
+            case .rollBack(let continuation): child.followVerdict(continuation, at: index)
+            case .proceed(let block?): child.plan(.found(block), for: index, at: child.now)
+            case .proceed(nil), .waitForRegistration: break
             }
-            for (place, (order, gas)) in possible.enumerated() {
-                var order = order
-                if courier.isClumsy, generator.chance(20) {
-                    order.data[Int(generator.pick(4...UInt64(order.data.count - 1)))] ^= UInt8(generator.pick(1...255))
-                }
-                send(order, of: courier.key, to: world, sight, gas, place: UInt64(place))
-            }
+        } catch {
+            if keepsTrace { record("\(child.name(index)): parent chain: \(error)") }
         }
     }
 
-    /// - Parameters:
-    ///   - gas: The gas limit.
-    ///   - place: How many others of the same account are sent before it.
-    private mutating func send(
-        _ order: Courier.Order, of key: AccountKey, to world: WritableKeyPath<Family, World>, _ sight: Sight,
-        _ gas: Gas, place: UInt64 = 0
-    ) {
-        let nonce = sight.account(key.address).nonce + place
-        let transaction = SimulatedNetwork.call(
-            order, nonce: nonce, gas: gas, of: key, on: sight.chain.rules.chainID)
-        if keepsTrace {
-            record(
-                "\(key.address.short) calls \(order.contract.short) on chain \(sight.chain.rules.chainID): \(order.data.prefix(4).hex)"
-            )
+    private mutating func startRelayers() async {
+        guard let above = parent.view(), let below = child.view() else { return }
+        do throws(ChainError) {
+            let genesis = try await LineageGenesis(of: ChainLineage(ancestors: [above], child: below))
+            relayers = zip(Self.relayKeys, [Height(10), 1]).map {
+                Relayer(key: $0, genesis: genesis, checkpointInterval: $1, ownsAccount: true)
+            }
+        } catch {
+            preconditionFailure("the child's genesis names its parent: \(error)")
         }
-        self[keyPath: world].offerToSome(transaction)
+    }
+
+    private mutating func relay(by index: Int) async {
+        let own = index == 0 ? child.reportingView() : child.view(ofFurthest: Array(child.machines.indices))
+        guard let above = parent.view(), let below = own else { return }
+        let known = relayers[index].problems
+        let lines = await relayers[index].step(on: ChainLineage(ancestors: [above], child: below), at: now)
+        for line in lines + relayers[index].problems.filter({ !known.contains($0) }).map(\.description) {
+            record("relayer \(index + 1): \(line)")
+        }
+        for (world, view) in [(\Family.parent, above), (\Family.child, below)] {
+            let transactions = view.submitted.map(\.transaction)
+            for transaction in transactions where generator.chance(40) {
+                forge(transaction, at: view.machine, in: world)
+            }
+            self[keyPath: world].accept(view)
+            // The challenge period assumes that a proposer gets a refutation even if one node's links lose it.
+            for transaction in transactions { self[keyPath: world].offerToSome(transaction) }
+        }
+    }
+
+    /// Submits a copy of `original` in which one byte of the arguments is changed.
+    private mutating func forge(_ original: Transaction, at machine: Int, in world: WritableKeyPath<Family, World>) {
+        guard let view = self[keyPath: world].view(of: machine) else { return }
+        var call = ContractCall(to: original.to, data: original.data)
+        call.data[Int(generator.pick(4...UInt64(call.data.count - 1)))] ^= UInt8(generator.pick(1...255))
+        do throws(ChainError) {
+            let nonce = try view.nonce(of: Self.forger.address, at: .pending)
+            try view.submit(
+                SimulatedNetwork.call(call, nonce: nonce, gas: original.gasLimit, of: Self.forger, on: view.chainID))
+            self[keyPath: world].accept(view)
+        } catch {
+            record("a forged transaction is rejected: \(error)")
+        }
     }
 
     /// Somebody sends a part of his money to himself on the other chain. At times it is for a call that fails, and has to
@@ -168,7 +194,7 @@ struct Family: Sendable {
             to: goesDown ? Self.childID : SimulatedNetwork.chainID, fails ? SimulatedNetwork.counter : address,
             gas: fails ? 100_000 : 0, fails ? [1] : [])
         clients[index].send(
-            Courier.Order(contract: SystemAddress.mailbox, data: letter, value: value), on: sight.chain.rules.chainID)
+            .mailbox(letter, value: value), on: sight.chainID)
         record(
             "wallet \(index) sends \(value.formattedKLAY) to the \(goesDown ? "child" : "parent") chain"
                 + (fails ? " with a call that fails" : ""))
@@ -217,7 +243,7 @@ struct Family: Sendable {
         let (above, below) = (parent.sight(), child.sight())
         return (
             above.letters(to: Self.childID).sent, below.letters(to: SimulatedNetwork.chainID).sent,
-            UInt64(parent.verdicts(through: above.head.height).count)
+            above.registration(of: Self.childID)?.era ?? 0
         )
     }
 
@@ -235,18 +261,18 @@ private struct Traveller: Sendable {
 
     init(wallet: Int) { (self.wallet, key) = (wallet, SimulatedNetwork.wallet(wallet)) }
 
-    mutating func send(_ order: Courier.Order, on chain: UInt64) {
+    mutating func send(_ order: ContractCall, on chain: UInt64) {
         let nonce = UInt64(sent[chain]?.count ?? 0)
         sent[chain, default: []].append(SimulatedNetwork.call(order, nonce: nonce, gas: 300_000, of: key, on: chain))
     }
 
     func hasSentAll(on sight: Sight) -> Bool {
-        sight.account(key.address).nonce == UInt64(sent[sight.chain.rules.chainID]?.count ?? 0)
+        sight.account(key.address).nonce == UInt64(sent[sight.chainID]?.count ?? 0)
     }
 
     func insist(_ world: inout World, _ sight: Sight, _ generator: inout SeededGenerator) {
         let included = Int(sight.account(key.address).nonce)
-        guard let waiting = sent[sight.chain.rules.chainID]?.dropFirst(included), !waiting.isEmpty,
+        guard let waiting = sent[sight.chainID]?.dropFirst(included), !waiting.isEmpty,
             generator.chance(30)
         else { return }
         for transaction in waiting.prefix(5) { world.offerToSome(transaction) }

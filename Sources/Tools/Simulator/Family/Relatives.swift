@@ -1,8 +1,10 @@
 import Chain
+import ChainAccess
 import Crypto
 import Misconduct
 import Node
 import Primitives
+import Ranger
 import SystemContracts
 
 // What two chains need that know of each other.
@@ -25,13 +27,13 @@ extension SimulatedNetwork {
         return genesis(council: count, rules, [])
     }
 
-    static func call(_ order: Courier.Order, nonce: UInt64, gas: Gas, of key: AccountKey, on chain: UInt64)
+    static func call(_ order: ContractCall, nonce: UInt64, gas: Gas, of key: AccountKey, on chain: UInt64)
         -> Transaction
     {
         .signed(
             Transaction.Content(
                 chainID: chain, nonce: nonce, maxPriorityFeePerGas: 0, maxFeePerGas: 0, gasLimit: gas,
-                to: order.contract, value: order.value, data: order.data), by: key)
+                to: order.to, value: order.value, data: order.data), by: key)
     }
 }
 
@@ -66,11 +68,14 @@ extension World {
         for _ in 0..<2 { offer(transaction.envelope, at: generator.oneOf(running)) }
     }
 
-    /// What the registry has decided about the child, oldest first.
-    func verdicts(through height: Height) -> [Continuation] {
-        oracle.sealedBlocks.prefix(Int(clamping: height)).flatMap { mail[$0.block.hash] ?? [] }
-            .filter { $0.topics.first == RegistryCall.wentBackTopic }
-            .compactMap { RegistryCall.verdict(in: $0.data)?.continuation }
+    /// A view for a relayer that reports faults: of an honest node that has stopped at one, else of the furthest.
+    func reportingView() -> SimulatedChainView? {
+        let era = machines.map { $0.disk.eras.latest?.era ?? 0 }.max()
+        let stopped = machines.indices.filter { index in
+            !oracle.liars.contains(machines[index].address) && machines[index].disk.eras.latest?.era ?? 0 == era
+                && machines[index].node?.standstill?.1.fault ?? .zero != .zero
+        }
+        return view(ofFurthest: stopped) ?? view()
     }
 
     /// A node has seen what the chain above has decided about its own.

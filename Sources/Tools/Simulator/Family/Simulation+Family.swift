@@ -5,12 +5,12 @@ extension Simulation {
     /// Runs a chain and one below it, with liars in either council, and people who send money to and fro.
     ///
     /// - Returns: What became of the child.
-    public static func runFamily(seed: Seed, keepsTrace: Bool = false) -> SimulationReport {
-        let family = Family.run(seed: seed, keepsTrace: keepsTrace)
+    public static func runFamily(seed: Seed, keepsTrace: Bool = false) async -> SimulationReport {
+        let family = await Family.run(seed: seed, keepsTrace: keepsTrace)
         var scenario = family.child.scenario
         scenario.seed = seed
         return SimulationReport(
-            scenario: scenario, violation: family.violation, height: family.child.sight().head.height,
+            scenario: scenario, violation: family.violation, height: family.child.sight().height,
             digest: family.parent.digest ^ family.child.digest, trace: family.wholeTrace,
             faultsRecorded: family.child.oracle.faults.count, world: family.child)
     }

@@ -1,0 +1,176 @@
+import ChildChainAgents
+import Chain
+import ChainAccess
+import ChainClient
+import ChildChainCommands
+import ChildChainService
+import Configuration
+import Crypto
+import Launcher
+import Primitives
+
+/// The token bridge (contracts/TokenBridge.vy) between a local network and one of its child chains.
+///
+/// It keeps no state of its own: everything is read from the two chains each time.
+struct BridgeClient: Sendable {
+    /// How far the deployment has come.
+    enum Stage: String, Sendable {
+        case notDeployed
+        /// The contract exists on one chain only.
+        case incomplete
+        /// Both contracts exist, and their handshake messages have not all been delivered.
+        case opening
+        case open
+    }
+
+    let parent: BridgeSide
+    let child: BridgeSide
+    let contracts: BridgeContracts
+    /// Signs transactions on both chains. Nil for a read-only client.
+    private let key: AccountKey?
+
+    static let pollInterval = Duration.milliseconds(100)
+
+    /// The address of the bridge contract on both chains, whether or not it is deployed.
+    var address: Address { contracts.bridge }
+
+    init(parent: LocalNetwork, child: LocalNetwork, key: AccountKey? = nil) throws {
+        (self.parent, self.child) = try (BridgeSide(.parent, of: parent), BridgeSide(.child, of: child))
+        contracts = try BridgeContracts(parent: self.parent.chainID, child: self.child.chainID)
+        self.key = key
+    }
+
+    func side(_ role: BridgeSide.Role) -> BridgeSide { role == .parent ? parent : child }
+
+    /// A `bridge` command for this pair of chains, in backticks.
+    func command(_ arguments: String) -> String { child.network.command("bridge \(arguments)") }
+
+    var signer: AccountKey {
+        guard let key else { preconditionFailure("a read-only client sends no transactions") }
+        return key
+    }
+
+    var sender: Address { signer.address }
+
+    func stage() async throws(ChainError) -> Stage {
+        var isOpen: [Bool] = []
+        for side in [parent, child] {
+            if let flag = try await side.view(BridgeABI.isOpen, (), of: address) { isOpen.append(flag) }
+        }
+        return switch isOpen.count {
+        case 0: .notDeployed
+        case 1: .incomplete
+        default: isOpen.contains(false) ? .opening : .open
+        }
+    }
+
+    // MARK: The link between the chains
+
+    /// Why no message can be delivered between the two chains any more; nil if messages can be delivered.
+    ///
+    /// The bridge contract cannot detect most of these cases, and would lock tokens that never arrive.
+    func brokenLink() async throws(ChainError) -> String? {
+        let ancestors = try await parent.chain.withAncestors()
+        if let frozen = try await (ancestors + [child.chain]).firstFrozenChain() {
+            return
+                "chain \(frozen) is frozen, and can neither send nor receive messages. Assets leave it only by a forced "
+                + "exit: see `\(Invocation.alone("leave --help"))` for KLAY, and docs/bridge.md for tokens"
+        }
+        let recreate =
+            "Tokens that were sent to the child chain cannot be withdrawn any more. To give them up and create the "
+            + "chain again: \(child.network.command("reset --force")), then \(child.network.command("up"))"
+        let root = ancestors[0]
+        let identity = try await root.eraIdentity(since: root.genesis().identity)
+        guard try await child.chain.genesis().rules.parent?.identity == identity else {
+            return "chain \(root.chainID) was rolled back or replaced after \(child.name) was created, so no message can be "
+                + "delivered between them. \(recreate)"
+        }
+        guard try await parent.chain.registration(of: child.chainID) != nil else {
+            return "\(child.name) is not registered on \(parent.name). \(child.network.command("up")) registers it"
+        }
+        for (source, target) in [(parent, child), (child, parent)] {
+            // In this order, because both counts only grow unless a chain is rolled back.
+            let received = try await target.chain.messageCounts(with: source.chainID).received
+            let sent = try await source.messagesSent(to: target.chainID, expected: received)
+            guard received > sent else { continue }
+            return "\(target.name) has received \(received.counted("message")), but \(source.name) has sent only "
+                + "\(sent.grouped): it was restored to an earlier state. \(recreate)"
+        }
+        return nil
+    }
+
+    func requireWorkingLink() async throws(ChainError) {
+        if let reason = try await brokenLink() { throw .failed("the bridge cannot be used", reason: reason) }
+        try await requireSoundChains()
+    }
+
+    /// - Throws: If either chain has sealed an invalid block.
+    func requireSoundChains() async throws(ChainError) {
+        for side in [parent, child] {
+            let nodes = side.network.runningNodes.map { RPCAddress($0.rpc) }
+            try await ChainClient.requireSoundChain(at: nodes)
+        }
+    }
+
+    /// What the child's nodes report about a relayer that is stopped or behind; nil if they report nothing.
+    func relayerProblem() async -> String? { await FamilySurvey.above(child.network)?["trouble"]?.text }
+
+    // MARK: Deployment
+
+    /// Deploys whatever is missing on either chain, and waits until the bridge is open.
+    ///
+    /// - Returns: The chains on which the bridge did not exist before.
+    func deploy(
+        timeout: Duration, report: (String) -> Void
+    ) async throws(ChainError) -> [BridgeSide.Role] {
+        try await requireWorkingLink()
+        var missing: [BridgeSide] = []
+        for side in [parent, child] where try await !side.hasCode(at: address) { missing.append(side) }
+        for side in missing {
+            if side.role == .child { try await awaitFirstKLAY(timeout: timeout) }
+            try await side.requireGasMoney(sender)
+            report("Deploying the bridge on \(side.name).")
+            do throws(ChainError) {
+                for code in contracts.creationCodes { try await DeploymentProxy().deploy(code, on: side.chain, from: signer) }
+            } catch {
+                throw try await side.explained(error, payer: sender)
+            }
+        }
+        guard try await poll(for: timeout, until: { () async throws(ChainError) in try await stage() == .open })
+        else {
+            throw .failed(
+                "the bridge is deployed, but did not open within \(timeout.text)",
+                reason: "\(await relayerProblem() ?? "its handshake messages are still in flight"). "
+                    + "Run \(command("deploy")) again to keep waiting")
+        }
+        return missing.map(\.role)
+    }
+
+    /// Accounts on a new child chain get their KLAY by messages from the parent, which may still be in flight. Installing
+    /// the CREATE2 proxy costs KLAY even on a chain without fees.
+    private func awaitFirstKLAY(timeout: Duration) async throws(ChainError) {
+        let sent = try await parent.chain.messageCounts(with: child.chainID).sent
+        let isSettled = try await poll(for: timeout) { () async throws(ChainError) in
+            if try await !child.chain.balance(of: sender).isZero { return true }
+            return try await child.chain.messageCounts(with: parent.chainID).received >= sent
+        }
+        guard !isSettled else { return }
+        throw .failed(
+            "\(sender.checksummed) has no KLAY on \(child.name) after \(timeout.text)",
+            reason: "\(await relayerProblem() ?? "messages from the parent chain are still in flight"). "
+                + "Run \(command("deploy")) again to continue")
+    }
+
+    /// - Returns: False if the time ran out.
+    private func poll(
+        for timeout: Duration, until condition: () async throws(ChainError) -> Bool
+    ) async throws(ChainError) -> Bool {
+        let deadline = ContinuousClock.now + timeout
+        while try await !condition() {
+            guard !Task.isCancelled else { throw .cancelled }
+            guard ContinuousClock.now < deadline else { return false }
+            await pause(Self.pollInterval)
+        }
+        return true
+    }
+}

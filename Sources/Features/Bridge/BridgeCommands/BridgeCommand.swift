@@ -1,0 +1,191 @@
+import ArgumentParser
+import Commands
+import Configuration
+import Crypto
+import Launcher
+import Primitives
+
+struct BridgeCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "bridge", abstract: "Move ERC-20 and ERC-721 tokens between a chain and its child chain.",
+        discussion: """
+            The bridge locks a token on its own chain and mints a wrapped token on the other one. Sending the wrapped \
+            token back burns it and unlocks the original. --child is needed only if there are several child chains.
+            """,
+        subcommands: [BridgeDeployCommand.self, BridgeSendCommand.self, BridgeStatusCommand.self])
+}
+
+/// Which two chains.
+struct BridgeOptions: ParsableArguments {
+    @OptionGroup var place: FolderOptions
+    @Flag(help: "Print JSON.")
+    var json = false
+
+    /// The child chain that --child names, or else the only one, and its parent.
+    func networks() throws(TestnetError) -> (parent: LocalNetwork, child: LocalNetwork) {
+        let parent = try LocalNetwork(place.above ?? place.folder)
+        let children = parent.folder.children
+        let names = children.map(\.name).joined(separator: ", ")
+        if let name = place.child {
+            guard children.contains(where: { $0.folder == place.folder }) else {
+                throw .operation(
+                    "there is no child chain named \(name)",
+                    reason: (children.isEmpty ? "" : "found \(names). ")
+                        + "Create it with `\(Invocation.testnet("up", in: place.folder.path))`")
+            }
+            return (parent, try LocalNetwork(place.folder))
+        }
+        guard let only = children.first else {
+            throw .operation(
+                "the network has no child chain", reason: "create one with \(parent.command("up --child NAME"))")
+        }
+        guard children.count == 1 else {
+            throw .operation("the network has several child chains (\(names))", reason: "choose one with --child")
+        }
+        return (parent, try LocalNetwork(only.folder))
+    }
+
+    /// Prints a line of progress, unless the output is JSON.
+    func report(_ line: String) {
+        if !json { say(line) }
+    }
+}
+
+/// Which account signs, and how long the command waits for cross-chain messages.
+struct BridgeSenderOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("The development account that signs (default: 0).", valueName: "number"))
+    var account: UInt16?
+    @Option(
+        help: ArgumentHelp("A file with the private key of another account: 0x and 64 hex digits.", valueName: "file"))
+    var key: String?
+    @Option(help: ArgumentHelp("How long to wait for cross-chain messages.", valueName: "time"))
+    var timeout = DurationArgument(.seconds(60))
+
+    func validate() throws {
+        guard account == nil || key == nil else { throw ValidationError("expected --account or --key, found both") }
+    }
+
+    func signer(on network: LocalNetwork) throws -> AccountKey {
+        guard let key else { return try HDWallet(mnemonic: network.record.mnemonic).account(UInt32(account ?? 0)) }
+        do throws(ConfigurationError) { return try NodeKeyFile.readAccount(key) } catch {
+            throw TestnetError.configuration(error)
+        }
+    }
+}
+
+struct BridgeDeployCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "deploy", abstract: "Deploy the bridge on both chains, and wait until it is open.",
+        discussion: """
+            Deploys only what is missing, so it is safe to run again, also after an interruption. Exits with 0 once the \
+            bridge is open, and with 2 otherwise.
+            """)
+
+    @OptionGroup var sender: BridgeSenderOptions
+    @OptionGroup var options: BridgeOptions
+
+    func run() async throws {
+        let (bridge, created) = try await answering {
+            let (parent, child) = try options.networks()
+            let bridge = try BridgeClient(parent: parent, child: child, key: sender.signer(on: parent))
+            return (bridge, try await bridge.deploy(timeout: sender.timeout.duration, report: options.report))
+        }
+        guard !options.json else { return sayJSON(BridgeOutput(bridge).json(created: created)) }
+        for line in BridgeOutput(bridge).lines(created: created) { say(line) }
+    }
+}
+
+struct BridgeSendCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "send", abstract: "Send tokens to the other chain, and wait until they arrive.",
+        discussion: """
+            Approves the bridge first if necessary. Exits with 0 once the tokens have arrived, with 1 if they were \
+            refunded or are still in flight, and with 2 if the transfer could not be made.
+
+            Example: bridge send 0x5FbDB2315678afecb367f032d93F642f64180aa3 2.5 --to child
+            """)
+
+    @Argument(help: "The token's address on the source chain. For a wrapped token, the original's address also works.")
+    var token: String
+    @Argument(help: "The amount of an ERC-20 token, in whole tokens: 250, 0.5.")
+    var amount: String?
+    @Option(help: ArgumentHelp("The id of an ERC-721 token, instead of an amount.", valueName: "number"))
+    var id: String?
+    @Option(help: ArgumentHelp("The destination chain: parent or child.", valueName: "chain"))
+    var to: String
+    @Option(help: ArgumentHelp("The account that receives the tokens (default: the sender).", valueName: "address"))
+    var recipient: String?
+    @OptionGroup var sender: BridgeSenderOptions
+    @OptionGroup var options: BridgeOptions
+
+    func validate() throws { _ = try order(from: .zero) }
+
+    func run() async throws {
+        let (bridge, (transfer, problem)) = try await answering {
+            let (parent, child) = try options.networks()
+            let key = try sender.signer(on: parent)
+            let bridge = try BridgeClient(parent: parent, child: child, key: key)
+            let (order, timeout, options) = (try order(from: key.address), sender.timeout.duration, options)
+            let result = try await interruptible {
+                try await bridge.send(order, timeout: timeout, report: options.report)
+            }
+            return (bridge, result)
+        }
+        let output = BridgeOutput(bridge)
+        if options.json { sayJSON(output.json(of: transfer, problem: problem)) }
+        if case .delivered = transfer.state { return options.report(output.result(of: transfer, problem: problem)) }
+        Console.complain("Error: \(output.result(of: transfer, problem: problem))\n")
+        throw ExitCode.failure
+    }
+
+    private func order(from sender: Address) throws -> TransferOrder {
+        guard let destination = BridgeSide.Role(rawValue: to) else {
+            let hint = (try? Address(hex: to)) == nil ? "" : ". Use --recipient for the receiving account"
+            throw ValidationError("--to: expected parent or child, found \"\(to)\"\(hint)")
+        }
+        return TransferOrder(
+            token: try Self.address(token, "<token>"), quantity: try quantity(), destination: destination,
+            recipient: try recipient.map { try Self.address($0, "--recipient") } ?? sender)
+    }
+
+    private func quantity() throws -> TransferOrder.Quantity {
+        switch (amount, id) {
+        case (let text?, nil):
+            guard let amount = TokenAmount(text) else {
+                throw ValidationError("expected a positive amount, such as 250 or 0.5, found \"\(text)\"")
+            }
+            return .amount(amount)
+        case (nil, let text?):
+            guard let id = (try? UInt256(decimal: text)) ?? (try? UInt256(hex: text)) else {
+                throw ValidationError("--id: expected a token id, such as 7, found \"\(text)\"")
+            }
+            return .id(id)
+        default:
+            throw ValidationError("expected an amount or --id, found \(id == nil ? "neither" : "both")")
+        }
+    }
+
+    private static func address(_ text: String, _ name: String) throws -> Address {
+        guard let address = try? Address(hex: text) else {
+            throw ValidationError("\(name): expected an address, 0x and 40 hex digits, found \"\(text)\"")
+        }
+        return address
+    }
+}
+
+struct BridgeStatusCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "status", abstract: "Show the bridge, its tokens, and the transfers in flight.")
+
+    @OptionGroup var options: BridgeOptions
+
+    func run() async throws {
+        let (bridge, status) = try await answering {
+            let (parent, child) = try options.networks()
+            let bridge = try BridgeClient(parent: parent, child: child)
+            return (bridge, try await bridge.status())
+        }
+        guard !options.json else { return sayJSON(BridgeOutput(bridge).json(of: status)) }
+        for line in BridgeOutput(bridge).lines(of: status) { say(line) }
+    }
+}

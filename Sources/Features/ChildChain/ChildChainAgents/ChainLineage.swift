@@ -1,0 +1,62 @@
+import Chain
+package import ChainAccess
+import ChildChainContracts
+import Primitives
+
+/// Views of a child chain and of all its ancestors.
+package struct ChainLineage<View: ChainView>: Sendable {
+    /// From the root to the parent.
+    package let ancestors: [View]
+    package let child: View
+
+    package var root: View { ancestors[0] }
+    package var parent: View { ancestors[ancestors.count - 1] }
+
+    package init(ancestors: [View], child: View) {
+        precondition(!ancestors.isEmpty, "a child chain has a parent")
+        (self.ancestors, self.child) = (ancestors, child)
+    }
+
+    /// The last final block of each ancestor. Only the root's head is final: the others can be rolled back.
+    func finalHeights() async throws(ChainError) -> [Height] {
+        var heights = [try await root.height()]
+        for (upper, lower) in zip(ancestors, ancestors.dropFirst()) {
+            heights.append(try await upper.finalizedHeight(of: lower.chainID, at: .height(heights[heights.count - 1])))
+        }
+        return heights
+    }
+}
+
+extension Array where Element: ChainView {
+    /// The id of the first chain that its parent has frozen, if each chain is the parent of the next.
+    package func firstFrozenChain() async throws(ChainError) -> UInt64? {
+        for (upper, lower) in zip(self, dropFirst())
+        where try await upper.registration(of: lower.chainID)?.isFrozen == true {
+            return lower.chainID
+        }
+        return nil
+    }
+}
+
+/// What never changes about a lineage, so that agents read it only once.
+package struct LineageGenesis: Sendable {
+    let child: Genesis
+    let childIdentity: ChainIdentity
+    /// What the child's genesis says about the root.
+    let terms: ParentTerms
+    let rootIdentity: ChainIdentity
+
+    /// - Throws: If the child's genesis names another parent.
+    package init(of chains: ChainLineage<some ChainView>) async throws(ChainError) {
+        let child = try await chains.child.genesis()
+        guard let terms = child.rules.parent, terms.parentID == chains.parent.chainID else {
+            let isSwapped = try await chains.parent.genesis().rules.parent?.parentID == chains.child.chainID
+            throw .failed(
+                "chain \(chains.child.chainID) is not a child chain of chain \(chains.parent.chainID)",
+                reason: isSwapped
+                    ? "parent and child are swapped" : "its genesis names a different parent chain, or none")
+        }
+        (self.child, childIdentity, self.terms) = (child, child.identity, terms)
+        rootIdentity = try await chains.root.genesis().identity
+    }
+}

@@ -1,0 +1,74 @@
+import Chain
+package import ChainAccess
+package import ChildChainContracts
+package import Primitives
+
+// What the mailbox of a chain says about its cross-chain messages.
+extension ChainView {
+    /// The messages sent to and received from a neighbor, and the peb that this chain holds for the neighbor's users.
+    package func messageCounts(
+        with neighbor: UInt64, at block: BlockID = .latest
+    ) async throws(ChainError) -> (sent: UInt64, received: UInt64, held: UInt256) {
+        let output = try await call(SystemAddress.mailbox, MailboxCall.lane(to: neighbor), at: block)
+        guard let counts = MailboxCall.counts(in: output) else {
+            throw .failed(
+                "chain \(chainID) has no mailbox", reason: "it was created without support for parent or child chains")
+        }
+        return counts
+    }
+
+    /// Up to `countMax` messages to `neighbor`, from number `first` on, that were sent by block `height`.
+    package func messages(
+        to neighbor: UInt64, from first: UInt64, countMax: Int, through height: Height
+    ) async throws(ChainError) -> [Letter] {
+        var messages: [Letter] = []
+        try await readMessages(to: neighbor, from: first, through: height) { number, message in
+            if number == first + UInt64(messages.count) { messages.append(message) }
+            return messages.count < countMax
+        }
+        return messages
+    }
+
+    /// Passes the messages to `neighbor` and their numbers to `consume` until it returns false. It begins with the block
+    /// that has message `first`.
+    package func readMessages(
+        to neighbor: UInt64, from first: UInt64, through height: Height, _ consume: (UInt64, Letter) -> Bool
+    ) async throws(ChainError) {
+        var (low, high) = (Height(0), height)
+        while low < high {
+            let middle = low + (high - low) / 2
+            let sent = try await messageCounts(with: neighbor, at: .height(middle)).sent
+            if sent >= first { high = middle } else { low = middle + 1 }
+        }
+        let topics = [[MailboxCall.sentTopic], [UInt256(neighbor).hash]]
+        try await readLogs(matching: LogQuery(contract: SystemAddress.mailbox, topics: topics), in: low...height) {
+            $0.allSatisfy { log in
+                var number: UInt64 = 0
+                guard let message = Letter(topics: log.topics, data: log.data, number: &number) else { return true }
+                return consume(number, message)
+            }
+        }
+    }
+
+    /// Whether these blocks sent a message to any chain.
+    func hasSentMessages(in heights: ClosedRange<Height>) async throws(ChainError) -> Bool {
+        var hasSent = false
+        let query = LogQuery(contract: SystemAddress.mailbox, topics: [[MailboxCall.sentTopic]])
+        try await readLogs(matching: query, in: heights) { logs in
+            hasSent = !logs.isEmpty
+            return !hasSent
+        }
+        return hasSent
+    }
+}
+
+extension ContractCall {
+    package static func mailbox(_ data: Bytes, value: UInt256 = 0) -> ContractCall {
+        ContractCall(to: SystemAddress.mailbox, data: data, value: value)
+    }
+
+    /// Sends `amount` peb to `account` on a parent or child chain.
+    package static func transfer(_ amount: UInt256, to account: Address, on chain: UInt64) -> ContractCall {
+        mailbox(MailboxCall.send(to: chain, account, gas: 0), value: amount)
+    }
+}

@@ -1,0 +1,191 @@
+import Chain
+import ChainAccess
+import ChainClient
+import ChildChainAgents
+import ChildChainService
+package import Launcher
+import Configuration
+import Crypto
+import Primitives
+import ChildChainContracts
+
+extension NetworkFolder {
+    /// Brings home what people have on this chain and on those below it, as far as their keys are here, and what their
+    /// councils have at stake. It stops their nodes.
+    ///
+    /// - Throws: Where that cannot be done now.
+    package func goHome(_ report: @Sendable (String) -> Void) async throws {
+        for (name, child) in children { try await child.goHome { report("\(name): \($0)") } }
+        let network = try LocalNetwork(self)
+        guard let farewell = try await Farewell(network) else { return }
+        try await farewell.requireWayHome()
+        if try await !farewell.held().isZero {
+            report("withdrawing all KLAY from chain \(network.record.chainID)")
+            try await farewell.bringHome()
+        }
+        try await farewell.requireNothingHeld()
+        // It must commit to nothing more.
+        _ = try await network.down()
+        report(try await farewell.close())
+    }
+}
+
+/// The end of a chain below another one.
+struct Farewell {
+    private let network: LocalNetwork
+    private let parent: ChainClient
+    /// One node of the chain: a ranger still answers where the council has lied.
+    private let child: ChainClient
+    /// Of the funded accounts, and of all that may have something.
+    private let payers, keys: [AccountKey]
+
+    private static let patience = Duration.seconds(60)
+    private static let interval = Duration.milliseconds(100)
+    /// More than it takes to send KLAY, also to another chain.
+    private static let gasMax: Gas = 200_000
+    /// Accounts that `load` may have used.
+    private static let loadAccountsMax: UInt32 = 1_000
+
+    /// Nil where no parent has anything of the chain.
+    init?(_ network: LocalNetwork) async throws {
+        payers = try network.fundedKeys()
+        guard !payers.isEmpty, let parent = try await network.parentClient(),
+            let standing = try await parent.registration(of: network.record.chainID)
+        else { return nil }
+        (self.network, self.parent) = (network, parent)
+        let node = network.record.nodes.last(where: network.isRunning) ?? network.record.nodes[0]
+        child = ChainClient([RPCAddress(node.rpc)], chainID: network.record.chainID)
+        let wallet = HDWallet(mnemonic: network.record.mnemonic)
+        // Who makes blocks has tips.
+        let others =
+            (0..<UInt32(network.record.nodes.count)).map { Provision.rewardAccountsFrom + $0 }
+            + Array(LoadAccounts.feePayerIndices.lowerBound..<LoadAccounts.firstIndex + Self.loadAccountsMax)
+        let found = try await together(others) { index throws(TestnetError) in
+            try Provision.account(index, of: wallet)
+        }
+        keys = payers + (network.relay.map { [$0.key] } ?? []) + found
+        // An earlier try has closed it.
+        if standing.bond.isZero, try await held().isZero { return nil }
+    }
+
+    /// What the parent keeps for people on the chain, in peb.
+    func held() async throws -> UInt256 { try await parent.messageCounts(with: child.chainID).held }
+
+    /// Before anything is moved or stopped.
+    func requireWayHome() async throws {
+        let id = network.record.chainID
+        if let frozen = try await parent.withAncestors().firstFrozenChain() {
+            throw TestnetError.operation(
+                "cannot withdraw KLAY from chain \(id)", reason: "its ancestor, chain \(frozen), is frozen")
+        }
+        if let token = try await parent.tokenAway(on: id) {
+            throw TestnetError.operation(
+                "tokens of \(token) are still on chain \(id)",
+                reason: "their owners must withdraw them through the bridge first")
+        }
+    }
+
+    func requireNothingHeld() async throws {
+        let held = try await held()
+        guard held.isZero else {
+            throw TestnetError.operation(
+                "cannot withdraw the remaining \(held.formattedKLAY)",
+                reason: "it belongs to contracts, or to accounts whose private keys this network does not have")
+        }
+    }
+
+    /// Accounts whose keys the launcher has, with KLAY on the chain.
+    private func accounts() async throws -> [AccountKey] {
+        // One batch, since there are more than a thousand.
+        let balances = try await child.request(keys.map { RPCRequest("eth_getBalance", .string($0.address.hex), "latest") })
+        return try zip(keys, balances).filter { try !$1.uint256().isZero }.map(\.0)
+    }
+
+    /// Returns once all of it has arrived.
+    func bringHome() async throws {
+        guard !network.runningNodes.isEmpty else {
+            throw TestnetError.operation("none of its nodes is running", reason: "start them with `\(network.command("up"))`")
+        }
+        var trouble = "balances on the child chain keep changing"
+        let end = ContinuousClock.now + Self.patience
+        while true {
+            guard try await parent.registration(of: network.record.chainID)?.isFrozen != true else {
+                return try await leave()
+            }
+            let rest = try await together(accounts()) {
+                key throws(TestnetError) -> Result<Bool, ChainError> in
+                do throws(ChainError) { return .success(try await sendHome(key)) } catch { return .failure(error) }
+            }
+            let sent = try await parent.messageCounts(with: child.chainID).sent
+            let isOnItsWay = try await sent > child.messageCounts(with: parent.chainID).received
+            if !isOnItsWay, rest.allSatisfy({ (try? $0.get()) == false }) { break }
+            // Somebody may be spending it in the meantime, or the parent is about to freeze the chain.
+            for case .failure(let error) in rest { trouble = error.description }
+            guard !Task.isCancelled else { throw TestnetError.waitGivenUp }
+            guard ContinuousClock.now < end else {
+                throw TestnetError.operation("could not send the withdrawals", reason: trouble)
+            }
+            await pause(Self.interval)
+        }
+        let sent = try await child.messageCounts(with: parent.chainID).sent
+        try await wait("the withdrawals have not arrived on the parent chain") { () throws(ChainError) in
+            try await parent.messageCounts(with: child.chainID).received >= sent
+        }
+    }
+
+    /// - Returns: Whether there was anything to send.
+    private func sendHome(_ key: AccountKey) async throws(ChainError) -> Bool {
+        // Without a tip, so that a chain without fees leaves nothing behind.
+        let amount = try await TransactionSender(key: key, fees: .minimal).spendable(reserving: Self.gasMax, on: child)
+        guard !amount.isZero else { return false }
+        try await child.send(.transfer(amount, to: key.address, on: parent.chainID), from: key, fees: .minimal)
+        return true
+    }
+
+    /// Several pay for gas, for the calls of one come one after the other.
+    private func leave() async throws {
+        let (accounts, exit) = try await (accounts(), ForcedExit(parent: parent, child: child))
+        _ = try await exit.withdraw([], paidBy: payers[0])
+        _ = try await together(Array(payers.enumerated())) { (index, payer) throws(TestnetError) in
+            let own = accounts.enumerated().filter { $0.offset % payers.count == index }.map(\.element.address)
+            return try await onChain { () throws(ChainError) in try await exit.withdraw(own, paidBy: payer) }
+        }
+    }
+
+    /// Takes what the council had at stake, and what its relay has left.
+    ///
+    /// - Returns: What has come of it.
+    func close() async throws -> String {
+        let id = network.record.chainID
+        let bond = try await parent.registration(of: id)?.bond ?? 0
+        try await wait("its last checkpoint is not finalized") { () throws(ChainError) in
+            let last = try await parent.checkpointHeight(of: id, at: .pending)
+            guard try await parent.finalizedHeight(of: id) == last else { return false }
+            do throws(ChainError) {
+                try await parent.send(.registry(RegistryCall.close(id)), from: payers[0])
+                return true
+            } catch {
+                // A commitment was still on its way when the nodes ended.
+                guard try await parent.checkpointHeight(of: id, at: .pending) > last else { throw error }
+                return false
+            }
+        }
+        if let key = network.relay?.key {
+            let rest = try await TransactionSender(key: key).spendable(reserving: Self.gasMax, on: parent)
+            if !rest.isZero { try await parent.send(ContractCall(to: payers[0].address, value: rest), from: key) }
+        }
+        return bond.isZero
+            ? "all KLAY was withdrawn to the parent chain; the council has lost its stake"
+            : "all KLAY was withdrawn to the parent chain, including the council's stake of \(bond.formattedKLAY)"
+    }
+
+    private func wait(_ failure: String, until condition: () async throws(ChainError) -> Bool) async throws {
+        var notice = WaitNotice(parent)
+        try await network.wait(
+            within: Self.patience, every: Self.interval, orSay: failure, "timed out after \(Self.patience.text)"
+        ) { () throws(TestnetError) in
+            await notice.reportIfDue()
+            return try await onChain(condition)
+        }
+    }
+}

@@ -1,0 +1,43 @@
+import ArgumentParser
+import ChainClient
+import Commands
+import Configuration
+import Crypto
+import Launcher
+import Primitives
+
+struct LeaveCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "leave", abstract: "Withdraw KLAY from a frozen child chain (forced exit).",
+        discussion: """
+            A child chain is frozen if its whole council has signed an invalid block or withheld blocks. The parent \
+            chain then pays out each account's balance as of the last valid checkpoint. Anyone can request this for \
+            any account. Undelivered cross-chain messages are returned to their senders.
+            """, aliases: ["exit"])
+
+    @Option(help: ArgumentHelp("The JSON-RPC URL of a parent chain node.", valueName: "url"))
+    var parent: String
+    @Option(
+        help: ArgumentHelp("The JSON-RPC URL of a node of the frozen chain, preferably a ranger.", valueName: "url"))
+    var child: String
+    @Option(help: ArgumentHelp("A file with the private key of the account that pays for gas.", valueName: "file"))
+    var key: String
+    @Argument(help: ArgumentHelp("The accounts to withdraw for (default: the account of --key).", valueName: "address"))
+    var accounts: [String] = []
+
+    func run() async throws {
+        let payer = try NodeKeyFile.readAccount(key)
+        let owners = try accounts.map { text in
+            guard let address = try? Address(hex: text) else {
+                throw ValidationError("expected an address (0x and 40 hex digits), found \(text)")
+            }
+            return address
+        }
+        let exit = try await ForcedExit(
+            parent: .forCommand(at: [RPCAddress(option: "parent", parent)]),
+            child: ChainClient([RPCAddress(option: "child", child)]))
+        let lines = try await exit.withdraw(owners.isEmpty ? [payer.address] : owners, paidBy: payer)
+        for line in lines { say(line) }
+        if lines.isEmpty { say("nothing to withdraw: no KLAY is left on the frozen chain for the given accounts") }
+    }
+}

@@ -1,0 +1,48 @@
+import ArgumentParser
+import Chain
+import ChainAccess
+import ChainClient
+import ChildChainAgents
+import ChildChainContracts
+import Commands
+import Configuration
+import Launcher
+import Primitives
+
+struct RegisterCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "register", abstract: "Register a chain as a child chain of another chain.",
+        discussion: """
+            The child chain's genesis must name the parent chain in its rules. After registration, `relay` submits its \
+            checkpoints and delivers cross-chain messages, and the parent chain accepts fault proofs against it.
+            """)
+
+    @Option(help: ArgumentHelp("The JSON-RPC URL of a parent chain node.", valueName: "url"))
+    var parent: String
+    @Option(help: ArgumentHelp("The genesis file of the child chain.", valueName: "file"))
+    var genesis: String
+    @Option(help: ArgumentHelp("A file with the private key of the paying account.", valueName: "file"))
+    var key: String
+    @Option(
+        name: [.long, .customLong("stake")],
+        help: ArgumentHelp("The stake of the child chain's council, in KLAY.", valueName: "amount"))
+    var bond = "400"
+    @Option(
+        name: [.long, .customLong("challenge-period")],
+        help: ArgumentHelp(
+            "The number of parent chain blocks after which a checkpoint is finalized.", valueName: "blocks"))
+    var window: UInt64 = 2
+
+    func validate() throws {
+        guard peb != nil else { throw ValidationError("--bond: expected an amount in KLAY, found \(bond)") }
+    }
+
+    private var peb: UInt256? { UInt256(typedKLAY: bond) }
+
+    func run() async throws {
+        let (chain, account) = (try GenesisFile(file: genesis).genesis, try NodeKeyFile.readAccount(key))
+        let client = try await ChainClient.forCommand(at: [RPCAddress(option: "parent", parent)])
+        try await client.send(.registry(RegistryCall.register(chain, window: window), value: peb ?? 0), from: account)
+        say("registered chain \(chain.rules.chainID) as a child chain of the chain at \(parent)")
+    }
+}

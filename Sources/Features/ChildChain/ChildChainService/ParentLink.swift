@@ -1,0 +1,175 @@
+import Chain
+import ChainAccess
+import ChainClient
+import ChildChainAgents
+import Configuration
+import Crypto
+import Logging
+package import NodeHost
+package import Primitives
+import Synchronization
+import Validation
+
+/// The daemon in each node of a child chain. It follows the parent's registry, and relays if the node has a key for that.
+package final class ParentLink: Sendable {
+    private let host: NodeContext
+    private let chain: ChainIdentity
+    private let configured: RPCAddress
+    private let knownNodes: ParentNodeFile
+    private let relayKey: AccountKey?
+    private let status = Mutex<(parent: ChainClient?, problems: [String])>((nil, []))
+
+    /// Blocks between checkpoints while no message is waiting.
+    package let period: Height = 10
+
+    private static let interval = Duration.milliseconds(250)
+    private static let failurePause = Duration.seconds(1)
+    /// How often the ancestors are asked for nodes that have joined.
+    private static let discoveryInterval = Duration.seconds(10)
+
+    /// What the loop keeps across errors, so that pending transactions stay tracked.
+    private struct State {
+        let start = ContinuousClock.now
+        var follower = ParentFollower()
+        var relayer: Relayer?
+        var chains: ChainLineage<ChainClient>?
+        var nextDiscovery = ContinuousClock.now
+        /// An ancestor had no responding node. It may have moved to other ports.
+        var needsReconnect = false
+    }
+
+    /// Nil if the node has no parent chain.
+    package init?(in node: NodeContext) throws {
+        guard let url = node.settings.parentNode else { return nil }
+        do throws(RPCAddressError) {
+            configured = try RPCAddress(parsing: url)
+        } catch {
+            throw ChainError.failed(
+                "\"parentNode\" in the configuration is not a valid URL of a parent chain node",
+                reason: error.readableDescription)
+        }
+        (host, chain) = (node, node.chain.genesis.identity)
+        knownNodes = ParentNodeFile(in: node.settings.dataDirectory, configured: configured)
+        relayKey = try node.settings.relayKey.map { try AccountKey($0) }
+    }
+
+    package func run() async {
+        var state = State()
+        while !Task.isCancelled {
+            do throws(ChainError) {
+                try await step(&state)
+            } catch {
+                state.needsReconnect = error.isUnavailable
+                report([error])
+                await pause(Self.failurePause)
+            }
+        }
+    }
+
+    private func step(_ state: inout State) async throws(ChainError) {
+        let chains = try await connect(&state)
+        switch try await state.follower.step(on: chains, inEra: host.eraIdentity(), at: .now - state.start) {
+        case .waitForRegistration: break
+        case .rollBack(let next):
+            host.log.warning("the parent chain rolls this chain back to block \(next.height)")
+            // Signed if possible, for peers that have not asked the parent yet.
+            let decision = host.settings.decider.map { Decision(next, of: chain, by: [$0]) }
+            await host.rollBack(by: decision ?? Decision(next, seals: []))
+        case .proceed(let published):
+            if let published {
+                host.log.info("block \(published.block.number) was published on the parent chain")
+                await host.offer(published)
+            }
+            guard var relayer = state.relayer else { break }
+            await relayer.stepAndWait(on: chains, since: state.start) { host.log.info("\($0)") }
+            state.relayer = relayer
+            return report(relayer.problems)
+        }
+        report([])
+        await pause(Self.interval)
+    }
+
+    private func connect(_ state: inout State) async throws(ChainError) -> ChainLineage<ChainClient> {
+        if state.chains == nil || state.needsReconnect {
+            let parent = try await ChainClient.ofNetwork(at: state.chains?.parent.addresses ?? knownNodes.read())
+            status.withLock { $0.parent = parent }
+            remember(parent)
+            // Only this node: other nodes of the chain may have sealed an invalid block, or withhold one.
+            let own = ChainClient([RPCAddress(host.settings.rpc)], chainID: chain.chainID)
+            let chains = ChainLineage(
+                ancestors: try await parent.withAncestors(known: state.chains?.ancestors ?? []), child: own)
+            let genesis = try await LineageGenesis(of: chains)
+            if let relayKey, state.relayer == nil {
+                // Without cancelling, a transaction that an earlier process left behind could block all later ones.
+                state.relayer = Relayer(key: relayKey, genesis: genesis, checkpointInterval: period, ownsAccount: true)
+            }
+            (state.chains, state.needsReconnect, state.nextDiscovery) = (chains, false, .now + Self.discoveryInterval)
+        }
+        guard let chains = state.chains else { preconditionFailure("the chains were connected above") }
+        if ContinuousClock.now >= state.nextDiscovery {
+            state.nextDiscovery = .now + Self.discoveryInterval
+            for ancestor in chains.ancestors { try await ancestor.discoverNodes() }
+            remember(chains.parent)
+        }
+        return chains
+    }
+
+    private func remember(_ parent: ChainClient) {
+        do throws(ConfigurationError) { try knownNodes.write(parent.addresses) } catch {
+            host.log.warning("cannot save the list of the parent chain's nodes: \(error)")
+        }
+    }
+
+    /// Publishes the current problems, and logs each one once.
+    private func report(_ errors: [ChainError]) {
+        let problems = errors.map(\.description)
+        let known = status.withLock { status in
+            defer { status.problems = problems }
+            return status.problems
+        }
+        for problem in problems where !known.contains(problem) && !Task.isCancelled {
+            host.log.warning("parent chain: \(problem)")
+        }
+    }
+}
+
+extension ParentLink: ParentService {
+    /// The node in use, without its path and password.
+    package var node: String { (status.withLock { $0.parent?.address } ?? configured).description }
+    package var trouble: String? { status.withLock { $0.problems.isEmpty ? nil : $0.problems.joined(separator: "; ") } }
+    package var relayAccount: Address? { relayKey?.address }
+
+    package func committedHeight() async throws -> Height {
+        let parent = if let known = status.withLock({ $0.parent }) { known } else { try await ChainClient([configured]) }
+        return try await parent.checkpointHeight(of: chain.chainID)
+    }
+}
+
+/// A cache of the parent's nodes, so that a node can start while the one in its configuration is down.
+private struct ParentNodeFile {
+    private let path: String
+    private let configured: RPCAddress
+
+    init(in directory: String, configured: RPCAddress) {
+        (path, self.configured) = (directory + "/parent-nodes.txt", configured)
+    }
+
+    /// One URL per line. Empty if there is no readable file, as at the first start.
+    private var lines: [String] {
+        ((try? SettingsFile.read(path)) ?? []).split(separator: 10).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    /// The configured node, and the others that were found through it.
+    func read() -> [RPCAddress] {
+        let lines = lines
+        // With another configuration, the old URLs may belong to another network.
+        guard lines.first == configured.description else { return [configured] }
+        return [configured] + lines.dropFirst().compactMap { try? RPCAddress(parsing: $0) }
+    }
+
+    /// - Parameter addresses: The configured node first.
+    func write(_ addresses: [RPCAddress]) throws(ConfigurationError) {
+        let new = addresses.map(\.description)
+        if new != lines { try SettingsFile.write(Bytes(new.map { $0 + "\n" }.joined().utf8), to: path) }
+    }
+}

@@ -1,0 +1,18 @@
+internal import Configuration
+package import Crypto
+
+// What the nodes' configurations say about the parent chain.
+extension LocalNetwork {
+    /// The JSON-RPC URL of a node of the parent chain. Nil if there is no parent.
+    public var parentNode: String? {
+        record.nodes.lazy.compactMap { try? NodeConfiguration(file: folder.configPath(of: $0.name)).parentNode }.first
+    }
+
+    /// The node that relays messages and checkpoints, and the key of the account that pays for that.
+    package var relay: (node: NodeRecord, key: AccountKey)? {
+        record.nodes.lazy.compactMap { node in
+            let secret = try? NodeConfiguration(file: folder.configPath(of: node.name)).relayKey
+            return secret.flatMap { try? AccountKey($0) }.map { (node, $0) }
+        }.first
+    }
+}

@@ -1,0 +1,168 @@
+import Chain
+import ChainAccess
+import ChildChainAgents
+import ChildChainContracts
+import Crypto
+import EVM
+import FaultProofs
+import Primitives
+import Testing
+
+@testable import Simulator
+
+/// The shipping relayer between two honest simulated chains.
+@Suite struct RelayerTests {
+    private static let delivery = "relayed message 1 from chain \(ChainPair.parentID) to chain \(ChainPair.childID)"
+
+    @Test func `reprices a pending checkpoint after the base fee rises`() async throws {
+        var pair = try await ChainPair(relayers: 1, checkpointInterval: 1)
+        let first = try #require(await pair.step().parent.first)
+        #expect(try await pair.step().parent.isEmpty, "a pending checkpoint is not sent again")
+
+        let baseFee: UInt256 = 25_000_000_000
+        let second = try #require(await pair.step(parentBaseFee: baseFee).parent.first)
+        #expect(second.nonce == first.nonce && second.data == first.data)
+        #expect(first.maxFeePerGas < baseFee && second.maxFeePerGas >= baseFee)
+
+        try await pair.run { $0.log.contains { $0.hasPrefix("submitted a checkpoint") } }
+        let view = try #require(pair.parent.view())
+        let progress = try view.progress(of: .zero, transactions: [first.hash, second.hash])
+        #expect(progress.receipts.map(\.transaction) == [second.hash])
+    }
+
+    @Test func `sends a lost transaction again`() async throws {
+        var pair = try await ChainPair(relayers: 1)
+        pair.sendMessage(nonce: 0)
+        try await pair.run(relaying: false) { $0.parent.sight().letters(to: ChainPair.childID).sent == 1 }
+        let lost = try await pair.step(losingTransactions: true).child
+        #expect(lost.count == 1 && pair.log.isEmpty)
+        #expect(try await pair.step().child == lost)
+
+        try await pair.run { $0.log.contains(Self.delivery) }
+        #expect(pair.child.sight().account(ChainPair.user.address).balance == ChainPair.amount)
+    }
+
+    @Test func `two relayers deliver each message once`() async throws {
+        var pair = try await ChainPair(relayers: 2)
+        for nonce in UInt64(0)..<3 {
+            pair.sendMessage(nonce: nonce)
+            try await pair.run { $0.child.sight().letters(to: ChainPair.parentID).received == nonce + 1 }
+        }
+        try await pair.run { $0.relayers.allSatisfy { $0.pendingCount == 0 && $0.problems.isEmpty } }
+        #expect(pair.log.count { $0.hasPrefix("relayed") } == 3)
+        #expect(pair.log.count { $0 == Self.delivery } == 1)
+        #expect(pair.child.sight().account(ChainPair.user.address).balance == ChainPair.amount * 3)
+    }
+}
+
+/// A parent and its registered child, with one validator each, and relayers between them.
+private struct ChainPair {
+    var parent, child: World
+    var relayers: [Relayer] = []
+    var log: [String] = []
+    private var now = Duration.zero
+
+    static let parentID = SimulatedNetwork.chainID
+    static let childID = Simulator.Family.childID
+    static let user = SimulatedNetwork.wallet(0)
+    static let amount = SimulatedNetwork.klay(5)
+    private static let timeMax = Duration.seconds(60)
+
+    init(relayers count: Int, checkpointInterval: Height = 1_000) async throws {
+        var scenario = SimulatedScenario(seed: Seed(1))
+        (scenario.council, scenario.rangers, scenario.transfers) = (1, 0, 0)
+        let genesis = SimulatedNetwork.parentGenesis(council: 1, accounts: [:], fortune: SimulatedNetwork.klay(1_000))
+        parent = World(scenario, on: SimulatedNetwork.Origin(genesis))
+        child = World(scenario, on: SimulatedNetwork.Origin(SimulatedNetwork.childGenesis(council: 1, below: genesis)))
+        try await run { $0.parent.sight().height > 0 && $0.child.sight().height > 0 }
+        let call = ContractCall.registry(
+            RegistryCall.register(child.genesis, window: 2), value: SimulatedNetwork.klay(400))
+        let founder = SimulatedNetwork.wallet(1)
+        parent.offerToSome(SimulatedNetwork.call(call, nonce: 0, gas: 4_000_000, of: founder, on: Self.parentID))
+        try await run { $0.parent.sight().registration(of: Self.childID) != nil }
+        let lineage = try await LineageGenesis(
+            of: ChainLineage(ancestors: [#require(parent.view())], child: #require(child.view())))
+        relayers = (0..<count).map {
+            Relayer(key: SimulatedNetwork.wallet(2 + $0), genesis: lineage, checkpointInterval: checkpointInterval)
+        }
+    }
+
+    mutating func sendMessage(nonce: UInt64) {
+        let call = ContractCall.transfer(Self.amount, to: Self.user.address, on: Self.childID)
+        parent.offerToSome(SimulatedNetwork.call(call, nonce: nonce, gas: 300_000, of: Self.user, on: Self.parentID))
+    }
+
+    /// Steps every relayer once while no time passes, and returns what they submitted.
+    mutating func step(
+        parentBaseFee: UInt256 = 0, losingTransactions: Bool = false
+    ) async throws -> (parent: [Transaction], child: [Transaction]) {
+        let (above, below) = try (#require(parent.view()), #require(child.view()))
+        let chains = ChainLineage(
+            ancestors: [FixedFeeView(base: above, baseFee: parentBaseFee)], child: FixedFeeView(base: below, baseFee: 0)
+        )
+        for index in relayers.indices {
+            let lines = await relayers[index].step(on: chains, at: now)
+            log += lines
+        }
+        if !losingTransactions {
+            parent.accept(above)
+            child.accept(below)
+        }
+        return (above.submitted.map(\.transaction), below.submitted.map(\.transaction))
+    }
+
+    mutating func run(relaying: Bool = true, until isDone: (ChainPair) -> Bool) async throws {
+        while !isDone(self) {
+            try #require(now < Self.timeMax, "\(log), \(relayers.map(\.problems))")
+            now += .milliseconds(100)
+            _ = parent.run(until: now)
+            _ = child.run(until: now)
+            if relaying { _ = try await step() }
+        }
+    }
+}
+
+/// Reports another base fee than the simulated chain, whose own is fixed.
+private struct FixedFeeView: ChainView {
+    let base: SimulatedChainView
+    let baseFee: UInt256
+
+    func fees() -> FeeLevel { FeeLevel(baseFee: baseFee, suggestedPrice: baseFee) }
+
+    var chainID: UInt64 { base.chainID }
+    func summary(of block: BlockID) -> BlockSummary? { base.summary(of: block) }
+    func summary(ofBlockWithHash hash: Hash32) -> BlockSummary? { base.summary(ofBlockWithHash: hash) }
+    func sealedBlock(at height: Height) throws(ChainError) -> CertifiedBlock { try base.sealedBlock(at: height) }
+    func genesis() -> Genesis { base.genesis() }
+    func council(sealing block: BlockID) -> Council { base.council(sealing: block) }
+    func latestRecovery() -> Continuation? { base.latestRecovery() }
+    func haltProof() -> FaultProof? { base.haltProof() }
+    func balance(of account: Address, at block: BlockID) throws(ChainError) -> UInt256 {
+        try base.balance(of: account, at: block)
+    }
+    func nonce(of account: Address, at block: BlockID) throws(ChainError) -> UInt64 {
+        try base.nonce(of: account, at: block)
+    }
+    func code(of account: Address, at block: BlockID) throws(ChainError) -> Bytes {
+        try base.code(of: account, at: block)
+    }
+    func storage(of contract: Address, _ slots: [UInt256], at block: BlockID) throws(ChainError) -> [UInt256] {
+        try base.storage(of: contract, slots, at: block)
+    }
+    func witness(of contract: Address, _ slots: [UInt256], at height: Height) throws(ChainError) -> [Bytes] {
+        try base.witness(of: contract, slots, at: height)
+    }
+    func call(_ calls: [ContractCall], at block: BlockID) throws(ChainError) -> [Bytes] {
+        try base.call(calls, at: block)
+    }
+    func logs(matching query: LogQuery, in heights: ClosedRange<Height>) -> [ChainLog] {
+        base.logs(matching: query, in: heights)
+    }
+    func estimateGas(of call: ContractCall, from sender: Address) throws(ChainError) -> Gas {
+        try base.estimateGas(of: call, from: sender)
+    }
+    func progress(of account: Address, transactions: [Hash32]) throws(ChainError) -> AccountProgress {
+        try base.progress(of: account, transactions: transactions)
+    }
+    func submit(_ transaction: Transaction) throws(ChainError) { try base.submit(transaction) }
+}
