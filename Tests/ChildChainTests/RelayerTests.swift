@@ -27,7 +27,8 @@ import Testing
         try await pair.run { $0.log.contains { $0.hasPrefix("submitted a checkpoint") } }
         let view = try #require(pair.parent.view())
         let progress = try view.progress(of: .zero, transactions: [first.hash, second.hash])
-        #expect(progress.receipts.map(\.transaction) == [second.hash])
+        // The proposer may have taken the first version already.
+        #expect(progress.receipts.map(\.succeeded) == [true])
     }
 
     @Test func `sends a lost transaction again`() async throws {

@@ -210,7 +210,7 @@ extension Processes {
                     let (child, node, client) = (chains[1], parent.record.nodes[0], parent.network.chainClient())
                     let account = child.record.accounts[9].address
                     try await wait(for: 1_000 * Self.klay, of: account, on: child)
-                    let (fee, from): (UInt256, Height) = (25_000_000_000, try await client.height() + 60)
+                    let (fee, from): (UInt256, Height) = (25_000_000_000, try await client.height() + 30)
                     let vote = try await NodeProgram.run(
                         "vote", "kip71.lowerboundbasefee", "\(fee)", "--height", "\(from)", "--dir", parent.folder.path)
                     try #require(vote.succeeded, "\(vote.testDescription)")

@@ -12,8 +12,9 @@ import Validation
 
 /// One simulated node as a client sees it at one moment: a snapshot of its chain and pool, and an outbox.
 ///
-/// Take a view, let agents step, and hand it to `World.accept`. Release it before the world runs on, or the world has to
-/// copy the storage that the two share. Unlike in a real node, `.pending` state does not include the pool's transactions.
+/// Take a view, let agents step, and hand it to `World.accept`. Release it before the world runs on, or the world has
+/// to copy the storage that the two share. Unlike in a real node, `.pending` state does not include the pool's
+/// transactions.
 package final class SimulatedChainView: ChainView {
     /// The index of the machine.
     package let machine: Int

@@ -40,8 +40,8 @@ struct BridgeSide: Sendable {
         try await !chain.code(of: address, at: .latest).isEmpty
     }
 
-    /// The result of a view function. Nil if the contract has no code, reverts or returns another type, as tokens do for
-    /// the optional functions of their standard.
+    /// The result of a view function. Nil if the contract has no code, reverts or returns another type, as tokens do
+    /// for the optional functions of their standard.
     func view<Input, Output>(
         _ method: ABIMethod<Input, Output>, _ input: Input, of contract: Address
     ) async throws(ChainError) -> Output? {
@@ -53,7 +53,8 @@ struct BridgeSide: Sendable {
         }
     }
 
-    /// The address that the bridge has stored under `token` in its mapping `twins` or `originals`; nil if there is none.
+    /// The address that the bridge has stored under `token` in its mapping `twins` or `originals`; nil if there is
+    /// none.
     func counterpart(
         of token: Address, in mapping: ABIMethod<Address, Address>, of bridge: Address
     ) async throws(ChainError) -> Address? {

@@ -29,8 +29,8 @@ extension ChainView {
         return messages
     }
 
-    /// Passes the messages to `neighbor` and their numbers to `consume` until it returns false. It begins with the block
-    /// that has message `first`.
+    /// Passes the messages to `neighbor` and their numbers to `consume` until it returns false. It begins with the
+    /// block that has message `first`.
     package func readMessages(
         to neighbor: UInt64, from first: UInt64, through height: Height, _ consume: (UInt64, Letter) -> Bool
     ) async throws(ChainError) {

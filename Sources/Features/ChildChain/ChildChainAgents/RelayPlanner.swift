@@ -12,7 +12,8 @@ struct RelayAction {
     let logLine: String?
 }
 
-/// Works out the next transaction of each of a relayer's duties from the state of the chains. Nil means that there is none.
+/// Works out the next transaction of each of a relayer's duties from the state of the chains. Nil means that there is
+/// none.
 struct RelayPlanner<View: ChainView> {
     let chains: ChainLineage<View>
     let genesis: LineageGenesis
@@ -73,7 +74,8 @@ struct RelayPlanner<View: ChainView> {
 
     // MARK: Data availability
 
-    /// Requests a block that this node lacks, publishes one that another node lacks, or freezes a child that withholds it.
+    /// Requests a block that this node lacks, publishes one that another node lacks, or freezes a child that withholds
+    /// it.
     func blockPublication(
         noticing gap: inout MissingBlockDetector, at now: Duration
     ) async throws(ChainError) -> RelayAction? {

@@ -5,8 +5,8 @@ package import Primitives
 
 /// Submits a child chain's checkpoints, fault proofs and missing blocks to its parent, and delivers messages both ways.
 ///
-/// It reads all that it has to do from the chains, so it can be killed at any time and several can run at once. It never
-/// waits for a block: each duty has at most one pending transaction, and is planned again when that has a result.
+/// It reads all that it has to do from the chains, so it can be killed at any time and several can run at once. It
+/// never waits for a block: each duty has at most one pending transaction, and is planned again when that has a result.
 package struct Relayer: Sendable {
     /// In the order of urgency.
     enum Duty: Int, CaseIterable {

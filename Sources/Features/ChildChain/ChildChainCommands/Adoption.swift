@@ -20,8 +20,8 @@ extension LocalNetwork {
     /// For the relayer's gas.
     private static let relayFunds = UInt64(20).klay
 
-    /// Registers this chain with its parent, and sends its accounts a tenth of what they have there. What was done before
-    /// is not done again.
+    /// Registers this chain with its parent, and sends its accounts a tenth of what they have there. What was done
+    /// before is not done again.
     ///
     /// - Returns: Whether there was anything to do. A chain without a parent is settled.
     /// - Throws: Where the accounts have too little there, or no node of the parent answers.
@@ -46,7 +46,8 @@ extension LocalNetwork {
         return isNew || funded.contains(true)
     }
 
-    /// The keys that can still sign on the parent, and whose accounts have never sent themselves a message on this chain.
+    /// The keys that can still sign on the parent, and whose accounts have never sent themselves a message on this
+    /// chain.
     private func withoutDeposit(_ keys: [AccountKey], on parent: ChainClient) async throws -> [AccountKey] {
         let updates = try await parent.storage(
             of: SystemAddress.accountKeys, keys.map { StoredKey.slot(of: $0.address) }, at: .latest)

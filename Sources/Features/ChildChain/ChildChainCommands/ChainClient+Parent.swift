@@ -71,7 +71,8 @@ extension LocalNetwork {
         } catch {
             throw TestnetError.operation("\"parentNode\" is not a valid JSON-RPC URL", reason: "\(error)")
         }
-        // The configured node may be down. If the parent is the network of the enclosing folder, its record has the others.
+        // The configured node may be down. If the parent is the network of the enclosing folder, its record has the
+        // others.
         let enclosing = folder.enclosing.flatMap { try? LocalNetwork($0) }
         if let enclosing, enclosing.record.nodes.contains(where: { $0.url == url }) { return enclosing.chainClient() }
         return try await .forCommand(at: [address])

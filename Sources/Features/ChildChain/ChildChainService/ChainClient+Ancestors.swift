@@ -44,7 +44,8 @@ extension Relayer {
     private static let stepInterval = Duration.milliseconds(250)
     private static let pollInterval = Duration.milliseconds(50)
 
-    /// Runs one step, and waits until the next is due: after a fixed interval, or as soon as a transaction has a result.
+    /// Runs one step, and waits until the next is due: after a fixed interval, or as soon as a transaction has a
+    /// result.
     ///
     /// - Parameter start: The same for all calls.
     package mutating func stepAndWait(

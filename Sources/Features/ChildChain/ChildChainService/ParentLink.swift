@@ -10,7 +10,8 @@ package import Primitives
 import Synchronization
 import Validation
 
-/// The daemon in each node of a child chain. It follows the parent's registry, and relays if the node has a key for that.
+/// The daemon in each node of a child chain. It follows the parent's registry, and relays if the node has a key for
+/// that.
 package final class ParentLink: Sendable {
     private let host: NodeContext
     private let chain: ChainIdentity
@@ -140,7 +141,8 @@ extension ParentLink: ParentService {
     package var relayAccount: Address? { relayKey?.address }
 
     package func committedHeight() async throws -> Height {
-        let parent = if let known = status.withLock({ $0.parent }) { known } else { try await ChainClient([configured]) }
+        let known = status.withLock { $0.parent }
+        let parent = if let known { known } else { try await ChainClient([configured]) }
         return try await parent.checkpointHeight(of: chain.chainID)
     }
 }

@@ -11,14 +11,14 @@ import Validation
 
 /// A chain and one below it, each with its own weather and liars, and the shipping relayers between them.
 ///
-/// Nothing leaves a wallet but letters to its owner on the other chain, and there are no fees. So everybody must have what
-/// they had, whatever happens.
+/// Nothing leaves a wallet but letters to its owner on the other chain, and there are no fees. So everybody must have
+/// what they had, whatever happens.
 struct Family: Sendable {
     private(set) var parent: World
     private(set) var child: World
     private var generator: SeededGenerator
-    /// Empty until the child is registered. The first reads honest nodes. The second reads any node of the child, and so
-    /// also submits checkpoints for invalid blocks.
+    /// Empty until the child is registered. The first reads honest nodes. The second reads any node of the child, and
+    /// so also submits checkpoints for invalid blocks.
     private var relayers: [Relayer] = []
     /// One for each machine of the child.
     private var followers: [ParentFollower]
@@ -109,8 +109,8 @@ struct Family: Sendable {
 
     /// Makes the child known to its parent.
     private mutating func found(_ sight: Sight) {
-        // Faulty proposers can leave a refutation out of as many blocks in a row, and network failures keep it from one or
-        // two more. The announcement before it can be delayed in the same way.
+        // Faulty proposers can leave a refutation out of as many blocks in a row, and network failures keep it from one
+        // or two more. The announcement before it can be delayed in the same way.
         let window = 2 * (UInt64(parent.genesis.council.whole.faultTolerance) + 3)
         let call = ContractCall.registry(RegistryCall.register(child.genesis, window: window), value: Self.bond)
         let nonce = sight.account(Self.founder.address).nonce
@@ -180,8 +180,8 @@ struct Family: Sendable {
         }
     }
 
-    /// Somebody sends a part of his money to himself on the other chain. At times it is for a call that fails, and has to
-    /// come back.
+    /// Somebody sends a part of his money to himself on the other chain. At times it is for a call that fails, and has
+    /// to come back.
     private mutating func write(of index: Int, _ above: Sight, _ below: Sight) {
         let goesDown = generator.chance(60)
         let sight = goesDown ? above : below
