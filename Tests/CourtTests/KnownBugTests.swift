@@ -1,5 +1,5 @@
-import CourtAgents
 import Chain
+import CourtAgents
 import CourtCases
 import Primitives
 import SystemContracts

@@ -42,6 +42,9 @@ struct SimulateCommand: AsyncParsableCommand {
         help: "Simulate a parent chain and a child chain, with transfers in both directions.")
     var family = false
 
+    @Flag(help: "Simulate solvers and challengers that work on tasks, with crashes and a cheating solver.")
+    var court = false
+
     @Option(help: "With --honest: run seeds until this many blocks are sealed in total.")
     var blocks: UInt64?
 
@@ -88,6 +91,10 @@ struct SimulateCommand: AsyncParsableCommand {
         guard !(family && (small || reachAll)) else {
             throw ValidationError("--shrink and --require-coverage cannot be combined with --child-chains")
         }
+        guard !court || !(conspiracy || honest || family || small || reachAll || scenario != nil) else {
+            throw ValidationError(
+                "--court can only be combined with --seed, --count, --jobs, --trace, --fail-fast and --quiet")
+        }
         guard scenario == nil || (count == 1 && blocks == nil && !conspiracy && !honest && !family && !small) else {
             throw ValidationError(
                 "--scenario can only be combined with --seed and --trace")
@@ -97,6 +104,7 @@ struct SimulateCommand: AsyncParsableCommand {
 
     func run() async throws {
         if let file = scenario { return try runLab(file) }
+        let marketCode = court ? try ShippedFile.compiled("TaskMarket", "bytecode") : nil
         let series = Series(command: self)
         let clock = ContinuousClock()
         let start = clock.now
@@ -104,10 +112,7 @@ struct SimulateCommand: AsyncParsableCommand {
             for _ in 0..<jobs {
                 group.addTask {
                     while let seed = series.next() {
-                        let report =
-                            family
-                            ? await Simulation.runFamily(seed: seed, keepsTrace: trace)
-                            : Simulation.run(scenario(seed), keepsTrace: trace, keepsNotes: trace)
+                        let report = await simulate(seed, marketCode: marketCode)
                         series.add(report, at: clock.now - start)
                     }
                 }
@@ -121,10 +126,17 @@ struct SimulateCommand: AsyncParsableCommand {
         }
         guard tally.failed.isEmpty else {
             say("failed seeds: \(tally.failed.map { "\($0.seed)" }.joined(separator: " "))")
-            if !small, !first, !family { tally.failed.prefix(Self.smallMax).forEach { explain($0.seed) } }
+            if !small, !first, !family, !court { tally.failed.prefix(Self.smallMax).forEach { explain($0.seed) } }
             throw ExitCode(1)
         }
         guard !reachAll || tally.unreached.isEmpty else { throw ExitCode(1) }
+    }
+
+    /// - Parameter marketCode: Set with --court.
+    private func simulate(_ seed: Seed, marketCode: Bytes?) async -> SimulationReport {
+        if let marketCode { return await Simulation.runCourt(seed: seed, marketCode: marketCode, keepsTrace: trace) }
+        if family { return await Simulation.runFamily(seed: seed, keepsTrace: trace) }
+        return Simulation.run(scenario(seed), keepsTrace: trace, keepsNotes: trace)
     }
 
     /// Says what a failure needs.
@@ -156,7 +168,9 @@ struct SimulateCommand: AsyncParsableCommand {
         return honest ? .drawnHonest(from: seed, blocks: Self.blocksPerSeed) : .drawn(from: seed)
     }
 
-    private var kind: String { conspiracy ? " --collusion" : honest ? " --honest" : family ? " --child-chains" : "" }
+    private var kind: String {
+        conspiracy ? " --collusion" : honest ? " --honest" : family ? " --child-chains" : court ? " --court" : ""
+    }
 
     /// How a failing seed is run again.
     func replay(_ seed: Seed) -> String {

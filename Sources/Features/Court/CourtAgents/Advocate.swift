@@ -1,5 +1,5 @@
-public import Primitives
 public import CourtContracts
+public import Primitives
 
 /// Takes the side of what it has computed, whoever has claimed it: solvers and challengers differ only in which disputes
 /// they look at. It remembers nothing, so it can be killed at any time.

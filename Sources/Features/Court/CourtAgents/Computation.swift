@@ -1,6 +1,6 @@
+public import CourtContracts
 import Crypto
 public import Primitives
-public import CourtContracts
 public import Wasm
 
 /// One program on one input, as a party to a dispute knows it: the state after any number of steps.

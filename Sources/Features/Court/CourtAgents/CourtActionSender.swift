@@ -146,7 +146,8 @@ struct CourtActionSender: Sendable {
     }
 
     /// A killed agent's move may still be pending, and the court would accept the same move twice, with two deposits.
-    private mutating func awaitsLeftovers(on chain: some ChainView, at height: Height) async throws(ChainError) -> Bool {
+    private mutating func awaitsLeftovers(on chain: some ChainView, at height: Height) async throws(ChainError) -> Bool
+    {
         let first = firstHeight ?? height
         firstHeight = first
         guard !hasSent, height < first + Self.leftoverBlocksMax else { return false }

@@ -1,5 +1,5 @@
-package import ChainAccess
 import Chain
+package import ChainAccess
 import CourtContracts
 package import Primitives
 
@@ -78,7 +78,8 @@ package struct CourtAgent: Sendable {
         }
     }
 
-    private mutating func advance(on chain: some ChainView, _ events: inout [CourtAgentEvent]) async throws(ChainError) {
+    private mutating func advance(on chain: some ChainView, _ events: inout [CourtAgentEvent]) async throws(ChainError)
+    {
         // Results first, so that the head is not older than they are.
         try await actions.update(on: chain)
         guard let head = try await followHead(on: chain, &events) else { return }

@@ -22,13 +22,13 @@ package struct CourtAgentSettings: Sendable {
     package let account: Address
     /// Nil for a challenger.
     package var solving: Solving?
-    /// If set, the agent plays the full bisection game with this many parts per round. Otherwise it has the court replay
-    /// a segment as soon as that fits in a transaction.
+    /// If set, the agent plays the full bisection game with this many parts per round. Otherwise it has the court
+    /// replay a segment as soon as that fits in a transaction.
     package var parts: UInt64?
     /// Longer runs are left to others.
     package var stepsMax = defaultStepsMax
-    /// If set, the agent ignores all other tasks and their claims. It then only borrows the account, and so never cancels
-    /// a transaction that it did not send.
+    /// If set, the agent ignores all other tasks and their claims. It then only borrows the account, and so never
+    /// cancels a transaction that it did not send.
     package var onlyTask: UInt64?
     /// For results in log lines.
     package var format = ResultFormat.hex

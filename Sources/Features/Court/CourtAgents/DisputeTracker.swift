@@ -71,7 +71,9 @@ struct DisputeTracker: Sendable {
                 dispute.moves.contains { $0.move.owner == account } && dispute.moves.contains { $0.move.parent != 0 }
             }
         }
-        disputes = found.sorted { ($0.moves[0].move.window, $0.moves[0].id) < ($1.moves[0].move.window, $1.moves[0].id) }
+        disputes = found.sorted {
+            ($0.moves[0].move.window, $0.moves[0].id) < ($1.moves[0].move.window, $1.moves[0].id)
+        }
         let roots = disputes.map(\.root) + running.map(\.root)
         analyses = roots.reduce(into: [:]) { [analyses] kept, root in kept[root] = analyses[root] }
         // A move from before a restart may arrive while replies are being computed.
@@ -92,7 +94,9 @@ struct DisputeTracker: Sendable {
         for dispute in disputes {
             // A reply stays valid while its move is unchanged, however many other moves have come since.
             for (entry, reply) in analyses[dispute.root]?.replies ?? [] where dispute.moves.contains(entry) {
-                if !(reply.takesDeposit && answered.contains(entry.id)) { actions.append(CourtAction(reply, to: entry)) }
+                if !(reply.takesDeposit && answered.contains(entry.id)) {
+                    actions.append(CourtAction(reply, to: entry))
+                }
             }
         }
         for dispute in disputes.sorted(by: { budget(of: $0) < budget(of: $1) }) where isDue(dispute) {
@@ -145,7 +149,8 @@ struct DisputeTracker: Sendable {
             case .tooLong:
                 analysis.checker = nil
                 events.append(
-                    .warning("cannot check claim \(root): it exceeds the limit of \(settings.stepsMax.counted("step"))"))
+                    .warning("cannot check claim \(root): it exceeds the limit of \(settings.stepsMax.counted("step"))")
+                )
             case .checked(let isCorrect, let replies):
                 if analysis.replies == nil, settings.solving == nil {
                     events.append(.progress("checked claim \(root): the result is \(isCorrect ? "correct" : "wrong")"))

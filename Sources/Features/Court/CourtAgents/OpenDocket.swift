@@ -11,7 +11,7 @@ struct OpenDocket: Sendable {
     private(set) var entries: [DocketEntry] = []
     private var count: UInt64 = 0
 
-    /// A claim has up to 32 KB, so only the moves that may have changed are read again. If this throws, nothing changes.
+    /// A claim has up to 32 KB, so only moves that may have changed are read again. If this throws, nothing changes.
     mutating func read(on chain: some ChainView, at height: Height) async throws(ChainError) {
         let (court, block) = (SystemAddress.court, BlockID.height(height))
         let verdicts = try await chain.read(CourtABI.verdict, each: entries.map(\.id), of: court, at: block)

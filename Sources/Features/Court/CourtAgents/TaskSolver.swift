@@ -51,7 +51,8 @@ struct TaskSolver: Sendable {
     /// Blocks and seconds that it takes to see a challenge and have the answer included.
     private static let windowMin: UInt64 = 3
 
-    init(_ settings: CourtAgentSettings, _ solving: CourtAgentSettings.Solving, market: TaskMarket, jobs: any JobRunner) {
+    init(_ settings: CourtAgentSettings, _ solving: CourtAgentSettings.Solving, market: TaskMarket, jobs: any JobRunner)
+    {
         (self.settings, self.solving, self.market, self.jobs) = (settings, solving, market, jobs)
     }
 
@@ -120,7 +121,8 @@ struct TaskSolver: Sendable {
             let (reward, minimum) = task.reward.formattedKLAY(versus: solving.rewardMin)
             return "its reward of \(reward) is below the minimum of \(minimum)"
         }
-        guard solving.lieAt != nil, try await market.hasClaim(by: settings.account, for: task, on: chain, through: height)
+        guard solving.lieAt != nil,
+            try await market.hasClaim(by: settings.account, for: task, on: chain, through: height)
         else { return nil }
         return "this account has already submitted a false result for it"
     }
@@ -173,7 +175,7 @@ struct TaskSolver: Sendable {
     ) -> (CourtAction, reserve: UInt256)? {
         guard let (attempt, duration) = open[index].job?.poll() else { return nil }
         let task = open[index].task
-        // A defence runs the program up to twice as often as solving did. Blocks may take no time, so only seconds count.
+        // A defence runs the program up to twice as often as solving did. Blocks may take no time, so seconds count.
         let window = Self.windowMin + UInt64((duration * 2).components.seconds)
         let reason: String
         switch attempt {

@@ -1,14 +1,14 @@
 import ArgumentParser
 import Chain
-import ChainClient
 import ChainAccess
+import ChainClient
 import Commands
 import Configuration
 import CourtAgents
+import CourtContracts
 import Crypto
 import Launcher
 import Primitives
-import CourtContracts
 import Wasm
 
 /// Which chain: that of a network's folder, or of any node.

@@ -65,12 +65,14 @@ struct MarketClient: Sendable {
         try await deploy()
         let name = CourtCall.name(of: question.program.lowered)
         if try await !chain.read(CourtABI.isProgram, name, of: SystemAddress.court) {
-            try await chain.send(ContractCall(to: SystemAddress.court, data: CourtCall.deploy(question.module)), from: payer)
+            try await chain.send(
+                ContractCall(to: SystemAddress.court, data: CourtCall.deploy(question.module)), from: payer)
         }
         let call = try await market.posting(program: name, input: question.input, terms, on: chain)
         let receipt = try await chain.send(call, from: payer)
         guard let log = receipt.logs.first,
-            let id = try decoding("the Posted event", { try TaskMarketABI.posted.decode(topics: log.topics, data: log.data)?.0 })
+            let id = try decoding(
+                "the Posted event", { try TaskMarketABI.posted.decode(topics: log.topics, data: log.data)?.0 })
         else { throw .failed("the receipt has no Posted event", reason: "see transaction \(receipt.transaction.hex)") }
         return try await task(id)
     }

@@ -1,8 +1,8 @@
-import Launcher
 import Chain
 import Configuration
 import CourtAgents
 import JSON
+import Launcher
 import Primitives
 import Wasm
 

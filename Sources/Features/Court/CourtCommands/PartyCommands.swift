@@ -2,10 +2,10 @@ import ArgumentParser
 import ChainAccess
 import Commands
 import CourtAgents
+import CourtContracts
 import CourtService
 import Launcher
 import Primitives
-import CourtContracts
 
 struct SolverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -45,7 +45,8 @@ struct SolverCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await options.work(
-            as: lie == nil ? .solver : .liar, solving: CourtAgentSettings.Solving(rewardMin: rewardMin.peb, lieAt: lie?.choice))
+            as: lie == nil ? .solver : .liar,
+            solving: CourtAgentSettings.Solving(rewardMin: rewardMin.peb, lieAt: lie?.choice))
     }
 }
 
@@ -75,7 +76,9 @@ struct PartyOptions: ParsableArguments {
     @OptionGroup var limit: StepLimitOptions
     @OptionGroup var chain: CourtAccountOptions
 
-    func work(as usual: CourtAccountOptions.UsualAccount, solving: CourtAgentSettings.Solving? = nil, parts: UInt64? = nil)
+    func work(
+        as usual: CourtAccountOptions.UsualAccount, solving: CourtAgentSettings.Solving? = nil, parts: UInt64? = nil
+    )
         async throws
     {
         let nodes = try chain.place.nodes()

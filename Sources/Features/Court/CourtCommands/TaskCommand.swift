@@ -4,11 +4,11 @@ import ChainClient
 import Commands
 import Configuration
 import CourtAgents
+import CourtContracts
 import CourtService
 import Crypto
 import Launcher
 import Primitives
-import CourtContracts
 import Wasm
 
 struct TaskCommand: AsyncParsableCommand {

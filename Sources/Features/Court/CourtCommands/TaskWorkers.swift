@@ -1,6 +1,6 @@
 import Chain
-import ChainClient
 import ChainAccess
+import ChainClient
 import CourtAgents
 import CourtService
 import Crypto

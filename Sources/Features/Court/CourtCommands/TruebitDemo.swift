@@ -1,13 +1,13 @@
 import ABI
 import Chain
+import ChainAccess
 import ChainClient
 import Configuration
-import Crypto
-import Primitives
-import ChainAccess
 import CourtAgents
 import CourtContracts
+import Crypto
 import Launcher
+import Primitives
 import Wasm
 
 /// One computation three times, on real processes: solved honestly, lied about and refuted at once, lied about and halved

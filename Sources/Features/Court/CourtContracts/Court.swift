@@ -14,7 +14,8 @@ struct Court: SystemContract {
     static let name = "Court"
     static let address = SystemAddress.court
     static let events = [
-        deployed.declaration, claimed.declaration, challenged.declaration, reported.declaration, CourtABI.replayed.declaration,
+        deployed.declaration, claimed.declaration, challenged.declaration, reported.declaration,
+        CourtABI.replayed.declaration,
         decided.declaration,
     ]
 

@@ -52,7 +52,7 @@ struct CourtNetwork: Sendable {
 
     var now: Duration { jobs.now }
 
-    /// The running validator that is furthest. Agents use validators, which can include a transaction whose gossip is lost.
+    /// The running validator that is furthest. A validator can include a transaction even if its gossip is lost.
     func view() -> SimulatedChainView? { world.view(ofFurthest: Array(0..<world.scenario.council)) }
 
     /// An agent as it is when its process starts.

@@ -49,7 +49,7 @@ struct CourtSimulation: Sendable {
         self.generator = generator
     }
 
-    /// Runs until every task is closed and no honest party has a deposit in the court, or until an invariant is violated.
+    /// Runs until every task is closed and no honest party has a deposit in the court, or an invariant is violated.
     static func run(seed: Seed, marketCode: Bytes, keepsTrace: Bool = false) async -> CourtSimulation {
         var simulation = CourtSimulation(seed: seed, marketCode: marketCode)
         simulation.network.world.keepsTrace = keepsTrace
