@@ -1,5 +1,5 @@
-import CourtAgents
 import Chain
+import CourtAgents
 import Primitives
 import SystemContracts
 import Wasm
