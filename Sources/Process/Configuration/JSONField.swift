@@ -35,7 +35,7 @@ package struct JSONField {
     }
 
     /// The members of an object, sorted by key.
-    func members() throws(ConfigurationError) -> [(key: String, field: JSONField)] {
+    package func members() throws(ConfigurationError) -> [(key: String, field: JSONField)] {
         guard case .object(let members) = value else { throw fault("an object") }
         return members.keys.sorted().map { ($0, self[$0]) }
     }
