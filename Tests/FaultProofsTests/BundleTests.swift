@@ -72,7 +72,10 @@ struct `A bundle` {
         var history = try changing.history()
         history.steps.removeLast()
         let bytes = FaultBundle(proof: proof, genesis: genesis, history: history).rlp
-        guard case .pair(let vote, _) = proof.evidence else { return }
+        guard case .pair(let vote, _) = proof.evidence else {
+            Issue.record("expected a pair proof, found \(proof.kind)")
+            return
+        }
         #expect(throws: ProofRejection.foreignValidator(vote.validator)) { try verdict(bytes) }
         history = try changing.history()
         history.steps[0].sealed.certificate.round = 1

@@ -102,7 +102,10 @@ struct `A FORK proof` {
             fork.signed(.roundChange(height: 3, to: 2, prepared: (0, fork.blocks[1].hash)), seat: 2),
         ]
         let proof = try #require(proveFork(lower, upper, votes: votes))
-        guard case .fork(let evidence) = proof.evidence else { return }
+        guard case .fork(let evidence) = proof.evidence else {
+            Issue.record("expected a fork proof, found \(proof.kind)")
+            return
+        }
         #expect(evidence.votes == [votes[0], votes[2], votes[3]])
         let fault = try fork.verdict(proof)
         #expect(fault.guilty == (0...2).map { fork.address($0) })

@@ -48,7 +48,10 @@ import Testing
     }
 
     @Test func `blocks that lie encoded on disk make the same message`() throws {
-        guard case .blocks(let blocks) = Self.messages[7] else { return }
+        guard case .blocks(let blocks) = Self.messages[7] else {
+            Issue.record("expected a blocks message, found \(Self.messages[7])")
+            return
+        }
         #expect(Message.encodedBlocks(blocks.map(\.rlp)) == Message.blocks(blocks).encoded)
     }
 

@@ -83,7 +83,10 @@ import Testing
 
     /// A forwarded round change comes without what it claims. It must not stand in the way of the whole one.
     @Test mutating func `the bare vote of a round change does not count as the round change`() throws {
-        guard case .roundChange(let change) = try Self.messages()[3] else { return }
+        guard case .roundChange(let change) = try Self.messages()[3] else {
+            Issue.record("expected the fourth sample message to be a round change")
+            return
+        }
         _ = node.handle(
             .received(Message.vote(change.vote).encoded, from: PeerNumber(Loner.proposer(0))), at: .zero)
         _ = node.handle(.received(Message.roundChange(change).encoded, from: PeerNumber(Self.other)), at: .zero)

@@ -67,6 +67,11 @@ struct `The repository` {
         expectNone(try Self.files(in: "Sources").flatMap(FileRules.bannedWords))
     }
 
+    @Test
+    func `no test returns silently when a pattern does not match`() throws {
+        expectNone(try Self.files(in: "Tests").flatMap(SilentGuardRules.violations))
+    }
+
     @Test(arguments: ["Sources", "Tests"])
     func `sockets are set up as every user may`(folder: String) throws {
         expectNone(try Self.files(in: folder).flatMap(FileRules.socketLevels))
