@@ -1,6 +1,7 @@
 import Chain
 import Crypto
 import EVM
+import Fixtures
 import Misconduct
 import Primitives
 import Simulator
@@ -15,7 +16,7 @@ import Validation
         try machine.ledger.storage(contract, slot)
     }
 
-    @Test(arguments: [4, 7], UInt64(0)..<8)
+    @Test(arguments: [4, 7], 0..<SearchSize.of(8) as Range<UInt64>)
     func `the guilty lose their stake to a ranger that has looked, and nobody else wins or loses`(
         council: Int, seed: UInt64
     ) throws {

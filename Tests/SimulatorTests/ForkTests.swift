@@ -1,6 +1,7 @@
 import Chain
 import Consensus
 import Crypto
+import Fixtures
 import Node
 import Primitives
 import Testing
@@ -9,7 +10,7 @@ import Testing
 
 /// More liars than the council withstands, fewer than a quorum: forks come about, and convict (consensus.md, E1 to E6).
 @Suite struct ForkTests {
-    static let seeds: ClosedRange<UInt64> = 1...60
+    static let seeds: ClosedRange<UInt64> = 1...SearchSize.of(60)
 
     @Test func `every fork convicts 2q-n validators at least, and nobody honest`() {
         var tally = SimulationTally()
@@ -26,10 +27,12 @@ import Testing
                 """)
         }
         // An oracle that had nothing to check has shown nothing.
-        #expect(tally.sameRoundForks >= 10 && tally.crossRoundForks >= 10)
-        #expect(tally.provableForks >= 20 && tally.provenForks == tally.provableForks)
+        #expect(tally.sameRoundForks >= SearchSize.of(10))
+        #expect(tally.crossRoundForks >= SearchSize.of(10))
+        #expect(tally.provableForks >= SearchSize.of(20))
+        #expect(tally.provenForks == tally.provableForks)
         #expect((tally.leastSurplus ?? -1) >= 0 && (tally.leastRangerSurplus ?? -1) >= 0)
-        #expect(tally.checkedBlocks > 500)
+        #expect(tally.checkedBlocks > SearchSize.of(500))
     }
 
     @Test func `conspiracies of every sort are drawn, never with a quorum of liars`() {
