@@ -8,6 +8,7 @@ They ask the first node, and send from fresh accounts, which the first developme
 Exits with 1 if a tool fails, if it reads or exports anything but what was sent, or if a ranger has found a fault.
 """
 
+import os
 import pathlib
 import subprocess
 import sys
@@ -23,12 +24,14 @@ FOLDER = pathlib.Path(__file__).resolve().with_name("KlaytnTools")
 ENVIRONMENTS = FOLDER.parents[2] / ".venv/tools"
 # A program has this long, in seconds.
 PATIENCE = 600
+# Most of pip's time would go into compiling modules that are never imported. Python compiles the others on first use.
+VARIABLES = os.environ | {"PYTHONDONTWRITEBYTECODE": "", "PYTHONPYCACHEPREFIX": str(ENVIRONMENTS / "bytecode")}
 
 
 def execute(*words, folder=None):
     words = [str(word) for word in words]
     try:
-        done = subprocess.run(words, cwd=folder, capture_output=True, text=True, timeout=PATIENCE)
+        done = subprocess.run(words, cwd=folder, env=VARIABLES, capture_output=True, text=True, timeout=PATIENCE)
     except subprocess.TimeoutExpired as error:
         raise Difference(str(error)) from error
     expect(done.returncode == 0, f"{' '.join(words)} fails:\n{done.stderr[-4000:]}")
@@ -44,7 +47,7 @@ def environment(name):
     start = time.monotonic()
     venv.create(home, clear=True, symlinks=True)
     # The pins are complete, and some override what a package asks for.
-    execute(sys.executable, "-m", "pip", "--python", python, "install", "--no-deps", "-r", pins)
+    execute(sys.executable, "-m", "pip", "--python", python, "install", "--no-deps", "--no-compile", "-r", pins)
     record.write_text(wanted, encoding="utf-8")
     print(f"{name}: installed in {time.monotonic() - start:.0f} s", flush=True)
     return python

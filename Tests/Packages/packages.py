@@ -49,16 +49,13 @@ def alone(*command, is_user=True):
     return [*hidden, str(REPOSITORY), str(TOOLCHAIN), *user, *map(str, command)]
 
 
-class Packages(unittest.TestCase):
+class UserSession(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         folder = tempfile.TemporaryDirectory(prefix="firetower-packages-")
         cls.addClassCleanup(folder.cleanup)
         cls.folder = pathlib.Path(folder.name)
         cls.folder.chmod(0o755)
-        subprocess.run(["scripts/package", "--output", cls.folder / "dist"], cwd=REPOSITORY, check=True)
-        [cls.wheel] = (cls.folder / "dist").glob("*.whl")
-        [cls.deb] = (cls.folder / "dist").glob("*.deb")
 
     def user_folder(self):
         folder = tempfile.TemporaryDirectory(prefix="firetower-user-")
@@ -86,12 +83,26 @@ class Packages(unittest.TestCase):
         self.assertIn("green", shell.run("firetower simulate --scenario overspend"))
         shell.run("firetower reset")
 
+
+class Installation(UserSession):
     def test_an_installed_program_needs_nothing_beside_it(self):
         prefix = self.folder / "prefix"
         for _ in ("install", "upgrade"):
             subprocess.run([REPOSITORY / "scripts/install", "--prefix", "prefix"], cwd=self.folder, check=True)
         self.assertEqual(os.listdir(prefix / "bin"), ["firetower"])
         self.expect_network(prefix / "bin/firetower")
+
+
+class Packages(UserSession):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        # scripts/test builds the packages once, for these tests and for the container image.
+        dist = pathlib.Path(os.environ.get("FIRETOWER_PACKAGES", cls.folder / "dist"))
+        if not dist.exists():
+            subprocess.run(["scripts/package", "--output", dist], cwd=REPOSITORY, check=True)
+        [cls.wheel] = dist.glob("*.whl")
+        [cls.deb] = dist.glob("*.deb")
 
     def test_the_debian_package_names_what_it_needs_and_runs_with_it(self):
         needed = subprocess.run(["dpkg-deb", "--field", self.deb, "Depends"], text=True, stdout=subprocess.PIPE, check=True)
@@ -166,4 +177,7 @@ class Packages(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    # Most of pip's time goes into compiling modules that are never imported. Python compiles the others on first use.
+    os.environ["PIP_COMPILE"] = "0"
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
     unittest.main()
