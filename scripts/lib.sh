@@ -104,10 +104,14 @@ build_product() {
     local options=(-c release --disable-build-manifest-caching -debug-info-format none)
     # Nothing is loaded into the program later: what it would export keeps 2 MB of names and unused code in it.
     [ "$(uname -s)" = Darwin ] || options+=(--static-swift-stdlib -Xlinker --no-export-dynamic)
+    swift_build "${options[@]}" --product "$@"
+}
+
+swift_build() {
     # The compiler spends an eighth of its time on getting memory from glibc in small pieces. Other systems ignore this.
     local heap=glibc.malloc.tcache_count=4096:glibc.malloc.top_pad=67108864
     heap+=:glibc.malloc.trim_threshold=268435456:glibc.malloc.hugetlb=1
-    GLIBC_TUNABLES=${GLIBC_TUNABLES:-$heap} swift build "${options[@]}" --product "$@" >&2 || die "the build failed"
+    GLIBC_TUNABLES=${GLIBC_TUNABLES:-$heap} swift build "$@" >&2 || die "the build failed"
 }
 
 # Builds the release program if it is absent or older than any source.
@@ -130,7 +134,7 @@ prepare_python() {
     # One record a file: the packages of all of them live side by side.
     local installed=.venv/installed-${wanted//\//-}
     # Another Python than the one that made .venv finds none of its packages.
-    if cmp -s "$wanted" "$installed" && .venv/bin/python -m pip --version >/dev/null 2>&1; then return; fi
+    if cmp -s "$wanted" "$installed" && .venv/bin/python -c 'import pip' 2>/dev/null; then return; fi
     if ! command -v python3 >/dev/null 2>&1; then echo "python3 is not installed"; return 1; fi
     if [ ! -x .venv/bin/python ] || ! .venv/bin/python -m pip --version >/dev/null 2>&1; then
         rm -rf .venv
@@ -147,4 +151,31 @@ prepare_python() {
         return 1
     fi
     cp "$wanted" "$installed"
+}
+
+# Installs the missing ones among these programs: chromium, eslint, tsc, ip, ensurepip (for venv), or a package's name.
+install_programs() {
+    local name missing=()
+    for name; do
+        case $name in
+        chromium) [ "$(uname -s)" != Linux ] || has_command google-chrome || has_command chromium || missing+=(chromium) ;;
+        ensurepip) python3 -c 'import ensurepip' 2>/dev/null || missing+=(python3-venv) ;;
+        ip) has_command ip || missing+=(iproute2) ;;
+        tsc) has_command tsc || missing+=(node-typescript) ;;
+        *) has_command "$name" || missing+=("$name") ;;
+        esac
+    done
+    [ "${#missing[@]}" -eq 0 ] || install_packages "${missing[@]}"
+}
+
+has_command() { command -v "$1" >/dev/null 2>&1; }
+
+# Installs programs (as install_programs does) and pip requirements files (*.txt).
+install_dependencies() {
+    local name reason programs=()
+    for name; do [[ $name = *.txt ]] || programs+=("$name"); done
+    [ "${#programs[@]}" -eq 0 ] || install_programs "${programs[@]}"
+    for name; do
+        [[ $name != *.txt ]] || reason=$(prepare_python "$name") || die "$reason"
+    done
 }
