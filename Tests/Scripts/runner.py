@@ -1,0 +1,163 @@
+#!/usr/bin/env python3
+"""Tests the scheduler of scripts/test with stand-in parts, and checks that its tables leave no test out."""
+
+import contextlib
+import io
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+
+REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(REPOSITORY / "scripts/testing"))
+
+import plan  # noqa: E402
+from features import FEATURES, GROUPS  # noqa: E402
+from scheduler import Lane, Part, Scheduler  # noqa: E402
+
+DEADLINE_SECONDS = 60
+# Runs one part that starts a child, and a detached process as `firetower up` does. Both write their process id.
+INTERRUPTED_RUN = """
+import sys, plan, run
+from scheduler import Lane, Part
+sleeper = "import os, sys, time; print(os.getpid(), file=open(sys.argv[1], 'w'), flush=True); time.sleep(600)"
+def everything(self):
+    script = '"$0" -c "$1" child & "$0" -c "import os; os.setsid(); $1" detached "$2" & wait'
+    return [Part("long", Lane.TIMED, ["sh", "-c", script, sys.executable, sleeper, self._program])]
+plan.Plan.everything = everything
+run.install_in_foreground = lambda parts: None
+run.main()
+"""
+
+
+def shell(name, script, lane=Lane.TIMED, **settings):
+    return Part(name, lane, ["sh", "-ec", script], **settings)
+
+
+def is_running(process):
+    state = subprocess.run(["ps", "-o", "stat=", "-p", process], capture_output=True, text=True, check=False).stdout
+    return state.strip()[:1] not in ("", "Z")
+
+
+class SchedulerTests(unittest.TestCase):
+    def setUp(self):
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
+        self.directory = pathlib.Path(directory.name)
+        self.addCleanup(os.chdir, os.getcwd())
+        os.chdir(self.directory)
+
+    def run_parts(self, *parts, slots=2):
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            passed = Scheduler(parts, dict.fromkeys(Lane, slots), self.directory).run()
+        return passed, output.getvalue()
+
+    def wait_until(self, condition):
+        deadline = time.monotonic() + DEADLINE_SECONDS
+        while not condition():
+            self.assertLess(time.monotonic(), deadline)
+            time.sleep(0.02)
+
+    def test_independent_parts_run_at_the_same_time(self):
+        meet = "touch {}; for _ in $(seq 600); do [ ! -e {} ] || exit 0; sleep 0.1; done; exit 1"
+        passed, output = self.run_parts(shell("a", meet.format("a", "b")), shell("b", meet.format("b", "a")))
+        self.assertTrue(passed, output)
+        self.assertTrue(output.endswith("\n2 passed, 0 failed\n"), output)
+
+    def test_a_part_waits_for_what_it_needs(self):
+        passed, output = self.run_parts(shell("use", "test -e built", needs=["build"]), shell("build", "touch built"))
+        self.assertTrue(passed, output)
+
+    def test_parts_take_turns_in_a_full_lane_and_with_swiftpm(self):
+        alone = "mkdir lock; sleep 0.2; rmdir lock"
+        self.assertTrue(self.run_parts(shell("a", alone), shell("b", alone), slots=1)[0])
+        builds = [shell(lane.name, alone, lane, uses_swiftpm=True) for lane in Lane]
+        self.assertTrue(self.run_parts(*builds)[0])
+
+    def test_a_failure_fails_the_run_prints_its_log_and_stops_only_its_dependents(self):
+        passed, output = self.run_parts(
+            shell("build", "echo 'error: early'; seq 100; exit 3"), shell("use", "touch used", needs=["build"]),
+            shell("other", "true"), Part("typo", Lane.TIMED, ["./missing"]))
+        self.assertFalse(passed)
+        for text in ("build| error: early\n", "build| 100\n", "exit code 3", "needs build", "\n1 passed, 2 failed\n"):
+            self.assertIn(text, output)
+        self.assertFalse((self.directory / "used").exists())
+
+    def test_whatever_was_left_out_is_in_the_summary(self):
+        passed, output = self.run_parts(
+            shell("a", "echo no fixtures; exit 77"), shell("b", "false", skip_reason="requires root"),
+            shell("c", "echo '*** NO RUST ***'; echo done"))
+        self.assertTrue(passed, output)
+        for text in ("SKIPPED  no fixtures", "SKIPPED  requires root", "passed  *** NO RUST ***", "1 passed, 0 failed"):
+            self.assertIn(text, output)
+
+    def test_a_part_that_can_never_start_is_an_error(self):
+        with self.assertRaisesRegex(ValueError, "orphan"):
+            self.run_parts(shell("orphan", "true", needs=["missing"]))
+
+    def test_a_signal_ends_children_and_detached_processes(self):
+        environment = os.environ | {"PYTHONPATH": str(REPOSITORY / "scripts/testing")}
+        files = [self.directory / "child", self.directory / "detached"]
+        for number in (signal.SIGINT, signal.SIGTERM):
+            with subprocess.Popen([sys.executable, "-c", INTERRUPTED_RUN], env=environment) as run:
+                try:
+                    self.wait_until(lambda: all(file.exists() and file.read_text() for file in files))
+                finally:
+                    run.send_signal(number)
+            self.assertEqual(run.returncode, 128 + number)
+            for file in files:
+                self.wait_until(lambda: not is_running(file.read_text().strip()))
+                file.unlink()
+
+
+class PlanTests(unittest.TestCase):
+    plan = plan.Plan(pathlib.Path("/run"))
+
+    def test_every_swift_entry_names_a_module_or_suite_that_exists(self):
+        entries = [entry for entries in [*FEATURES.values(), *plan.PROCESS_SHARDS] for entry in entries]
+        for entry in filter(plan.is_swift, entries + plan.SOCKET_MODULES + plan.PROCESS_MODULES):
+            with self.subTest(entry):
+                module, *suites = re.split("[./]", entry)
+                source = "".join(file.read_text("utf-8") for file in (REPOSITORY / "Tests" / module).rglob("*.swift"))
+                self.assertTrue(source, "no such module")
+                for suite in suites:
+                    self.assertTrue(re.search(rf"(struct|enum|class) {re.escape(suite)}[ :]", source), "no such suite")
+
+    def test_every_feature_has_its_parts_and_what_they_need(self):
+        for name, entries in (FEATURES | GROUPS).items():
+            parts = self.plan.selection([name])
+            wanted = {entry for entry in entries if not plan.is_swift(entry)}.union(*(part.needs for part in parts))
+            self.assertLessEqual(wanted, {part.name for part in parts}, name)
+
+    def test_a_feature_builds_only_what_it_needs(self):
+        self.assertEqual([part.name for part in self.plan.selection(["simulator"])], ["build-debug", "swift-cpu"])
+
+    def test_the_help_names_every_feature(self):
+        words = (REPOSITORY / "scripts/test").read_text(encoding="utf-8").partition("\nset ")[0].split()
+        self.assertLessEqual(set(FEATURES | GROUPS), set(words))
+
+    def test_the_full_run_selects_each_swift_test_once(self):
+        def selects(command, test):
+            pairs = list(zip(command[2::2], command[3::2]))
+            matching = {option for option, pattern in pairs if re.search(pattern, test)}
+            return "--skip" not in matching and ("--filter" in matching or "--filter" not in command)
+
+        commands = [part.command for part in self.plan.everything() if "swift_tests" in part.command]
+        suites = [f"{module}.NewSuite" for module in ["NewTests", *plan.SOCKET_MODULES, *plan.PROCESS_MODULES]]
+        for suite in suites + [suite for shard in plan.PROCESS_SHARDS for suite in shard]:
+            self.assertEqual(sum(selects(command, f"{suite}/test()") for command in commands), 1, suite)
+
+    def test_the_full_run_names_every_class_of_the_scripts_that_it_splits(self):
+        for script in ("Tests/Clients/bridge_command.py", "Tests/Packages/packages.py"):
+            classes = re.split(r"^class ", (REPOSITORY / script).read_text(encoding="utf-8"), flags=re.MULTILINE)[1:]
+            named = {word for part in self.plan.everything() if script in part.command for word in part.command}
+            self.assertLessEqual({text.partition("(")[0] for text in classes if "    def test_" in text}, named)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,56 @@
+"""Which tests belong to which feature. The full run does not depend on this table: it runs every test."""
+
+# An entry that starts with a capital letter is a Swift test module or suite, written as `swift test list` prints it.
+# Any other entry is a part in plan.py. A feature should take at most two minutes on a warm build.
+FEATURES = {
+    "basics": ["PrimitivesTests", "CryptoTests", "TrieTests", "CurvesTests", "ChainTests", "TidyTests"],
+    "bridge": ["bridge-transfers", "bridge-deployment", "bridge-rollbacks"],
+    "child-chains": [
+        "ChildChainTests", "SimulatorTests.FamilyTests", "ProcessTests.Processes/`A chain below another one`",
+        "child-chain-clients",
+    ],
+    "consensus": [
+        "ConsensusTests", "NodeTests", "SimulatorTests.ChangingCouncilTests", "SimulatorTests.HealingTests",
+        "ProcessTests.Processes/`A council that votes`", "ProcessTests.Processes/`A network that goes back`",
+    ],
+    "contracts": ["SystemContractsTests", "ProcessTests.Processes/`Time and state at will`"],
+    "court": ["CourtTests", "WasmTests", "court-tasks", "court-dogecoin", "court-market", "court-files"],
+    "economy": [
+        "EconomyTests", "SimulatorTests.ClaimTests", "ProcessTests.Processes/`A network with an economy`",
+        "economy-clients",
+    ],
+    "evm": ["EVMTests", "ValidationTests", "EthereumChainTests", "CallsTests", "ConformanceTests"],
+    "faults": [
+        "FaultProofsTests", "MisconductTests", "LabTests", "ProcessTests.Processes/`A fault`",
+        "ProcessTests.Processes/`An answer for a test`", "ProcessTests.Processes/`A proof file on an empty machine`",
+        "ProcessTests.Processes/LabTests",
+    ],
+    "follow": [
+        "FollowerTests", "SealsTests", "ProcessTests.FollowProgramTests",
+        "ProcessTests.Processes/`Following a council`", "follow-recordings",
+    ],
+    "launcher": [
+        "LauncherTests", "ProcessTests.Processes/`A network of processes`",
+        "ProcessTests.Processes/`A snapshot of a network`", "ProcessTests.Processes/`Starting a network`",
+        "ProcessTests.Processes/`The program node`", "tour",
+    ],
+    "network": ["NetworkTests", "ProcessTests.Processes/`Transfers sent to different nodes`"],
+    "rpc": [
+        "RPCTests", "ChainClientTests", "ProcessTests.Processes/`A node over WebSocket`", "rpc-conversations",
+        "klaytn-rpc",
+    ],
+    "simulator": ["SimulatorTests"],
+    "storage": [
+        "StorageTests", "ProcessTests.Processes/`A stored network`", "ProcessTests.Processes/`A node and its disk`",
+        "ProcessTests.Processes/`A node that starts again`",
+    ],
+}
+
+# Other names for several parts, with no limit on their time.
+GROUPS = {
+    "clients": [
+        "web3-clients", "economy-clients", "child-chain-clients", "klaytn-tools", "klaytn-rpc", "klaytn-signing",
+        *FEATURES["bridge"], "examples", "manual",
+    ],
+    "packages": ["wheel-and-deb", "install"],
+}

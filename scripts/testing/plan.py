@@ -1,0 +1,227 @@
+"""The parts of `scripts/test`: what each runs, and what it needs first."""
+
+import os
+import re
+import shutil
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from features import FEATURES, GROUPS
+from scheduler import Lane, Part
+
+STEPS = "scripts/testing/steps.sh"
+PYTHON = ".venv/bin/python"
+CLIENT_PACKAGES = "Tests/Clients/requirements.txt"
+CONTAINER_PACKAGES = "Tests/Packages/requirements.txt"
+
+# Swift test modules with deadlines, which must not compete with CPU-bound tests. All other modules are CPU-bound.
+SOCKET_MODULES = ["NetworkTests", "RPCTests", "LauncherTests", "ChainClientTests", "ConformanceTests"]
+PROCESS_MODULES = ["ProcessTests", "SampleFeatureTests"]
+# Process tests start one network at a time. The full run gives each of these groups a process, and the rest another.
+PROCESS_SHARDS = [
+    [
+        "ProcessTests.Processes/`A chain below another one`", "ProcessTests.Processes/`A network with an economy`",
+        "ProcessTests.Processes/`A network that goes back`",
+    ],
+    [
+        "ProcessTests.Processes/`A stored network`", "ProcessTests.Processes/`An answer for a test`",
+        "ProcessTests.Processes/`A council that votes`",
+    ],
+]
+# With more tests in flight, each waits so long for a thread that its peers time out.
+SOCKET_TESTS_AT_ONCE_MAX = 8
+SIMULATIONS_SAMPLE, SIMULATIONS_FULL = 600, 3000
+# `wheel-and-deb` runs the tutorial too, with the real wheel.
+NOT_IN_FULL_RUN = ["tutorial"]
+
+
+class UnknownNameError(Exception):
+    """A name is no feature, group or part."""
+
+
+class Plan:
+    """Lists parts in the order in which they should start: builds first, then long parts before short ones."""
+
+    def __init__(self, directory: Path, is_full_search: bool = False) -> None:
+        """`directory` is for the run's temporary files. Every user must be able to read it."""
+        self._program = str(directory / "node")
+        self._dist = str(directory / "dist")
+        self._simulations = SIMULATIONS_FULL if is_full_search else SIMULATIONS_SAMPLE
+        # Builds do not get these variables: SwiftPM's caches depend on the environment.
+        self._environment = {"FIRETOWER_NODE": self._program, "TMPDIR": str(directory)}
+        if is_full_search:
+            self._environment["FIRETOWER_FULL_SEARCH"] = "1"
+
+    def everything(self) -> list[Part]:
+        sharded = [suite for shard in PROCESS_SHARDS for suite in shard]
+        swift = [
+            self._swift_cpu(options("--skip", SOCKET_MODULES + PROCESS_MODULES)),
+            self._swift_processes("rest", options("--filter", PROCESS_MODULES) + options("--skip", sharded)),
+            *(self._swift_processes(str(n), options("--filter", shard)) for n, shard in enumerate(PROCESS_SHARDS, 1)),
+            self._swift_sockets(options("--filter", SOCKET_MODULES)),
+        ]
+        return self._with_needs(swift, [name for name in self.script_names() if name not in NOT_IN_FULL_RUN])
+
+    def selection(self, names: Sequence[str]) -> list[Part]:
+        table = FEATURES | GROUPS
+        for name in names:
+            if name not in table and name not in self.script_names():
+                raise UnknownNameError(name)
+        entries = list(dict.fromkeys(entry for name in names for entry in table.get(name, [name])))
+        suites = [entry for entry in entries if is_swift(entry)]
+        processes = [suite for suite in suites if module_of(suite) in PROCESS_MODULES]
+        sockets = [suite for suite in suites if module_of(suite) in SOCKET_MODULES]
+        cpu = [suite for suite in suites if suite not in processes + sockets]
+        swift = [self._swift_cpu(options("--filter", cpu))] if cpu else []
+        swift += [self._swift_sockets(options("--filter", sockets))] if sockets else []
+        swift += [self._swift_processes(short_name(suite), options("--filter", [suite])) for suite in processes]
+        return self._with_needs(swift, [entry for entry in entries if not is_swift(entry)])
+
+    def script_names(self) -> list[str]:
+        return [part.name for part in self._scripts()]
+
+    def _with_needs(self, swift: list[Part], names: list[str]) -> list[Part]:
+        """The Swift tests and the named scripts, after the installation and the builds that they need."""
+        tests = swift + [part for part in self._scripts() if part.name in names]
+        tests = [replace(part, environment={**self._environment, **part.environment}) for part in tests]
+        needed = {name for part in tests for name in part.needs}
+        parts = [part for part in self._builds() if part.name in needed] + tests
+        installs = sorted({name for part in parts if not part.skip_reason for name in part.installs})
+        if not installs:
+            return parts
+        installation = Part("dependencies", Lane.SETUP, [STEPS, "install_dependencies", "ensurepip", *installs])
+        parts = [replace(part, needs=[*part.needs, installation.name]) if part.installs else part for part in parts]
+        return [installation, *parts]
+
+    def _builds(self) -> list[Part]:
+        """The release program comes first, so that the scripts that drive it run beside the debug build."""
+        builds = [
+            Part("build-release", Lane.SETUP, [STEPS, "provide_program", self._program]),
+            Part(
+                "build-packages", Lane.SETUP, ["scripts/package", "--output", self._dist], needs=["build-release"],
+                installs=["packaging/requirements.txt"], skip_reason=unless_debian()),
+            Part("build-debug", Lane.CPU, [STEPS, "build_debug", "--build-tests"]),
+            Part("build-conformance", Lane.CPU, [STEPS, "build_product", "conformance"]),
+            Part("build-wasm-trial", Lane.CPU, [STEPS, "build_product", "wasm-trial"]),
+        ]
+        return [replace(part, uses_swiftpm=True) for part in builds]
+
+    def _swift_cpu(self, selection: list[str]) -> Part:
+        return Part("swift-cpu", Lane.CPU, [STEPS, "swift_tests", *selection], needs=["build-debug"])
+
+    def _swift_sockets(self, selection: list[str]) -> Part:
+        return Part(
+            "swift-sockets", Lane.TIMED, [STEPS, "swift_tests", *selection], needs=["build-debug"],
+            environment={"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH": str(SOCKET_TESTS_AT_ONCE_MAX)})
+
+    def _swift_processes(self, name: str, selection: list[str]) -> Part:
+        command = [STEPS, "swift_tests", *selection]
+        return Part(f"swift-processes-{name}", Lane.TIMED, command, needs=["build-debug", "build-release"])
+
+    def _scripts(self) -> list[Part]:
+        return self._client_scripts() + self._package_scripts() + self._other_scripts()
+
+    def _client_scripts(self) -> list[Part]:
+        def client(name: str, *command: str, installs: Sequence[str] = ()) -> Part:
+            return Part(name, Lane.TIMED, command, needs=["build-release"], installs=[CLIENT_PACKAGES, *installs])
+
+        def with_program(script: str, *arguments: str) -> list[str]:
+            return [PYTHON, script, "--program", self._program, *arguments]
+
+        # Short epochs, so that a client sees one end and gets its stake back.
+        economy = '{"economy": {"epochLength": 20, "withdrawalDelay": 10}}'
+        no_tips = '{"council": 1, "rangers": 1, "limits": {"poolTipMin": 0}}'
+        # `roots` checks the blocks that the scripts before it filled, and `page` breaks the chain on purpose.
+        web3 = ["web3_transfers", "vyper_erc20", "shuffled", "pool", "web3_tools", "web3_websocket", "roots", "page"]
+        bridge = "Tests/Clients/bridge_command.py"
+        return [
+            client("web3-clients", STEPS, "run_clients", "{}", *web3, installs=["chromium"]),
+            client("court-tasks", STEPS, "run_court_client", "tasks", installs=["chromium"]),
+            client("klaytn-tools", STEPS, "run_clients", no_tips, "klaytn_tools"),
+            client("child-chain-clients", STEPS, "run_child_chain_clients"),
+            client("economy-clients", STEPS, "run_clients", economy, "economy", "manual", "shop"),
+            client("court-dogecoin", STEPS, "run_court_client", "dogecoin"),
+            client("bridge-transfers", *with_program(bridge, "Transfers")),
+            client("bridge-rollbacks", *with_program(bridge, "Rollbacks")),
+            client("bridge-deployment", *with_program(bridge, "Deployment", "InvalidBlocks")),
+            client("klaytn-rpc", STEPS, "run_clients", "{}", "klaytn_rpc"),
+            client("court-market", STEPS, "run_court_client", "market"),
+            client("follow-recordings", *with_program("Tests/Follow/recordings.py")),
+            client("tour", PYTHON, "Tests/Scripts/tour.py"),
+            client("court-files", PYTHON, "Tests/Clients/court_files.py"),
+            client("klaytn-signing", PYTHON, "Tests/Clients/klaytn_signing.py"),
+            client("examples", *with_program("Tests/Clients/examples.py")),
+        ]
+
+    def _package_scripts(self) -> list[Part]:
+        packages = ["python3", "Tests/Packages/packages.py"]
+        no_images = unless_debian() or (None if os.geteuid() == 0 else "requires root")
+        return [
+            Part(
+                "wheel-and-deb", Lane.TIMED, [*packages, "Packages"], needs=["build-release", "build-packages"],
+                environment={"FIRETOWER_PACKAGES": self._dist}, skip_reason=unless_debian()),
+            Part(
+                "container-image", Lane.TIMED, [PYTHON, "Tests/Packages/images.py", "--package", self._dist],
+                needs=["build-release", "build-packages"], skip_reason=no_images,
+                installs=["buildah", "debootstrap", "ip", CONTAINER_PACKAGES]),
+            Part(
+                "install", Lane.TIMED, [*packages, "Installation"], needs=["build-release"], uses_swiftpm=True,
+                skip_reason=unless_debian()),
+            Part(
+                "container-manifests", Lane.CPU, [PYTHON, "Tests/Packages/manifests.py", self._program],
+                needs=["build-release"], installs=[CONTAINER_PACKAGES]),
+            Part(
+                "tutorial", Lane.TIMED, ["python3", "Tests/Packages/tutorial.py", "--program", self._program],
+                needs=["build-release"]),
+        ]
+
+    def _other_scripts(self) -> list[Part]:
+        linters = ["eslint", "tsc", "scripts/lint-requirements.txt"]
+        release = ["build-release"]
+        wasmtime = [PYTHON, "Tests/WasmTrial/compare.py", "--ours", ".build/release/wasm-trial", "2000"]
+        return [
+            Part("lint", Lane.CPU, ["scripts/lint"], installs=linters),
+            Part("lint-checks", Lane.CPU, ["python3", "Tests/Scripts/linters.py"], installs=linters),
+            Part("mutant-list", Lane.CPU, ["python3", "Tests/Mutants/mutants.py", "--check"]),
+            Part("soak-checks", Lane.CPU, [PYTHON, "Tests/Soak/test_verdict.py"], installs=[CLIENT_PACKAGES]),
+            Part("toolchain", Lane.TIMED, ["python3", "Tests/Scripts/toolchain.py"]),
+            Part("test-runner", Lane.TIMED, ["python3", "Tests/Scripts/runner.py"]),
+            Part("manual", Lane.TIMED, ["python3", "Tests/Scripts/manual.py"], needs=release),
+            Part("wording", Lane.TIMED, ["python3", "Tests/Scripts/wording.py"], needs=release),
+            Part("surface", Lane.TIMED, [STEPS, "check_surface"], needs=release),
+            Part(
+                "rpc-conversations", Lane.TIMED, [".build/debug/conversations", "--node", self._program],
+                needs=["build-debug", *release]),
+            # It has a time limit for each case.
+            Part("evm-conformance", Lane.TIMED, [".build/release/conformance"], needs=["build-conformance"]),
+            Part(
+                "wasmtime", Lane.CPU, wasmtime, needs=["build-wasm-trial"],
+                installs=["Tests/WasmTrial/requirements.txt"]),
+            Part(
+                "simulated-networks", Lane.CPU, [STEPS, "run_simulations", self._program, str(self._simulations)],
+                needs=release),
+        ]
+
+
+def unless_debian() -> str | None:
+    return None if shutil.which("dpkg") else "requires Debian or Ubuntu"
+
+
+def is_swift(entry: str) -> bool:
+    return entry[0].isupper()
+
+
+def module_of(suite: str) -> str:
+    return suite.partition(".")[0]
+
+
+def short_name(suite: str) -> str:
+    """`a-stored-network` for the suite "A stored network"."""
+    return "-".join(re.findall(r"\w+", re.split(r"[./]", suite)[-1])).lower()
+
+
+def options(option: str, suites: Sequence[str]) -> list[str]:
+    """A `--filter` or `--skip` for each module or suite."""
+    patterns = [f"^{suite}" if "." in suite else rf"^{suite}\." for suite in suites]
+    return [word for pattern in patterns for word in (option, pattern)]

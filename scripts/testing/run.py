@@ -1,0 +1,86 @@
+"""Runs all parts of `scripts/test`, or those of the named features. scripts/test starts it in the repository's root."""
+
+import contextlib
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+from types import FrameType
+
+from features import FEATURES, GROUPS
+from plan import STEPS, Plan, UnknownNameError
+from scheduler import Lane, Part, Scheduler
+
+LOGS = Path(".build/test-logs")
+STOP_SIGNALS = [signal.SIGINT, signal.SIGTERM, signal.SIGHUP]
+TIMED_PARTS_MAX = 8
+
+
+def slots() -> dict[Lane, int]:
+    # Timed parts mostly wait, so there can be more of them than cores. A build or a Swift test run uses all cores, and
+    # the second CPU slot fills their gaps.
+    return {Lane.TIMED: min((os.cpu_count() or 1) + 1, TIMED_PARTS_MAX), Lane.CPU: 2, Lane.SETUP: 2}
+
+
+def interrupt(number: int, _: FrameType | None) -> None:
+    # A second signal must not interrupt the cleanup.
+    for other in STOP_SIGNALS:
+        signal.signal(other, signal.SIG_IGN)
+    sys.exit(128 + number)
+
+
+def install_in_foreground(parts: list[Part]) -> None:
+    """sudo may ask for a password, which a part cannot read."""
+    programs = {name for part in parts if not part.skip_reason for name in part.installs if not name.endswith(".txt")}
+    if subprocess.run([STEPS, "install_programs", "ensurepip", *sorted(programs)], check=False).returncode != 0:
+        sys.exit(1)
+
+
+def kill_leftovers(directory: Path) -> None:
+    """Nodes detach from the part that started them, but their command lines name this run's private directory."""
+    listing = subprocess.run(
+        ["ps", "-Aww", "-o", "pid=", "-o", "args="], capture_output=True, text=True, errors="replace", check=True)
+    for line in listing.stdout.splitlines():
+        if f"{directory}/" in line:
+            # It may have ended since it was listed.
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(int(line.split()[0]), signal.SIGKILL)
+
+
+def run(names: list[str], directory: Path) -> bool:
+    plan = Plan(directory, is_full_search="all" in names)
+    if names == ["list"]:
+        for name, entries in (FEATURES | GROUPS | {"all parts": plan.script_names()}).items():
+            print(name, *entries, sep="\n    ")
+        return True
+    selected = [name for name in names if name != "all"]
+    parts = plan.selection(selected) if selected else plan.everything()
+    if os.geteuid() != 0:
+        install_in_foreground(parts)
+    LOGS.mkdir(parents=True, exist_ok=True)
+    return Scheduler(parts, slots(), LOGS).run()
+
+
+def main() -> None:
+    for number in STOP_SIGNALS:
+        # `nohup` keeps its effect.
+        if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:
+            signal.signal(number, interrupt)
+    # A short path, because the paths of Unix sockets below it are limited to about 100 bytes.
+    directory = Path(tempfile.mkdtemp(prefix="ft-", dir="/tmp")).resolve()
+    # Some tests run the program as the user nobody, who needs temporary files too.
+    directory.chmod(0o1777 if os.geteuid() == 0 else 0o700)
+    try:
+        sys.exit(0 if run(sys.argv[1:], directory) else 1)
+    except UnknownNameError as error:
+        sys.exit(f"firetower: there is no feature or part named {error}; `scripts/test list` prints them")
+    finally:
+        kill_leftovers(directory)
+        shutil.rmtree(directory, ignore_errors=True)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,200 @@
+"""Runs the parts of a test run, as many at a time as their dependencies and the machine allow."""
+
+import contextlib
+import enum
+import os
+import re
+import signal
+import subprocess
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+# The exit code of a part that cannot run on this machine. The last line of its log says why.
+SKIPPED = 77
+POLL_SECONDS = 0.1
+# How long an interrupted part has to remove its networks before it is killed.
+CLEANUP_SECONDS_MAX = 15
+TAIL_LINES_MAX = 60
+ERROR_LINES_MAX = 40
+ERROR_LINE = re.compile(r"recorded an issue|^✘|Fatal error|error: |^(FAIL|ERROR): |^Traceback |^\w+\.py: ")
+# A part that passes can say in such a line what it left out.
+NOTICE_LINE = re.compile(r"\*\*\* .* \*\*\*")
+
+
+class Lane(enum.Enum):
+    """What a part spends its time on."""
+
+    # Computes and has no deadlines. Runs at the lowest priority, so that it never delays a node.
+    CPU = enum.auto()
+    # Mostly waits for sockets, processes and blocks, and has deadlines.
+    TIMED = enum.auto()
+    # Other parts wait for it, and no part with deadlines runs beside it for long.
+    SETUP = enum.auto()
+
+
+@dataclass(frozen=True)
+class Part:
+    name: str
+    lane: Lane
+    command: Sequence[str]
+    # The parts that must pass first.
+    needs: Sequence[str] = ()
+    # Programs and pip requirements files, for `install_dependencies` in lib.sh.
+    installs: Sequence[str] = ()
+    # SwiftPM locks .build, so only one such part runs at a time.
+    uses_swiftpm: bool = False
+    environment: Mapping[str, str] = field(default_factory=dict)
+    # Why it cannot run on this machine.
+    skip_reason: str | None = None
+
+
+class Outcome(enum.Enum):
+    PASSED = "passed"
+    FAILED = "FAILED"
+    SKIPPED = "SKIPPED"
+
+
+@dataclass(frozen=True)
+class Result:
+    outcome: Outcome
+    started: float = 0
+    seconds: float = 0
+    cpu_seconds: float = 0
+    note: str = ""
+
+
+@dataclass(frozen=True)
+class Job:
+    part: Part
+    process: subprocess.Popen[bytes]
+    started: float
+
+
+class Scheduler:
+    """Starts each part as soon as it can run. Among those that can, the earlier one in the list goes first."""
+
+    def __init__(self, parts: Sequence[Part], slots: Mapping[Lane, int], logs: Path) -> None:
+        self._waiting = list(parts)
+        self._slots = slots
+        self._logs = logs
+        self._running: list[Job] = []
+        self._results: dict[str, Result] = {}
+        self._epoch = time.monotonic()
+
+    def run(self) -> bool:
+        """Returns whether no part failed. Whatever ends the run also ends the running parts."""
+        try:
+            while self._waiting or self._running:
+                waiting = len(self._waiting)
+                self._start_ready_parts()
+                if not self._running and len(self._waiting) == waiting:
+                    raise ValueError(f"these parts can never start: {[part.name for part in self._waiting]}")
+                time.sleep(POLL_SECONDS)
+                self._collect_finished_jobs()
+        finally:
+            self._stop_running_jobs()
+        self._print_summary()
+        return self._count(Outcome.FAILED) == 0
+
+    def _now(self) -> float:
+        return time.monotonic() - self._epoch
+
+    def _log(self, name: str) -> Path:
+        return self._logs / f"{name}.log"
+
+    def _count(self, outcome: Outcome) -> int:
+        return sum(result.outcome is outcome for result in self._results.values())
+
+    def _start_ready_parts(self) -> None:
+        for part in list(self._waiting):
+            finished = [name for name in part.needs if name in self._results]
+            unmet = [name for name in finished if self._results[name].outcome is not Outcome.PASSED]
+            if part.skip_reason or unmet:
+                self._record(part, Result(Outcome.SKIPPED, note=part.skip_reason or f"needs {unmet[0]}"))
+            elif len(finished) == len(part.needs) and self._has_room(part):
+                self._start(part)
+            else:
+                continue
+            self._waiting.remove(part)
+
+    def _has_room(self, part: Part) -> bool:
+        running = [job.part for job in self._running]
+        if part.uses_swiftpm and any(other.uses_swiftpm for other in running):
+            return False
+        return sum(other.lane is part.lane for other in running) < self._slots[part.lane]
+
+    def _start(self, part: Part) -> None:
+        # `env` reports a missing program in the log, like any other failure.
+        prefix = ["nice", "-n", "19"] if part.lane is Lane.CPU else ["env"]
+        with self._log(part.name).open("wb") as log:
+            # A process group, not a session: Linux compares nice values only within a session.
+            process = subprocess.Popen(
+                [*prefix, *part.command], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                env={**os.environ, **part.environment}, preexec_fn=os.setpgrp)
+        self._running.append(Job(part, process, self._now()))
+        print(f"{self._now():5.0f} s  {part.name} started", flush=True)
+
+    def _collect_finished_jobs(self) -> None:
+        for job in list(self._running):
+            cpu_before = children_cpu_seconds()
+            code = job.process.poll()
+            if code is None:
+                continue
+            self._running.remove(job)
+            lines = self._log(job.part.name).read_text(encoding="utf-8", errors="replace").splitlines()
+            outcome = {0: Outcome.PASSED, SKIPPED: Outcome.SKIPPED}.get(code, Outcome.FAILED)
+            notes = {
+                Outcome.PASSED: list(dict.fromkeys(filter(NOTICE_LINE.search, lines))),
+                Outcome.SKIPPED: lines[-1:],
+                Outcome.FAILED: [f"exit code {code}, see {self._log(job.part.name)}"],
+            }[outcome]
+            seconds, cpu_seconds = self._now() - job.started, children_cpu_seconds() - cpu_before
+            self._record(job.part, Result(outcome, job.started, seconds, cpu_seconds, " ".join(notes)))
+            if outcome is Outcome.FAILED:
+                print("".join(f"{job.part.name}| {line}\n" for line in excerpt(lines)), end="", flush=True)
+
+    def _record(self, part: Part, result: Result) -> None:
+        self._results[part.name] = result
+        note = f": {result.note}" if result.note else ""
+        print(f"{self._now():5.0f} s  {part.name} {result.outcome.value}{note}", flush=True)
+
+    def _stop_running_jobs(self) -> None:
+        # SIGINT, because Python then runs its `finally` blocks.
+        for job in self._running:
+            signal_group(job, signal.SIGINT)
+        deadline = time.monotonic() + CLEANUP_SECONDS_MAX
+        for job in self._running:
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                job.process.wait(max(0, deadline - time.monotonic()))
+            signal_group(job, signal.SIGKILL)
+            job.process.wait()
+
+    def _print_summary(self) -> None:
+        width = max(len(name) for name in ["part", *self._results])
+        print(f"\n{'part':{width}}  start  seconds    CPU  result")
+        for name, result in sorted(self._results.items(), key=lambda item: item[1].started):
+            print(
+                f"{name:{width}}  {result.started:5.0f}  {result.seconds:7.0f}  {result.cpu_seconds:5.0f}",
+                f" {result.outcome.value}  {result.note}".rstrip())
+        print(f"{'total':{width}}  {'':5}  {self._now():7.0f}  {children_cpu_seconds():5.0f}\n")
+        print(f"{self._count(Outcome.PASSED)} passed, {self._count(Outcome.FAILED)} failed", flush=True)
+
+
+def children_cpu_seconds() -> float:
+    """CPU time of the finished parts. Nodes are detached, so theirs is not included."""
+    times = os.times()
+    return times.children_user + times.children_system
+
+
+def signal_group(job: Job, number: signal.Signals) -> None:
+    # The group may have ended already.
+    with contextlib.suppress(ProcessLookupError, PermissionError):
+        os.killpg(job.process.pid, number)
+
+
+def excerpt(lines: Sequence[str]) -> list[str]:
+    """The end of a log, after the error messages that came before it."""
+    errors = [line for line in lines[:-TAIL_LINES_MAX] if ERROR_LINE.search(line)]
+    return [*errors[:ERROR_LINES_MAX], *lines[-TAIL_LINES_MAX:]]
