@@ -130,7 +130,8 @@ struct Family: Sendable {
             case .proceed(nil), .waitForRegistration: break
             }
         } catch {
-            if keepsTrace { record("\(child.name(index)): parent chain: \(error)") }
+            let name = child.name(index)
+            record("\(name): parent chain: \(error)")
         }
     }
 
