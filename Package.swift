@@ -200,8 +200,21 @@ let tools: [Target] = [
     shell(
         "Launcher",
         uses: [
-            "Primitives", "Crypto", "Chain", "ChainAccess", "NativeCalls", "CourtAgents", "SystemContracts", "Network",
-            "Configuration", "ChainClient", "Lab", .nioPosix,
+            "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "NativeCalls", "Governance", "CourtAgents",
+            "SystemContracts", "Configuration", "ChainClient",
+        ]),
+    // The load generator: signs and sends thousands of transactions a second, and measures their inclusion.
+    shell(
+        "Load",
+        uses: [
+            "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "Configuration", "ChainClient", "Launcher",
+        ]),
+    // Runs the lab's scenarios and the benchmarks on real processes.
+    shell(
+        "LabRunner",
+        uses: [
+            "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "Network", "Configuration", "ChainClient", "Lab",
+            "Launcher", "Load", .nioPosix,
         ]),
     // The sample programs and contracts that `firetower example` gives.
     shell("Examples", uses: [], plugins: ["EmbedFiles"]),
@@ -209,15 +222,22 @@ let tools: [Target] = [
         "Commands",
         uses: [
             "Primitives", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
-            "FaultProofs", "ChainAccess", "NativeCalls", "SystemContracts", "Node", "Stewardship", "Misconduct",
-            "Storage", "RPCServer", "EthRPC", "RPC", "Follower", "Configuration", "ChainClient", "NodeHost", "Lab",
-            "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Examples", .nio, .nioPosix, .logging, .arguments,
+            "FaultProofs", "ChainAccess", "NativeCalls", "SystemContracts", "Node", "Misconduct", "Storage",
+            "RPCServer", "EthRPC", "RPC", "Follower", "Configuration", "ChainClient", "NodeHost", "Lab", "Simulator",
+            "Scenarios", "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging,
+            .arguments,
         ]),
 ]
 
 // The commands of each feature.
 let featureCommands: [Target] = [
-    shell("EconomyCommands", uses: ["NodeHost", "EconomyService", "Launcher", "Commands"]),
+    shell(
+        "EconomyCommands",
+        uses: [
+            "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "ChainAccess", "NativeCalls",
+            "EconomyContracts", "SystemContracts", "Stewardship", "Storage", "Configuration", "ChainClient", "NodeHost",
+            "EconomyService", "Launcher", "Commands", .arguments,
+        ]),
 
     shell(
         "ChildChainCommands",
@@ -314,7 +334,7 @@ let trials: [Target] = [
         "benchmarks", in: "Tests/Benchmarks/Benchmarks",
         uses: [
             "Primitives", "Crypto", "Curves", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "FaultProofs",
-            "SystemContracts", "Node", "Misconduct", "Storage", "Launcher", "SampleChain", "SealMaker",
+            "SystemContracts", "Node", "Misconduct", "Storage", "Launcher", "Load", "SampleChain", "SealMaker",
             "CAllocationCount", .arguments,
         ]),
 ]
@@ -415,16 +435,17 @@ let tests: [Target] = [
     tests(
         "LauncherTests",
         uses: [
-            "COpenSSL", "Primitives", "Crypto", "JSON", "EVM", "Chain", "NativeCalls", "Node", "Network", "RPC",
-            "Configuration", "ChainClient", "Lab", "Launcher", .nio, .nioPosix, .nioHTTP1,
+            "COpenSSL", "Primitives", "Crypto", "JSON", "EVM", "Chain", "ChainAccess", "NativeCalls", "Node", "Network",
+            "RPC", "Configuration", "ChainClient", "Lab", "Launcher", "Load", "LabRunner", .nio, .nioPosix, .nioHTTP1,
         ]),
     tests(
         "ProcessTests",
         uses: [
             "Primitives", "Compression", "Crypto", "JSON", "Chain", "Validation", "EthereumChain", "Calls",
             "FaultProofs", "ChainAccess", "ChildChainAgents", "SystemContracts", "Node", "Misconduct", "Storage", "RPC",
-            "Configuration", "ChainClient", "NodeHost", "ChildChainService", "ClientProfiles", "Launcher", "Commands",
-            "ChildChainCommands", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
+            "Configuration", "ChainClient", "NodeHost", "ChildChainService", "ClientProfiles", "Launcher", "Load",
+            "Commands", "EconomyCommands", "ChildChainCommands", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
+            .nioWebSocket, .logging,
         ]),
     tests("TidyTests", uses: []),
 ]

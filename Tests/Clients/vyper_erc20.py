@@ -23,7 +23,7 @@ from nodes import expect, fees, main, rangers, same, validated
 SUPPLY = 1_000_000 * 10**18
 SOURCE = pathlib.Path(__file__).with_name("Token.vy")
 # `scripts/testnet load --kind erc20` deploys the same contract, from a copy of its code.
-COPY = pathlib.Path(__file__).parents[2] / "Sources/Tools/Launcher/Load/LoadTokenCode.swift"
+COPY = pathlib.Path(__file__).parents[2] / "Sources/Tools/Load/LoadTokenCode.swift"
 NOBODY = "0x" + "00" * 20
 # More than any call here uses.
 CALL_GAS = 150_000

@@ -1,3 +1,4 @@
+@testable import LabRunner
 import Configuration
 import Lab
 import Primitives

@@ -1,3 +1,5 @@
+import ChainAccess
+@testable import Load
 import Chain
 import Configuration
 import Node
@@ -57,7 +59,7 @@ struct `Load` {
         (.exceedsBlockGasLimit(limit: 1), .forGood), (.tooLarge(limit: 1, found: 2), .forGood),
     ])
     func `only a transaction that is itself at fault ends its sender`(refusal: PoolRefusal, meaning: LoadRefusal) {
-        #expect(LoadRefusal(refusal.description) == meaning)
+        #expect(LoadRefusal(.init(code: -32000, message: refusal.description)) == meaning)
     }
 
     @Test(arguments: [nil, 2000] as [Double?])

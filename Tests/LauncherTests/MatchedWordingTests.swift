@@ -1,3 +1,6 @@
+import ChainAccess
+@testable import Load
+@testable import LabRunner
 import Chain
 import Lab
 import Network
@@ -23,7 +26,7 @@ struct `Wording that tools match on` {
     }
 
     @Test func `makes a load try another node`() {
-        #expect(LoadRefusal(PoolRefusal.stopped("block 5 is invalid").description) == .byNode)
-        #expect(LoadRefusal(PoolRefusal.syncing.description) == .byNode)
+        #expect(LoadRefusal(.init(code: -32000, message: PoolRefusal.stopped("block 5 is invalid").description)) == .byNode)
+        #expect(LoadRefusal(.init(code: -32000, message: PoolRefusal.syncing.description)) == .byNode)
     }
 }

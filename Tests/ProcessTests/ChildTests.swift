@@ -43,7 +43,7 @@ extension Processes {
         }
 
         private func balance(_ network: TestNetwork, _ account: Address) async throws -> UInt256 {
-            try await network.call(network.record.nodes[0], "eth_getBalance", .string(account.hex), "latest").number
+            try await network.call(network.record.nodes[0], "eth_getBalance", .string(account.hex), "latest").uint256()
         }
 
         /// Returns when `account` has that much.

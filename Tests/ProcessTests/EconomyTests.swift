@@ -1,3 +1,4 @@
+@testable import EconomyCommands
 import Chain
 import Configuration
 import Primitives

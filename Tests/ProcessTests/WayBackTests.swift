@@ -1,3 +1,4 @@
+import ChainAccess
 import Chain
 import Configuration
 import Crypto
@@ -24,12 +25,12 @@ extension Processes {
         @Test
         func `hinders no load by what it has left behind a gap`() async throws {
             try await TestNetwork.run(council: 1, rangers: 0) { network in
-                let sender = try HDWallet(mnemonic: network.record.mnemonic).account(LoadAccounts.firstIndex)
+                let sender = try HDWallet(mnemonic: network.record.mnemonic).account(Provision.loadAccountsFrom)
                 _ = try await network.network.fund(sender.address, with: UInt256(1) << 64)
                 let leftover = Transaction.signed(
                     Transaction.Content(
-                        chainID: network.record.chainID, nonce: 2, maxPriorityFeePerGas: LoadAccounts.tip * 2,
-                        maxFeePerGas: LoadAccounts.tip * 10, to: .zero), by: sender)
+                        chainID: network.record.chainID, nonce: 2, maxPriorityFeePerGas: FeePolicy.tip * 2,
+                        maxFeePerGas: FeePolicy.tip * 10, to: .zero), by: sender)
                 _ = try await network.call(
                     network.node("cn1"), "eth_sendRawTransaction", .string(leftover.envelope.hex))
                 let run = try await NodeProgram.run(

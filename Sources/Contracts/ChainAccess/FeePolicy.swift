@@ -2,11 +2,13 @@ public import Chain
 public import Primitives
 
 /// How much a sender pays for gas.
-public enum FeePolicy: Sendable {
+public enum FeePolicy: Hashable, Sendable {
     /// Pays what other transactions pay, so that the next block includes it.
     case prompt
     /// Pays as little as the chain accepts.
     case minimal
+    /// Like `prompt`, with at least this fee cap: for a transaction that must survive a jump of the base fee unattended.
+    case withCap(atLeast: UInt256)
 
     /// One gwei per gas for the proposer.
     public static let tip: UInt256 = 1_000_000_000
@@ -16,6 +18,7 @@ public enum FeePolicy: Sendable {
         // On a chain without fees an empty account can still send, even if others pay tips.
         let price = self == .minimal || balance.isZero ? level.baseFee : level.suggestedPrice
         let tip = price.isZero ? 0 : Self.tip
+        if case .withCap(let least) = self { return FeeOffer(tip: tip, cap: max(least, price * 2 + tip)) }
         return FeeOffer(tip: tip, cap: price * 2 + tip)
     }
 }
@@ -28,7 +31,7 @@ public struct FeeOffer: Hashable, Sendable {
     public init(tip: UInt256, cap: UInt256) { (self.tip, self.cap) = (tip, cap) }
 
     /// At least this offer, and high enough to replace `old`: pools require 10% more in both fields.
-    func replacing(_ old: FeeOffer) -> FeeOffer {
+    public func replacing(_ old: FeeOffer) -> FeeOffer {
         FeeOffer(tip: max(tip, old.tip + old.tip / 8 + 1), cap: max(cap, old.cap + old.cap / 8 + 1))
     }
 }

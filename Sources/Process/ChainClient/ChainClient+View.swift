@@ -144,6 +144,26 @@ extension ChainClient: ChainView {
     }
 }
 
+// Requests that only commands need.
+extension ChainClient {
+    /// The balances of many accounts, in few requests.
+    public func balances(of accounts: [Address], at block: BlockID = .latest) async throws(ChainError) -> [UInt256] {
+        try await request(accounts.map { RPCRequest("eth_getBalance", .string($0.hex), block.json) })
+            .map { (balance) throws(ChainError) in try balance.uint256() }
+    }
+
+    /// The nonces of many accounts, in few requests.
+    public func nonces(of accounts: [Address], at block: BlockID) async throws(ChainError) -> [UInt64] {
+        try await request(accounts.map { .nonce(of: $0, at: block) })
+            .map { (nonce) throws(ChainError) in try nonce.uint64() }
+    }
+
+    /// Runs `call` on the latest state, and throws if it would revert.
+    public func tryOut(_ call: ContractCall, from sender: Address) async throws(ChainError) {
+        _ = try await request(RPCRequest("eth_call", call.json(from: sender), "latest"))
+    }
+}
+
 extension BlockID {
     /// As a parameter of JSON-RPC.
     public var json: JSONTree {

@@ -9,6 +9,7 @@ extension ChainClient {
     /// How long a command waits for a block to include its transaction.
     public static let inclusionTimeout = Duration.seconds(60)
     private static let pollInterval = Duration.milliseconds(50)
+    private static let stallCheckInterval = Duration.seconds(1)
     /// How often a call is submitted if other senders keep using its nonce.
     private static let submissionsMax = 10
 
@@ -41,6 +42,47 @@ extension ChainClient {
             throw .failed("a transaction from \(key.address) was not included", reason: result.failure ?? "")
         }
         return receipt
+    }
+
+    /// Sends many transactions from one account, without waiting in between, and returns when all have succeeded.
+    public func sendAll(_ calls: [ContractCall], from key: AccountKey, gasLimit: Gas) async throws(ChainError) {
+        var sender = TransactionSender(key: key)
+        var rest = calls.map { (call: $0, submissions: 0) }[...]
+        while !rest.isEmpty {
+            var sent: [PendingTransaction.ID: (call: ContractCall, submissions: Int)] = [:]
+            while sender.pending.count < TransactionSender.pendingMax, let next = rest.popFirst() {
+                let id = try await sender.submit(next.call, gasLimit: gasLimit, on: self)
+                sent[id] = (next.call, next.submissions + 1)
+            }
+            for (id, result) in try await settle(&sender) {
+                if result == .replaced, let entry = sent[id], entry.submissions < Self.submissionsMax {
+                    rest.append(entry)
+                } else if let failure = result.failure {
+                    throw .failed("a transaction from \(key.address) failed", reason: failure)
+                }
+            }
+        }
+    }
+
+    /// Runs `work`, and meanwhile reports why the chain makes no block. For waits that cannot poll a `WaitNotice`, such
+    /// as a request that the node holds until the next block.
+    public func reportingStalls<Value, Failure: Error>(
+        during work: () async throws(Failure) -> Value
+    ) async throws(Failure) -> Value {
+        let watcher = Task {
+            var (notice, seen): (WaitNotice, Height?) = (WaitNotice(self), nil)
+            while !Task.isCancelled {
+                await pause(Self.stallCheckInterval)
+                // If no node responds, the notice says so.
+                if let height = try? await height() {
+                    if let seen, seen != height { notice = WaitNotice(self) }
+                    seen = height
+                }
+                await notice.reportIfDue()
+            }
+        }
+        defer { watcher.cancel() }
+        return try await work()
     }
 
     /// Waits until `sender` has no pending transaction, and reports why if that takes long.
@@ -102,6 +144,8 @@ public struct WaitNotice: Sendable {
     public mutating func reportIfDue(_ reason: String? = nil) async {
         guard ContinuousClock.now >= next else { return }
         let reason = if let reason { reason } else { await chain.stallReason() }
+        // Cancellation makes the requests of the diagnosis fail, which says nothing about the nodes.
+        guard !Task.isCancelled else { return }
         // A live chain with a long block time needs no notice, but may stall later.
         next = .now + (reason == nil ? Self.firstDelay : Self.interval)
         if let reason { chain.options.reportWait("waiting for a block on chain \(chain.chainID): \(reason)") }

@@ -39,6 +39,8 @@ public struct RPCRefusal: Error, Hashable, Sendable, CustomStringConvertible {
     public let code: Int64
     public let message: String
 
+    public init(code: Int64, message: String) { (self.code, self.message) = (code, message) }
+
     public var description: String { "\(message) (code \(code))" }
 
     /// The specification's code of a method that does not exist.

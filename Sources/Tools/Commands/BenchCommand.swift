@@ -1,3 +1,5 @@
+import Load
+import LabRunner
 import ArgumentParser
 import ChainClient
 import Configuration

@@ -28,6 +28,8 @@ package struct Feature: Sendable {
     package var statusLines: (@Sendable (LocalNetwork) async -> [String])?
     /// Fields for each node's object in `status --json`.
     package var statusFields: (@Sendable (LocalNetwork) async -> [String: JSONTree])?
+    /// What `add` does for a new node.
+    package var membership: MembershipHooks?
 
     package init(
         chain: ChainFeature? = nil, node: NodeFeature? = nil,

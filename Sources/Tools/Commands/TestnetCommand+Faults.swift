@@ -1,3 +1,4 @@
+import Load
 import ArgumentParser
 import Chain
 import ChainClient
@@ -129,7 +130,7 @@ struct LoadCommand: AsyncParsableCommand {
             transfersPerSecond: tps > 0 ? tps : nil, duration: duration.duration,
             kind: LoadOptions.Kind(rawValue: kind) ?? .transfer, senders: senders)
         load.call = try call()
-        let report = try await Load(try options.network(), load).run { say($0) }
+        let report = try await LoadGenerator(try options.network(), load).run { say($0) }
         for line in report.lines { say(line) }
         // A transfer that was taken and never came is the network's failure, and the command's.
         guard report.included == report.sent, report.failedCount == 0, report.sent > 0 else { throw ExitCode.failure }

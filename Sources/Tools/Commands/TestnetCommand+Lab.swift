@@ -1,3 +1,4 @@
+import LabRunner
 import ArgumentParser
 import Chain
 import ChainClient

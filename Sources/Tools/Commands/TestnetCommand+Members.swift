@@ -36,7 +36,8 @@ struct AddCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let membership = Membership(try options.network(), executable: try program.path()) { say($0) }
+        let hooks = Feature.installed.compactMap(\.membership)
+        let membership = Membership(try options.network(), executable: try program.path(), hooks: hooks) { say($0) }
         try await interruptible { () throws(TestnetError) in
             var membership = membership
             if let node { return say(try await membership.join(node).place) }

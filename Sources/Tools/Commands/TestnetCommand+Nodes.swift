@@ -35,8 +35,6 @@ struct StatusCommand: AsyncParsableCommand {
             sayJSON(.array(statuses.map { $0.json(in: condition, adding: fields) }))
         } else {
             for line in Reports.status(statuses, condition, of: network) { say(line) }
-            let economy = await EconomySurvey.lines(of: network)
-            for line in economy.isEmpty ? [] : [""] + economy { say(line) }
             for hook in Feature.installed.compactMap(\.statusLines) {
                 for line in await hook(network) { say(line) }
             }

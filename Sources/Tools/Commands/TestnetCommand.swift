@@ -24,11 +24,11 @@ struct TestnetCommand: AsyncParsableCommand {
     static let forFaults: [any ParsableCommand.Type] =
         [
             InjectCommand.self, FaultsCommand.self, RecoverCommand.self, PartitionCommand.self, DelayCommand.self,
-            HealCommand.self, DrillCommand.self,
+            HealCommand.self,
         ] + Feature.commands(in: "Fault")
     static let forTheLab: [any ParsableCommand.Type] =
         [
-            LabCommand.self, RunScenarioCommand.self, DemoCommand.self, ContributionsCommand.self,
+            LabCommand.self, RunScenarioCommand.self, DemoCommand.self,
         ] + Feature.commands(in: "Lab")
 }
 

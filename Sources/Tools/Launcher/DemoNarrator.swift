@@ -78,3 +78,8 @@ public final class DemoNarrator: Sendable {
         return false
     }
 }
+
+/// Fails a demo if the chain contradicts what it has narrated.
+package func check(_ holds: Bool, _ claim: @autoclosure () -> String) throws(TestnetError) {
+    guard holds else { throw .operation("the demo failed", reason: "expected that \(claim())") }
+}

@@ -65,7 +65,7 @@ public struct FaultLab: Sendable {
         /// Whether it happens now, whatever the height: a lying ranger does not wait for its turn.
         public let isAtOnce: Bool
         /// Who was named; nil where it is whose turn it is.
-        let actor: Address?
+        package let actor: Address?
         /// Nodes that took the order.
         public let nodes: [String]
     }
@@ -332,5 +332,5 @@ extension [FaultLab.Flag] {
 
 extension JSONTree {
     /// What a fault is shown with, in the answer of `ranger_getFault`; older nodes have the bare proof.
-    var evidence: Bytes? { (self["evidence"] ?? self["proof"])?.text.flatMap { try? Bytes(hex: $0) } }
+    package var evidence: Bytes? { (self["evidence"] ?? self["proof"])?.text.flatMap { try? Bytes(hex: $0) } }
 }

@@ -1,3 +1,4 @@
+internal import Synchronization
 package import ChainAccess
 package import ChainClient
 internal import Configuration
@@ -14,10 +15,20 @@ extension LocalNetwork {
         let nodes = record.nodes.map { (node: $0, rank: rank($0)) }.sorted { $0.rank < $1.rank }.map(\.node)
         var options = ChainClient.Options()
         options.timeout = timeout
-        options.reportWait = { Console.complain($0 + "\n") }
+        let lastReport = Mutex<ContinuousClock.Instant?>(nil)
+        options.reportWait = { line in
+            lastReport.withLock { last in
+                if let last, .now - last < Self.waitReportGap { return }
+                last = .now
+                Console.complain(line + "\n")
+            }
+        }
         options.explainStall = { await stallDiagnosis() }
         return ChainClient(nodes.map { RPCAddress($0.rpc) }, chainID: record.chainID, options)
     }
+
+    /// Concurrent waits on one client all notice the same stall. Only the first reports it.
+    private static let waitReportGap = Duration.seconds(10)
 
     /// Why the chain makes no block, judged by all nodes as `status` does. Nil if it is live.
     private func stallDiagnosis() async -> String? {

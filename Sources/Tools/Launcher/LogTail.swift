@@ -1,4 +1,4 @@
-internal import Primitives
+package import Primitives
 
 #if canImport(Glibc)
     internal import Glibc
@@ -12,7 +12,7 @@ public struct LogTail: Sendable, CustomStringConvertible {
     public let lines: [String]
 
     public static let lineMax = 15
-    static let bytesMax = 64 << 10
+    package static let bytesMax = 64 << 10
 
     public init(path: String, lines: Int = Self.lineMax) {
         self.path = path
@@ -35,15 +35,15 @@ public struct LogTail: Sendable, CustomStringConvertible {
 }
 
 /// Reads pieces of a file that another process appends to.
-enum LogReader {
-    static func size(_ path: String) -> UInt64? {
+package enum LogReader {
+    package static func size(_ path: String) -> UInt64? {
         var status = stat()
         guard unsafe stat(path, &status) == 0 else { return nil }
         return UInt64(status.st_size)
     }
 
     /// Up to `max` bytes from offset `start`; empty at the end and where there is no file.
-    static func read(_ path: String, from start: UInt64, max: Int) -> Bytes {
+    package static func read(_ path: String, from start: UInt64, max: Int) -> Bytes {
         let file = unsafe open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { return [] }
         defer { close(file) }

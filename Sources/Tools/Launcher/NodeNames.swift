@@ -5,7 +5,7 @@ internal import Primitives
 
 extension [NodeRecord] {
     /// `text` with the names of nodes in the place of their addresses, whole or shortened as in logs.
-    func naming(_ text: String) -> String {
+    package func naming(_ text: String) -> String {
         reduce(text) { text, node in
             var names: [(address: String, name: String)] = []
             if let reward = node.rewardAddress {

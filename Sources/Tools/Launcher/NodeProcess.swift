@@ -42,7 +42,7 @@ public struct NodeProcess: Sendable {
     public var log: LogTail { LogTail(path: folder.logPath(of: name)) }
 
     /// Starts `node run` unless it runs already.
-    func start(executable: String) throws(TestnetError) -> ProcessIdentity {
+    package func start(executable: String) throws(TestnetError) -> ProcessIdentity {
         if let identity, identity.state != .stopped { return identity }
         // What it said before a crash is not what it does now.
         System.removeFile(folder.progressPath(of: name))
@@ -81,14 +81,14 @@ public struct NodeProcess: Sendable {
     static let killDeadline = Duration.seconds(5)
 
     /// Asks the node to stop, and kills it if it has not within `deadline`.
-    func stop(within deadline: Duration = Self.stopDeadline) async throws(TestnetError) -> End {
+    package func stop(within deadline: Duration = Self.stopDeadline) async throws(TestnetError) -> End {
         defer { forgetEnded() }
         guard let identity, identity.state != .stopped else { return .wasNotRunning }
         return try await Self.stop(identity, name: name, within: deadline)
     }
 
     /// Ends the node at once, as a crash would.
-    func kill() async throws(TestnetError) -> End {
+    package func kill() async throws(TestnetError) -> End {
         defer { forgetEnded() }
         guard let identity, identity.state != .stopped else { return .wasNotRunning }
         return try await Self.kill(identity, name: name)

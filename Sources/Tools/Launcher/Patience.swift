@@ -1,17 +1,17 @@
 internal import Configuration
 
 /// How long something is awaited: so long from the last change of what it says, or from the beginning.
-struct Patience {
+package struct Patience {
     let deadline: Duration
     private var last: ContinuousClock.Instant
     private var sign: String?
 
-    init(_ deadline: Duration, from now: ContinuousClock.Instant) {
+    package init(_ deadline: Duration, from now: ContinuousClock.Instant) {
         (self.deadline, last) = (deadline, now)
     }
 
     /// Notes a sign of progress. Answers whether the wait is over: nothing new came within the deadline.
-    mutating func isOver(_ sign: String?, at now: ContinuousClock.Instant) -> Bool {
+    package mutating func isOver(_ sign: String?, at now: ContinuousClock.Instant) -> Bool {
         if sign != self.sign { (self.sign, last) = (sign, now) }
         return now - last >= deadline
     }

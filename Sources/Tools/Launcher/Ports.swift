@@ -1,11 +1,13 @@
 internal import Configuration
-import Primitives
+package import Primitives
 internal import Synchronization
 
 /// The ports of the k-th node, k from 0, the council first (a contract with scripts).
-struct Ports {
+package struct Ports {
     let base: Int
-    var host = Self.host
+    var host: String
+
+    package init(base: Int, host: String = Self.host) { (self.base, self.host) = (base, host) }
 
     static let host = "127.0.0.1"
     /// From the port of JSON-RPC over HTTP to that over WebSocket.
@@ -14,11 +16,11 @@ struct Ports {
     static let listenOffset = 2_000
 
     /// JSON-RPC over HTTP.
-    func rpc(_ k: Int) -> Endpoint { Endpoint(host: host, port: base + k) }
+    package func rpc(_ k: Int) -> Endpoint { Endpoint(host: host, port: base + k) }
     /// JSON-RPC over WebSocket.
-    func webSocket(_ k: Int) -> Endpoint { Endpoint(host: host, port: base + Self.webSocketOffset + k) }
+    package func webSocket(_ k: Int) -> Endpoint { Endpoint(host: host, port: base + Self.webSocketOffset + k) }
     /// Other nodes.
-    func listen(_ k: Int) -> Endpoint { Endpoint(host: host, port: base + Self.listenOffset + k) }
+    package func listen(_ k: Int) -> Endpoint { Endpoint(host: host, port: base + Self.listenOffset + k) }
 
     func all(_ k: Int) -> [Endpoint] { [rpc(k), webSocket(k), listen(k)] }
 
@@ -52,7 +54,7 @@ extension Ports {
 
     /// A base port for `nodes` nodes at whose ports nobody listens, below those that the system gives to outgoing
     /// connections. Nobody else is given the same one while this process runs.
-    static func freeBase(nodes: Int) throws(TestnetError) -> Int {
+    package static func freeBase(nodes: Int) throws(TestnetError) -> Int {
         let (first, step) = (22_000, max(16, nodes))
         let count = 8_000 / step
         let search = searches.withLock { searches in

@@ -7,7 +7,7 @@ internal import Configuration
 #endif
 
 /// The processes of this machine as far as this user may look into them. Read from /proc: elsewhere there are none.
-enum ProcessTable {
+package enum ProcessTable {
     static var all: [Int32] { System.names(in: "/proc").compactMap { Int32($0) } }
 
     static func arguments(of process: Int32) -> [String] {
@@ -39,7 +39,7 @@ enum ProcessTable {
     }
 
     /// How long all its threads have run; nil where the system does not say.
-    static func processorTime(of process: Int32) -> Duration? {
+    package static func processorTime(of process: Int32) -> Duration? {
         #if canImport(Glibc)
             var (clock, time) = (clockid_t(), timespec())
             if unsafe clock_getcpuclockid(process, &clock) == 0, unsafe clock_gettime(clock, &time) == 0 {

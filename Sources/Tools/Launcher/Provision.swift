@@ -27,6 +27,10 @@ public struct Provision: Sendable {
     package static let rewardAccountsFrom = DevelopmentWallet.rewardAccounts.lowerBound
     static let pocFundAccount = DevelopmentWallet.rewardAccounts.upperBound
     static let kirFundAccount: UInt32 = 2001
+    /// The senders of `load`, far from the accounts that people use.
+    package static let loadAccountsFrom: UInt32 = 100_000
+    /// The fee payers of `load`: only a few, as with real services.
+    package static let loadFeePayerAccounts: Range<UInt32> = loadAccountsFrom - 20..<loadAccountsFrom
 
     /// Writes the folder, durably. The record comes last: a folder without it was never finished and may be made anew.
     ///
@@ -254,7 +258,7 @@ public struct Provision: Sendable {
     }
 
     /// What a node begins with for gas, in whole KLAY.
-    static let purse: UInt64 = 90
+    package static let purse: UInt64 = 90
 
     /// In peb: one gwei, as Ethereum's London fork began.
     static let baseFeePerGas: UInt256 = 1_000_000_000

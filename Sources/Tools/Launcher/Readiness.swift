@@ -1,12 +1,16 @@
 internal import ChainClient
 internal import Configuration
-internal import Primitives
+package import Primitives
 
 /// Waits for nodes to answer, and says which one did not and what it logged.
 public struct Readiness: Sendable {
     let network: LocalNetwork
     /// Is given what nodes say of their progress.
-    var report: @Sendable (String) -> Void = { _ in }
+    var report: @Sendable (String) -> Void
+
+    package init(network: LocalNetwork, report: @escaping @Sendable (String) -> Void = { _ in }) {
+        (self.network, self.report) = (network, report)
+    }
 
     /// Nodes have this long from their start, or their last sign of progress, to what is awaited of them.
     public static let deadline = Duration.seconds(60)
@@ -16,7 +20,7 @@ public struct Readiness: Sendable {
     /// above, or it says that it goes no further because the chain is at fault.
     ///
     /// - Throws: `.died` as soon as its process ends; `.late` when it has made no progress for `deadline`.
-    func wait(
+    package func wait(
         for node: NodeRecord, _ identity: ProcessIdentity, height: Height, within deadline: Duration
     ) async throws(TestnetError) {
         let client = network.client(node, timeout: .seconds(2))

@@ -12,18 +12,18 @@ internal import Configuration
 #endif
 
 /// What the operating system says about its last refusal.
-func systemReason(_ code: Int32 = errno) -> String {
+package func systemReason(_ code: Int32 = errno) -> String {
     unsafe String(cString: strerror(code))
 }
 
 /// Small wrappers of the system calls that a launcher needs.
-enum System {
-    static func exists(_ path: String) -> Bool {
+package enum System {
+    package static func exists(_ path: String) -> Bool {
         unsafe access(path, F_OK) == 0
     }
 
     /// Makes the folder at `path` unless it is there.
-    static func makeDirectory(_ path: String, mode: UInt16 = 0o755) throws(TestnetError) {
+    package static func makeDirectory(_ path: String, mode: UInt16 = 0o755) throws(TestnetError) {
         guard unsafe mkdir(path, mode_t(mode)) != 0, errno != EEXIST else { return }
         throw .operation("cannot create \(path)", reason: SettingsFile.reason(path))
     }
@@ -37,12 +37,12 @@ enum System {
         try makeDirectory(path)
     }
 
-    static func removeFile(_ path: String) {
+    package static func removeFile(_ path: String) {
         _ = unsafe unlink(path)
     }
 
     /// The names in a folder, sorted, without "." and ".."; none where it cannot be read.
-    static func names(in directory: String) -> [String] {
+    package static func names(in directory: String) -> [String] {
         (try? contents(of: directory)) ?? []
     }
 
@@ -69,7 +69,7 @@ enum System {
     static func isLink(_ path: String) -> Bool { target(ofLink: path) != nil }
 
     /// Removes a folder and everything below it; follows no symbolic link.
-    static func removeTree(_ path: String) throws(TestnetError) {
+    package static func removeTree(_ path: String) throws(TestnetError) {
         var status = stat()
         guard unsafe lstat(path, &status) == 0 else { return }
         if status.st_mode & mode_t(S_IFMT) == mode_t(S_IFDIR) {
@@ -81,7 +81,7 @@ enum System {
     }
 
     /// `path` from the root, without links. Where there is nothing any more, the path that it had.
-    static func absolute(_ path: String, linksMax: Int = 16) -> String {
+    package static func absolute(_ path: String, linksMax: Int = 16) -> String {
         if let resolved = unsafe realpath(path, nil) {
             defer { unsafe free(resolved) }
             return unsafe String(cString: resolved)
@@ -106,7 +106,7 @@ enum System {
     }
 
     /// The number of this process.
-    static var processID: Int { Int(getpid()) }
+    package static var processID: Int { Int(getpid()) }
 
     /// Milliseconds since 1970, by the machine's clock.
     static func wallMilliseconds() -> UInt64 {

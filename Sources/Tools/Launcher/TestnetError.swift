@@ -108,7 +108,7 @@ extension TestnetError {
 }
 
 /// Runs `body` and says what went wrong with a file as a launcher's error.
-func configured<Value>(
+package func configured<Value>(
     _ body: () throws(ConfigurationError) -> Value
 ) throws(TestnetError) -> Value {
     do throws(ConfigurationError) { return try body() } catch { throw .configuration(error) }

@@ -1,3 +1,4 @@
+import Load
 import Chain
 import Crypto
 import EVM

@@ -27,7 +27,7 @@ extension LocalNetwork {
     /// - Throws: Where the accounts have too little there, or no node of the parent answers.
     package func settle() async throws -> Bool {
         guard let parent = try await parentClient() else { return false }
-        let (keys, id) = (try fundedKeys(), record.chainID)
+        let (keys, id) = (try developmentKeys(), record.chainID)
         guard let first = keys.first else {
             throw TestnetError.operation(
                 "cannot register the child chain", reason: "the network has no funded account to pay for it")

@@ -78,6 +78,4 @@ extension LocalNetwork {
         return try await .forCommand(at: [address])
     }
 
-    /// The keys of the development accounts.
-    func fundedKeys() throws -> [AccountKey] { try record.accounts.map { try AccountKey($0.secret) } }
 }

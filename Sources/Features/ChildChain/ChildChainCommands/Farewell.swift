@@ -48,7 +48,7 @@ struct Farewell {
 
     /// Nil where no parent has anything of the chain.
     init?(_ network: LocalNetwork) async throws {
-        payers = try network.fundedKeys()
+        payers = try network.developmentKeys()
         guard !payers.isEmpty, let parent = try await network.parentClient(),
             let standing = try await parent.registration(of: network.record.chainID)
         else { return nil }
@@ -59,7 +59,7 @@ struct Farewell {
         // Who makes blocks has tips.
         let others =
             (0..<UInt32(network.record.nodes.count)).map { Provision.rewardAccountsFrom + $0 }
-            + Array(LoadAccounts.feePayerIndices.lowerBound..<LoadAccounts.firstIndex + Self.loadAccountsMax)
+            + Array(Provision.loadFeePayerAccounts.lowerBound..<Provision.loadAccountsFrom + Self.loadAccountsMax)
         let found = try await together(others) { index throws(TestnetError) in
             try Provision.account(index, of: wallet)
         }

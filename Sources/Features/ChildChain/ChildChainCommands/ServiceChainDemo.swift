@@ -123,7 +123,7 @@ struct ServiceChainDemo: Sendable {
 
     /// Somebody takes all money from the lowest chain to the highest.
     private func home(_ person: Address, _ main: Stage, _ game: Stage, _ arena: Stage) async throws {
-        guard let key = try main.network.fundedKeys().last else { return }
+        guard let key = try main.network.developmentKeys().last else { return }
         let begin = try await main.client.balance(of: person)
         var carried: UInt256 = 0
         for (chain, next) in [(arena, game), (game, main)] {

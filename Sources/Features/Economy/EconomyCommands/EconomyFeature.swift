@@ -5,8 +5,10 @@ import NodeHost
 
 extension Feature {
     /// Staking, slashing and contribution rewards.
-    package static let economy = Feature(
+    package static var economy: Feature {
+ var feature = Feature(
         node: { _ in NodeExtension(methods: economyMethods) }, methodsWithoutNode: economyMethods,
+        commands: [FeatureCommand(DrillCommand.self, in: "Fault"), FeatureCommand(ContributionsCommand.self, in: "Lab")],
         demos: [
             Demo(
                 "economy",
@@ -19,4 +21,11 @@ extension Feature {
                 try await EconomyDemo(network, narrator: stage.narrator).run()
             }
         ])
+        feature.statusLines = { network in
+            let lines = await EconomySurvey.lines(of: network)
+            return lines.isEmpty ? [] : [""] + lines
+        }
+ feature.membership = .economy
+ return feature
+}
 }

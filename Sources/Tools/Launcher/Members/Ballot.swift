@@ -1,60 +1,68 @@
+internal import ABI
 internal import Chain
+internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import Crypto
+internal import Governance
 internal import Primitives
-internal import SystemContracts
 
-/// Votes of the council's members, cast with the keys that the launcher has: those of the network's mnemonic.
+/// Casts the votes of the validators whose keys the launcher has: those of the network's mnemonic.
 struct Ballot: Sendable {
     let network: LocalNetwork
-    /// Any node that follows the chain.
-    let client: RPCClient
-    private let accounts: LoadAccounts
+    let chain: ChainClient
 
+    /// - Parameter node: A node that has the whole chain.
     init(_ network: LocalNetwork, through node: NodeRecord) {
-        self.network = network
-        client = network.client(node)
-        accounts = LoadAccounts(network: network, client: client)
+        (self.network, chain) = (network, network.chainClient(preferring: node))
     }
 
     /// The gas that a vote may take in a council of any size.
     private static let gas: Gas = 4_000_000
-    /// What a vote may cost where the base fee is lower, in peb per gas: a decision can raise it at once.
-    private static let feeMax: UInt256 = 500_000_000_000
+    /// A decision can raise the base fee at once. Votes that are still pending then must not stay in the pool, because
+    /// nobody reprices them after the command has ended.
+    private static let fees = FeePolicy.withCap(atLeast: 500_000_000_000)
     private static let interval = Duration.milliseconds(200)
     /// Every member has had so many turns to earn its vote before nobody waits for it any more.
     private static let turnsMax = 3
 
-    /// Lets all members vote whose keys are here, and returns once `decision` is in force.
+    /// Votes for `decision` with every key that is here, and returns once it is in force.
     ///
-    /// Who is paid for blocks pays for its vote with that. A member that has earned nothing yet votes as soon as it has:
-    /// in most councils enough others have. Where blocks pay nothing, the development accounts do.
+    /// A validator pays for its vote from its block rewards, and votes as soon as it has earned enough. If blocks pay no
+    /// reward, the development accounts pay.
     ///
     /// - Parameter deadline: How long no new block and no new vote may come.
     func decide(_ decision: CouncilDecision, within deadline: Duration) async throws(TestnetError) {
-        let clock = ContinuousClock()
-        var patience = Patience(deadline, from: clock.now)
-        var voted: Set<Address> = []
+        let keys = try keys()
+        var (patience, notice) = (Patience(deadline, from: .now), WaitNotice(chain))
+        var voters: [TransactionSender] = []
         var lastVote = Height(0)
         while try await !isDecided(decision) {
-            let (voters, height) = (try await vote(for: decision, except: voted), try await head())
-            if !voters.isEmpty || lastVote == 0 { lastVote = height }
-            voted.formUnion(voters)
+            try await follow(&voters)
+            let voted = Set(voters.map(\.account))
+            let new = try await vote(for: decision, by: keys.filter { !voted.contains($0.key) })
+            let height = try await head()
+            if !new.isEmpty || lastVote == 0 { lastVote = height }
+            voters += new
             let last = lastVote + Height(try await members().count * Self.turnsMax)
-            guard !patience.isOver("\(min(height, last)) \(voted.count)", at: clock.now) else {
+            guard !patience.isOver("\(min(height, last)) \(voters.count)", at: .now) else {
                 throw .operation(
                     decision.complaint,
                     reason: "no new block or vote within \(deadline.text); see \(network.command("status"))")
             }
             guard !Task.isCancelled else { throw .waitGivenUp }
+            await notice.reportIfDue()
             await pause(Self.interval)
         }
     }
 
     func head() async throws(TestnetError) -> Height {
-        let height = try await accounts.results([RPCRequest("eth_blockNumber")])[0].text
-        return height.flatMap { try? UInt256(hex: $0) }?.asUInt64 ?? 0
+        try await onChain { () throws(ChainError) in try await chain.height() }
+    }
+
+    /// The validators of the next block.
+    func members() async throws(TestnetError) -> [Address] {
+        try await onChain { () throws(ChainError) in try await chain.council(sealing: .pending).members.map(\.address) }
     }
 
     private func isDecided(_ decision: CouncilDecision) async throws(TestnetError) -> Bool {
@@ -62,76 +70,74 @@ struct Ballot: Sendable {
         case .add(let key, _): return try await members().contains(key.address)
         case .remove(let node): return try await !members().contains(node)
         case .set(let parameter, let values, let height):
-            let question = ParameterCall.question(parameter, at: height == 0 ? .max : height)
-            let answer = try await accounts.results([question.asked(at: "latest")])[0]
-            return answer.text.flatMap { try? Bytes(hex: $0) }.flatMap(ParameterCall.values(in:)) == values
+            let input = (parameter.name, height == 0 ? .max : height)
+            return try await onChain { () throws(ChainError) in
+                try await chain.read(CouncilABI.parameter, input, of: SystemAddress.council) == values
+            }
         }
     }
 
-    /// The nodes that seal the next block, or may be drawn to do so.
-    func members() async throws(TestnetError) -> [Address] {
-        let answer = try await accounts.results([RPCRequest("council_members")])[0]
-        return (answer["members"]?.items ?? []).compactMap { $0["address"]?.address }
+    /// Keeps the pending votes in the pool. A voter whose vote no block can include is removed, and so votes again.
+    private func follow(_ voters: inout [TransactionSender]) async throws(TestnetError) {
+        var kept: [TransactionSender] = []
+        for var voter in voters {
+            let results = try await onChain { () throws(ChainError) in try await voter.update(on: chain) }
+            if results.allSatisfy({ if case .included = $0.result { true } else { false } }) { kept.append(voter) }
+        }
+        voters = kept
     }
 
-    /// Sends the votes of those who can pay for them.
+    /// Sends the votes of those among `keys` that vote for a validator and can pay for it.
     private func vote(
-        for decision: CouncilDecision, except voted: Set<Address>
-    ) async throws(TestnetError) -> [Address] {
-        let known = try keys()
-        let voters = Set(try await seats().map(\.voter)).subtracting(voted).sorted()
-        let keys = voters.compactMap { known[$0] }
+        for decision: CouncilDecision, by keys: [Address: AccountKey]
+    ) async throws(TestnetError) -> [TransactionSender] {
+        let keys = Set(try await registeredVoters()).sorted().compactMap { keys[$0] }
         guard !keys.isEmpty else { return [] }
-        let fee = max(try await accounts.currentBaseFee() * 2 + LoadAccounts.tip, Self.feeMax)
-        let cost = fee * UInt256(Self.gas)
-        let states = try await accounts.read(keys)
-        var able = states.filter { $0.balance >= cost }
-        let poor = states.filter { $0.balance < cost }
-        if !poor.isEmpty, try isUnpaid() { try await accounts.fund(poor.map { ($0.key.address, cost) }) }
-        let data = decision.vote(agrees: true)
-        let objections = try await objections(to: data, by: able.map(\.key.address))
-        if let objection = objections.values.first, objections.count == able.count, try await !isDecided(decision) {
+        let (level, balances) = try await onChain { () throws(ChainError) in
+            (try await chain.fees(), try await chain.balances(of: keys.map(\.address)))
+        }
+        let cost = Self.fees.offer(at: level, balance: .max).cap * UInt256(Self.gas)
+        let able = zip(keys, balances).filter { $1 >= cost }.map(\.0)
+        let poor = zip(keys, balances).filter { $1 < cost }.map(\.0)
+        if !poor.isEmpty, try isUnpaid() { try await Faucet(network, on: chain).pay(poor.map { ($0.address, cost) }) }
+
+        let call = ContractCall(to: SystemAddress.council, data: decision.vote(agrees: true))
+        var (accepted, objection): ([AccountKey], String?) = ([], nil)
+        for key in able {
+            if let reason = try await self.objection(to: call, by: key.address) {
+                objection = reason
+            } else {
+                accepted.append(key)
+            }
+        }
+        if let objection, accepted.isEmpty, try await !isDecided(decision) {
             throw .operation(decision.complaint, reason: objection)
         }
-        able.removeAll { objections[$0.key.address] != nil }
-        let calls = able.map { voter in
-            let content = Transaction.Content(
-                chainID: network.record.chainID, nonce: voter.nonce, maxPriorityFeePerGas: LoadAccounts.tip,
-                maxFeePerGas: fee, gasLimit: Self.gas, to: SystemAddress.council, data: data)
-            return RPCRequest(
-                "eth_sendRawTransaction", .string(Transaction.signed(content, by: voter.key).envelope.hex))
+        var voters = accepted.map { TransactionSender(key: $0, fees: Self.fees) }
+        try await onChain { () throws(ChainError) in
+            for index in voters.indices { try await voters[index].submit(call, gasLimit: Self.gas, on: chain) }
         }
-        _ = try await accounts.results(calls)
-        return able.map(\.key.address)
+        return voters
     }
 
-    /// Why the contract would not take a vote, by voter: it says so before anybody pays for it.
-    private func objections(to vote: Bytes, by voters: [Address]) async throws(TestnetError) -> [Address: String] {
-        let calls = voters.map { voter in
-            RPCRequest(
-                "eth_call",
-                ["from": .string(voter.hex), "to": .string(SystemAddress.council.hex), "data": .string(vote.hex)],
-                "latest")
-        }
-        do throws(RPCClientError) {
-            var objections: [Address: String] = [:]
-            for (voter, answer) in zip(voters, try await client.batch(calls)) {
-                if case .failure(let refusal) = answer { objections[voter] = refusal.message }
-            }
-            return objections
+    /// Why the contract would reject a vote. Asking first costs no gas.
+    private func objection(to vote: ContractCall, by voter: Address) async throws(TestnetError) -> String? {
+        do throws(ChainError) {
+            try await chain.tryOut(vote, from: voter)
+            return nil
         } catch {
-            throw .unanswered(node: "\(client.endpoint)", error)
+            guard case .rejected(let rejection) = error else { throw TestnetError(error) }
+            return rejection.message
         }
     }
 
-    private func seats() async throws(TestnetError) -> [CouncilSeat] {
-        // All of one block: members may come and go meanwhile.
-        let block = try await accounts.results([RPCRequest("eth_blockNumber")])[0]
-        let count = try await accounts.results([CouncilSeat.countQuestion.asked(at: block)])[0]
-        let total = count.text.flatMap { try? Hash32(hex: $0) }?.word3 ?? 0
-        return try await accounts.results((0..<total).map { CouncilSeat.question($0).asked(at: block) }).compactMap {
-            answer in
-            answer.text.flatMap { try? Bytes(hex: $0) }.flatMap(CouncilSeat.init(answer:))
+    /// The account that votes for each validator.
+    private func registeredVoters() async throws(TestnetError) -> [Address] {
+        try await onChain { () throws(ChainError) in
+            // All from one block, because the council may change in between.
+            let (council, block) = (SystemAddress.council, BlockID.height(try await chain.height()))
+            let count = try await chain.read(CouncilABI.count, (), of: council, at: block)
+            return try await chain.read(CouncilABI.member, each: Array(0..<count), of: council, at: block).map { $0.2 }
         }
     }
 
@@ -140,20 +146,13 @@ struct Ballot: Sendable {
     private func keys() throws(TestnetError) -> [Address: AccountKey] {
         var keys: [Address: AccountKey] = [:]
         let wallet = HDWallet(mnemonic: network.record.mnemonic)
-        for key in try network.rewardKeys(wallet) + accounts.payerKeys() { keys[key.address] = key }
+        for key in try network.rewardKeys(wallet) + network.developmentKeys() { keys[key.address] = key }
         return keys
     }
 
     private func isUnpaid() throws(TestnetError) -> Bool {
         let rules = try network.genesis().rules
         return rules.blockReward.isZero || rules.rewardSplit.proposer == 0
-    }
-}
-
-extension Bytes {
-    /// The call that asks the council's contract this.
-    fileprivate func asked(at block: JSONTree) -> RPCRequest {
-        RPCRequest("eth_call", ["to": .string(SystemAddress.council.hex), "data": .string(hex)], block)
     }
 }
 

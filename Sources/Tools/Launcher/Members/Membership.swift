@@ -1,3 +1,4 @@
+internal import ChainClient
 public import Chain
 public import Configuration
 internal import CourtAgents
@@ -9,12 +10,13 @@ internal import SystemContracts
 public struct Membership: Sendable {
     public private(set) var network: LocalNetwork
     private let executable: String
+    private let hooks: [MembershipHooks]
     private let report: @Sendable (String) -> Void
 
-    public init(
-        _ network: LocalNetwork, executable: String, report: @escaping @Sendable (String) -> Void
+    package init(
+        _ network: LocalNetwork, executable: String, hooks: [MembershipHooks] = [], report: @escaping @Sendable (String) -> Void
     ) {
-        (self.network, self.executable, self.report) = (network, executable, report)
+        (self.network, self.executable, self.hooks, self.report) = (network, executable, hooks, report)
     }
 
     /// How long the chain may stand still while members vote.
@@ -37,12 +39,14 @@ public struct Membership: Sendable {
             .wait(for: node, identity, height: 0, within: Readiness.deadline)
         if role == .council {
             // With a seat and without the chain it would be a vote that is missing.
-            let head = try await Ballot(network, through: voice(except: node, else: "add a validator")).head()
-            try await Readiness(network: network, report: report)
-                .wait(for: node, identity, height: head, within: Readiness.deadline)
+            let ballot = Ballot(network, through: try await voice(except: node, else: "add a validator"))
+            let (head, readiness) = (try await ballot.head(), Readiness(network: network, report: report))
+            try await ballot.chain.reportingStalls { () throws(TestnetError) in
+                _ = try await readiness.wait(for: node, identity, height: head, within: Readiness.deadline)
+            }
         }
         guard !Task.isCancelled else { throw .interrupted(running: [node.name], directory: network.folder.path) }
-        try await equip(node)
+        for hook in hooks { try await hook.afterStart?(node, network) }
         if role == .ranger { try await fundChallenger(node) }
         if role == .council { try await voteIn(node) }
         return node
@@ -146,15 +150,6 @@ public struct Membership: Sendable {
         }
     }
 
-    /// Gives a new node what it needs to take part in an economy.
-    private func equip(_ node: NodeRecord) async throws(TestnetError) {
-        guard let economy = try network.genesis().rules.economy, let key = try network.accountKey(for: node) else {
-            return
-        }
-        let bond = node.role == .ranger ? economy.rangerBond : 0
-        _ = try await network.fund(key.address, with: (bond + Provision.purse).klay)
-    }
-
     private func voteIn(_ node: NodeRecord) async throws(TestnetError) {
         let key = try configured { () throws(ConfigurationError) in
             try NodeKeyFile.read(network.folder.keyPath(of: node.name))
@@ -164,8 +159,8 @@ public struct Membership: Sendable {
         guard try await !ballot.members().contains(node.address) else {
             return report("\(node.name) is already in the council")
         }
-        if let staked = try await network.stake(for: node, reward, through: ballot.client) {
-            report("\(node.name) has staked \(staked.formattedKLAY)")
+        for hook in hooks {
+            if let line = try await hook.beforeVote?(node, network, ballot.chain) { report(line) }
         }
         try await ballot.decide(.add(key.publicKey, rewardAddress: reward), within: Self.deadline)
         report(

@@ -1,0 +1,73 @@
+import JSON
+import EconomyContracts
+import ChainAccess
+import Chain
+import ChainClient
+import Primitives
+
+/// What accounts must have, reckoned from the chain's blocks alone: genesis, rewards, transactions, fees, and what
+/// contracts have paid out.
+struct AccountStatement {
+    private let chain: ChainClient
+    private(set) var balances: [Address: UInt256] = [:]
+
+    /// Blocks asked for at once.
+    private static let blocksAtOnce: Height = 50
+
+    /// - Parameter head: The block up to which it goes.
+    init(
+        of accounts: [Address], through head: Height, in economy: EconomyRules, on chain: ChainClient
+    ) async throws(ChainError) {
+        self.chain = chain
+        let starts = try await chain.balances(of: accounts, at: .height(0))
+        for (account, start) in zip(accounts, starts) { balances[account] = start }
+        try await addRewards(through: head)
+        for epoch in 0..<head / economy.epochLength {
+            let rewards = try await EpochRewards(of: epoch, on: chain)
+            for account in balances.keys {
+                for group in EpochRewards.paidGroups { add(rewards.amount(to: account, in: group), to: account) }
+            }
+        }
+        for contract in [SystemAddress.rangers, SystemAddress.staking] {
+            for (height, event) in try await chain.economyEvents(of: contract, from: 0) where height <= head { add(event) }
+        }
+        for first in stride(from: 1, through: head, by: Int(Self.blocksAtOnce)) {
+            try await addTransactions(first...min(head, first + Self.blocksAtOnce - 1))
+        }
+    }
+
+    private mutating func add(_ amount: UInt256, to account: Address?) {
+        if let account, let balance = balances[account] { balances[account] = balance &+ amount }
+    }
+
+    private mutating func addRewards(through head: Height) async throws(ChainError) {
+        let answer = try await chain.request(RPCRequest("klay_getRewardsAccumulated", "0x1", BlockID.height(head).json))
+        guard case .object(let rewards) = try answer.field("rewards") else {
+            throw .malformed("expected rewards by account, found \(answer.summary)")
+        }
+        for (account, amount) in rewards { add(try amount.uint256(), to: try JSONTree.string(account).accountAddress()) }
+    }
+
+    private mutating func add(_ event: EconomyEvent) {
+        switch event {
+        case .convicted(let finder, _, _, _, _, let toFinder): add(toFinder, to: finder)
+        case .paidOut(let account, let amount): add(amount, to: account)
+        case .watched, .drillOpened, .drillFlagged: break
+        }
+    }
+
+    private mutating func addTransactions(_ heights: ClosedRange<Height>) async throws(ChainError) {
+        let numbers = heights.map { BlockID.height($0).json }
+        let blocks = try await chain.request(numbers.map { RPCRequest("eth_getBlockByNumber", $0, true) })
+        let receipts = try await chain.request(numbers.map { RPCRequest("eth_getBlockReceipts", $0) })
+        for (block, receipts) in zip(blocks, receipts) {
+            for (transaction, json) in zip(try block.field("transactions").elements(), try receipts.elements()) {
+                let receipt = try json.chainReceipt()
+                let fee = UInt256(receipt.gasUsed) &* receipt.gasPrice
+                let value = receipt.succeeded ? try transaction.field("value").uint256() : 0
+                add(0 &- fee &- value, to: try transaction.field("from").accountAddress())
+                add(value, to: try transaction["to"]?.nonNull?.accountAddress())
+            }
+        }
+    }
+}

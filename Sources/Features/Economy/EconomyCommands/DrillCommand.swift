@@ -1,0 +1,28 @@
+import Commands
+import ArgumentParser
+import Launcher
+
+struct DrillCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "drill",
+        abstract: "Make a validator send an invalid block to the rangers, and report which of them flag it.",
+        discussion: """
+            Requires a network with an economy (`up --economy`). No node adopts the block, and the validator is not \
+            slashed, because it announces the drill on chain beforehand. Exits with 0 if a ranger flagged the block, \
+            and with 1 if none did.
+            """)
+
+    @Argument(help: "The name of the validator (default: the first running validator).")
+    var node: String?
+    @OptionGroup var options: FolderOptions
+
+    func run() async throws {
+        let network = try options.network()
+        let name = node
+        let result = try await interruptible { () throws(TestnetError) in
+            try await FireDrill(network).run(by: name) { say($0) }
+        }
+        say(result.text)
+        guard result.isFlagged else { throw ExitCode.failure }
+    }
+}

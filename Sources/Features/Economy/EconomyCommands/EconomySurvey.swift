@@ -1,0 +1,84 @@
+import Launcher
+import JSON
+import EconomyContracts
+import ChainAccess
+import Chain
+import ChainClient
+import Configuration
+import Primitives
+
+/// Who has what at stake on a network with an economy, what it has earned, and what was lost.
+struct EconomySurvey: Sendable {
+    struct Member: Sendable {
+        let name: String
+        /// In peb, as all amounts here.
+        let staking, unstaking, balance: UInt256
+    }
+
+    /// An account that has lost what it had at stake, and who has found out why.
+    struct Penalty: Sendable {
+        let height: Height
+        let guilty: [Address]
+        let rule: String
+        let lost: UInt256
+        let finder: Address
+        let toFinder: UInt256
+    }
+
+    let epoch: UInt64
+    let lastBlock: Height
+    let members: [Member]
+    let penalties: [Penalty]
+    private let network: LocalNetwork
+
+    /// Blocks in which penalties are looked for.
+    private static let blocksMax: Height = 10_000
+    private static let timeout = Duration.seconds(15)
+
+    /// What is to be said below the table of nodes; nothing where the chain has no economy, or no node runs.
+    static func lines(of network: LocalNetwork) async -> [String] {
+        guard (try? network.genesis().rules.economy) != nil else { return [] }
+        guard network.record.nodes.contains(where: { network.isRunning($0) }) else { return [] }
+        do throws(ChainError) {
+            return try await EconomySurvey(network, on: network.chainClient(timeout: timeout)).lines
+        } catch {
+            return ["Validator stakes are unknown: \(error.isUnavailable ? "no node responded in time" : "\(error)")."]
+        }
+    }
+
+    private init(_ network: LocalNetwork, on chain: ChainClient) async throws(ChainError) {
+        let (status, head) = (try await chain.request(RPCRequest("economy_status")), try await chain.height())
+        self.network = network
+        (epoch, lastBlock) = try (status.field("epoch").uint64(), status.field("lastBlock").uint64())
+        members = try status.field("members").elements().map { (member) throws(ChainError) in
+            try Member(
+                name: network.record.name(of: member.field("node").accountAddress().hex),
+                staking: member.field("staking").uint256(), unstaking: member.field("unstaking").uint256(),
+                balance: member.field("balance").uint256())
+        }
+        penalties = try await chain.economyEvents(from: head - min(head, Self.blocksMax)).compactMap { entry in
+            guard case .convicted(let finder, let rule, let height, let guilty, let lost, let toFinder) = entry.event
+            else { return nil }
+            return Penalty(height: height, guilty: guilty, rule: rule, lost: lost, finder: finder, toFinder: toFinder)
+        }
+    }
+
+    /// A table for people, and below it who was punished.
+    private var lines: [String] {
+        var table = Table("VALIDATOR", "STAKED", "UNBONDING", "BALANCE")
+        for member in members {
+            table.add(
+                member.name, member.staking.formattedKLAY, member.unstaking.formattedKLAY, member.balance.formattedKLAY)
+        }
+        let told = penalties.suffix(Self.penaltiesShown).map { penalty in
+            let names = penalty.guilty.map { network.record.name(of: $0.hex) }.joined(separator: ", ")
+            let finder = network.record.nodes.first { $0.rewardAddress == penalty.finder }?.name ?? penalty.finder.short
+            return
+                "\(names): slashed by \(penalty.lost.formattedKLAY) for block \(penalty.height) (\(penalty.rule)); "
+                + "the reporter \(finder) received \(penalty.toFinder.formattedKLAY)."
+        }
+        return table.lines + told + ["Epoch \(epoch) ends at block \(lastBlock), when contribution rewards are paid."]
+    }
+
+    private static let penaltiesShown = 5
+}

@@ -1,0 +1,173 @@
+public import Launcher
+internal import ChainClient
+internal import Configuration
+public import Lab
+internal import Primitives
+
+/// A fault that is committed in a network that runs already, and who notices it: what `inject --wait` does, with the
+/// lab's own watch and judgement.
+public struct FaultTrial: Sendable {
+    public let order: FaultOrder
+    /// By name, those who can notice it.
+    public let observers: [String]
+    /// What can be seen then; any of these is enough.
+    public let signs: [Expectation.What]
+    /// How long after the fault somebody may notice it.
+    public let patience: Duration
+
+    public init(_ order: FaultOrder, observers: [String], signs: [Expectation.What], patience: Duration) {
+        (self.order, self.observers, self.signs, self.patience) = (order, observers, signs, patience)
+    }
+
+    /// Without a new block for so long the fault is not going to happen. The last round that can be ordered begins
+    /// after half a minute.
+    static let standstill = Duration.seconds(60)
+    /// Nodes have so long to answer for the first time, and to say at the end who took part.
+    private static let readingDeadline = Duration.seconds(3)
+    private static let lookInterval = Duration.milliseconds(20)
+
+    /// Orders the fault and watches until everybody who can has noticed, or it is too late for that.
+    ///
+    /// - Parameter ordered: Is told where the fault is going to happen.
+    /// - Throws: Where the fault could not be ordered: then nothing has happened.
+    public func run(
+        in network: LocalNetwork, check: @escaping ProofCheck,
+        ordered: @Sendable @escaping (FaultLab.Scheduled) -> Void
+    ) async throws(TestnetError) -> FaultAnswer {
+        let nodes = network.record.nodes.filter { network.isRunning($0) }
+        let notebook = LabNotebook(
+            nodes: nodes.map {
+                Observations.Node(name: $0.name, isRanger: observers.contains($0.name), address: $0.address)
+            })
+        let result = await withTaskGroup(of: Void.self, returning: Result<FaultAnswer, TestnetError>.self) { group in
+            group.addTask { await LabWatch(network, notebook, nodes: nodes, skipsPast: true).run() }
+            defer { group.cancelAll() }
+            do throws(TestnetError) {
+                let scheduled = try await commit(in: network, notebook)
+                ordered(scheduled)
+                let scenario = scenario(in: network, scheduled)
+                let isStuck = await watch(scenario, network, notebook)
+                let isInterrupted = Task.isCancelled
+                let seen = await ProofReader(network: network, notebook: notebook, check: check).run()
+                return .success(
+                    FaultAnswer(scenario, scheduled, seen, isStuck: isStuck, isInterrupted: isInterrupted))
+            } catch {
+                return .failure(error)
+            }
+        }
+        return try result.get()
+    }
+
+    private func commit(
+        in network: LocalNetwork, _ notebook: LabNotebook
+    ) async throws(TestnetError) -> FaultLab.Scheduled {
+        // What was there before must be known, or it would be taken for what comes of the fault.
+        let oracles: [Observations.Oracle] = [.flags, .scores, .rejections, .notices]
+        await wait(notebook, atMost: Self.readingDeadline) { seen in
+            seen.nodes.allSatisfy { node in
+                oracles.allSatisfy { oracle in
+                    seen.readings.contains { $0.node == node.name && $0.oracle == oracle }
+                }
+            }
+        }
+        let begin = notebook.now
+        let scheduled = try await FaultLab(network).inject(order)
+        var act = Observations.Act(
+            step: 0, at: begin, height: scheduled.height, round: scheduled.round, effect: nil, isConfirmed: false)
+        (act.fault, act.actor) = (order.fault, scheduled.actor)
+        // A ranger needs no turn: it lies at once.
+        if scheduled.isAtOnce { act.effect = begin }
+        notebook.tell { $0.tell(act) }
+        return scheduled
+    }
+
+    private func scenario(in network: LocalNetwork, _ scheduled: FaultLab.Scheduled) -> Scenario {
+        let level = Level(rawValue: scheduled.level) ?? .conduct
+        return Scenario(
+            name: order.fault, summary: "", fault: order.fault, level: level, council: network.record.council.count,
+            rangers: network.record.rangers.count, blockTime: network.record.blockTime, seed: order.seed,
+            steps: [
+                Scenario.Step(
+                    .height(scheduled.height, round: scheduled.round),
+                    .inject(fault: order.fault, level: level, by: .proposer),
+                    expecting: signs.map { Expectation($0, within: patience) })
+            ])
+    }
+
+    /// - Returns: Whether the chain stood still before the fault could happen.
+    private func watch(_ scenario: Scenario, _ network: LocalNetwork, _ notebook: LabNotebook) async -> Bool {
+        var progress = Patience(Self.standstill, from: .now)
+        var isStuck = false
+        await wait(notebook, atMost: nil) { seen in
+            let findings = findings(ofStep: 0, of: scenario, seen)
+            guard !findings.contains(where: { $0.outcome == .met }), findings.contains(where: \.isOpen) else {
+                return true
+            }
+            let isDown = !seen.nodes.contains { network.exists($0.name) }
+            if seen.act(of: 0)?.effect == nil {
+                let head = seen.blocks.map(\.height).max().map { "\($0)" }
+                isStuck = isDown || progress.isOver(head, at: .now)
+            }
+            return isDown || isStuck || seen.hasComeToNothing
+        }
+        // Whoever is accused may have had a part in it: that is known once all have told.
+        await wait(notebook, atMost: Self.readingDeadline) { seen in
+            isStuck
+                || seen.nodes.allSatisfy { node in !network.exists(node.name) || seen.part(of: node.name) != nil }
+        }
+        notebook.presumeParts()
+        return isStuck
+    }
+
+    private func wait(
+        _ notebook: LabNotebook, atMost limit: Duration?, until isDone: (Observations) -> Bool
+    ) async {
+        let begin = notebook.now
+        while !Task.isCancelled {
+            notebook.nameCulprits()
+            if isDone(notebook.observations) { return }
+            if let limit, notebook.now - begin > limit { return }
+            await pause(Self.lookInterval)
+        }
+    }
+}
+
+extension LocalNetwork {
+    /// Whether a node may still take part: a paused one may go on.
+    fileprivate func exists(_ name: String) -> Bool {
+        record.hosts != nil || NodeProcess(name, in: folder).state != .stopped
+    }
+}
+
+extension Observations {
+    /// What a node says of its part in the fault of the first step.
+    fileprivate func part(of node: String) -> Part? {
+        guard let act = act(of: 0) else { return nil }
+        return parts.last { $0.node == node && act.isMeant(by: $0) }
+    }
+
+    /// Whether every node has told that it did nothing.
+    fileprivate var hasComeToNothing: Bool {
+        nodes.allSatisfy { node in part(of: node.name).map { $0.outcome != .applied } ?? false }
+    }
+}
+
+extension LabNotebook {
+    /// Takes for culprits who say that they were.
+    fileprivate func nameCulprits() {
+        tell { seen in
+            guard var act = seen.act(of: 0) else { return }
+            act.culprits = seen.nodes.map(\.name).filter { seen.part(of: $0)?.outcome == .applied }
+            seen.tell(act)
+        }
+    }
+
+    /// Whoever has not told whether it took part is not called honest: it may have been ended since.
+    fileprivate func presumeParts() {
+        tell { seen in
+            guard var act = seen.act(of: 0) else { return }
+            act.culprits += seen.nodes.map(\.name).filter { seen.part(of: $0) == nil }
+            seen.tell(act)
+        }
+    }
+}

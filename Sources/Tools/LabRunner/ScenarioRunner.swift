@@ -1,0 +1,136 @@
+public import Launcher
+internal import ChainClient
+internal import Configuration
+public import Lab
+import Primitives
+
+/// Runs a scenario on processes: a fresh network of its own, the disruptions, a watch of every node, the
+/// assessment.
+public struct ScenarioRunner: Sendable {
+    public let scenario: Scenario
+    /// The program that nodes run.
+    public let executable: String
+    /// The network's folder; it must not exist.
+    public let directory: String
+    let check: ProofCheck
+
+    public init(_ scenario: Scenario, executable: String, directory: String, check: @escaping ProofCheck) {
+        (self.scenario, self.executable, self.directory) = (scenario, executable, directory)
+        self.check = check
+    }
+
+    /// What came of a run.
+    public struct Outcome: Sendable {
+        public let assessment: Assessment
+        /// From the first process's start to the last one's end.
+        public let took: Duration
+    }
+
+    /// A network is up this long after its start, or the run has failed.
+    private static let upDeadline = Duration.seconds(30)
+    /// Nodes have so long to say that they did their part.
+    private static let confirmationDeadline = Duration.seconds(1)
+    /// Between two looks at what is expected.
+    private static let lookInterval = Duration.milliseconds(20)
+
+    /// Runs to its end. Ends every process and removes the folder, however it ends, unless `keeps`.
+    ///
+    /// - Throws: If there was no network to watch.
+    public func run(
+        keeps: Bool = false, report: @Sendable @escaping (String) -> Void
+    ) async throws(TestnetError) -> Outcome {
+        if let problem = scenario.problem { throw .operation(scenario.name, reason: problem.description) }
+        guard !System.exists(directory) else { throw .notOurs(directory: directory) }
+        let begin = ContinuousClock.now
+        let folder = NetworkFolder(directory)
+        let result: Result<Assessment, TestnetError>
+        do throws(TestnetError) {
+            result = .success(try await runSteps(in: folder, report))
+        } catch {
+            result = .failure(error)
+        }
+        // Also when this task was cancelled: nothing may be left running.
+        await Task.detached { await Self.end(folder, removing: !keeps) }.value
+        return Outcome(assessment: try result.get(), took: ContinuousClock.now - begin)
+    }
+
+    private func runSteps(
+        in folder: NetworkFolder, _ report: @Sendable @escaping (String) -> Void
+    ) async throws(TestnetError) -> Assessment {
+        var wishes = Up.Wishes()
+        (wishes.council, wishes.rangers) = (scenario.council, scenario.rangers)
+        wishes.blockTime = scenario.blockTime
+        // One more for a twin.
+        wishes.basePort = try Ports.freeBase(nodes: scenario.council + scenario.rangers + 1)
+        let (network, _) = try await Up(folder, executable: executable, deadline: Self.upDeadline).run(wishes) { _ in }
+        let genesisPath = folder.genesisPath
+        let genesis = try configured { () throws(ConfigurationError) in try GenesisFile(file: genesisPath).genesis }
+        let notebook = LabNotebook(
+            nodes: network.record.nodes.map {
+                Observations.Node(name: $0.name, isRanger: $0.role == .ranger, address: $0.address)
+            })
+        let hands = LabHands(
+            network: network, executable: executable, scenario: scenario, genesis: genesis, notebook: notebook)
+        await withTaskGroup(of: Void.self) { group in
+            group.addTask { await LabWatch(network, notebook).run() }
+            group.addTask {
+                await LabTraffic(network: network, kind: scenario.traffic, notebook: notebook).run()
+            }
+            await withTaskGroup(of: Void.self) { background in
+                await perform(hands, notebook, &background, report)
+                background.cancelAll()
+            }
+            group.cancelAll()
+        }
+        if Task.isCancelled { notebook.tell { $0.trouble("the run was interrupted") } }
+        return assess(scenario, await ProofReader(network: network, notebook: notebook, check: check).run())
+    }
+
+    // MARK: Steps
+
+    private func perform(
+        _ hands: LabHands, _ notebook: LabNotebook, _ background: inout TaskGroup<Void>,
+        _ report: @Sendable (String) -> Void
+    ) async {
+        for (step, wanted) in scenario.steps.enumerated() {
+            let begin = notebook.now
+            guard await wait(notebook, until: { wanted.isDue(in: $0, waitingSince: begin) }) else { return }
+            report("\(wanted.disruption)")
+            await hands.perform(step, background: &background)
+            // What was refused shows nothing, and what would follow it even less.
+            guard notebook.observations.act(of: step)?.refusal == nil else { return }
+            let isDecided = await wait(notebook) { seen in
+                !findings(ofStep: step, of: scenario, seen).contains(where: \.isOpen)
+            }
+            guard isDecided else { return }
+        }
+        // What was ordered may be seen before those who did it have said so.
+        let end = notebook.now + Self.confirmationDeadline
+        _ = await wait(notebook) { seen in seen.acts.allSatisfy(\.isConfirmed) || seen.now > end }
+    }
+
+    /// - Returns: false if the scenario's patience ended first, or the run was interrupted.
+    private func wait(_ notebook: LabNotebook, until isDone: (Observations) -> Bool) async -> Bool {
+        while true {
+            let seen = notebook.observations
+            if isDone(seen) { return true }
+            if seen.now > scenario.patience {
+                notebook.tell { $0.trouble("the run took longer than \(scenario.patience.text)") }
+                return false
+            }
+            guard !Task.isCancelled else { return false }
+            await pause(Self.lookInterval)
+        }
+    }
+
+    // MARK: End
+
+    /// Ends every process of the network, twins too.
+    static func end(_ folder: NetworkFolder, removing: Bool) async {
+        let names = System.names(in: folder.path).filter { System.exists("\(folder.path)/\($0)/pid") }
+        await withTaskGroup(of: Void.self) { group in
+            for name in names { group.addTask { _ = try? await NodeProcess(name, in: folder).kill() } }
+        }
+        if removing { try? System.removeTree(folder.path) }
+    }
+}

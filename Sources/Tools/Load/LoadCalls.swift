@@ -1,0 +1,41 @@
+internal import Launcher
+internal import JSON
+internal import ChainAccess
+internal import Chain
+internal import ChainClient
+internal import Configuration
+internal import Crypto
+internal import Primitives
+
+// A load of calls to somebody's own contract.
+extension LoadWallet {
+    /// Room for a call that takes more on a later state.
+    private static let spare: Gas = 2
+
+    /// The gas limit for a call, as a development account would make it.
+    func gas(for call: LoadOptions.Call) async throws(TestnetError) -> Gas {
+        guard let caller = try network.developmentKeys().first?.address else {
+            throw .operation("cannot call \(call.contract)", reason: "the network has no development accounts")
+        }
+        let estimate = try await onChain { () throws(ChainError) in
+            guard try await !chain.code(of: call.contract, at: .latest).isEmpty else {
+                throw ChainError.failed("cannot call \(call.contract)", reason: "there is no contract at this address")
+            }
+            return try await chain.estimateGas(of: ContractCall(to: call.contract, data: call.data), from: caller)
+        }
+        return min(estimate * Self.spare, try network.genesis().rules.transactionGasMax)
+    }
+
+    /// How many calls of a contract have failed in blocks after `head`.
+    func failures(of call: LoadOptions.Call, since head: Height) async throws(ChainError) -> Int {
+        var count = 0
+        // One block after the other: the receipts of many are more than one answer has room for.
+        for height in stride(from: head + 1, through: try await chain.height(), by: 1) {
+            let receipts = try await chain.request(RPCRequest("eth_getBlockReceipts", BlockID.height(height).json))
+            for receipt in try receipts.elements() where try receipt["to"]?.nonNull?.accountAddress() == call.contract {
+                if try receipt.field("status").uint64() == 0 { count += 1 }
+            }
+        }
+        return count
+    }
+}

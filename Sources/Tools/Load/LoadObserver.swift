@@ -1,0 +1,56 @@
+package import ChainClient
+internal import Configuration
+internal import JSON
+package import Primitives
+
+/// Follows the blocks of one node and notes when transactions that were sent to others appear there.
+package struct LoadObserver: Sendable {
+    package let client: RPCClient
+    let ledger: LoadLedger
+    /// Between two looks at the node's head: the resolution of the latencies.
+    let interval: Duration
+    /// Whether this observer is responsible for a transaction.
+    let counts: @Sendable (Int) -> Bool
+
+    package init(client: RPCClient, ledger: LoadLedger, interval: Duration, counts: @escaping @Sendable (Int) -> Bool) {
+        (self.client, self.ledger, self.interval, self.counts) = (client, ledger, interval, counts)
+    }
+
+    /// Follows from the block after `height` until cancelled. A node that does not answer is asked again.
+    package func run(after height: Height) async {
+        var seen = height
+        while !Task.isCancelled {
+            do throws(RPCClientError) {
+                let head = try await client.height()
+                // The chain has gone back: some blocks are read twice, which counts once.
+                if head < seen { seen = max(height, head - min(head, Self.blocksReadAgain)) }
+                while seen < head, !Task.isCancelled {
+                    let hashes = try await transactions(of: seen + 1)
+                    if let last = hashes.last {
+                        // The block can be read; what the user waits for is a receipt.
+                        _ = try await client.call("eth_getTransactionReceipt", .string(last.hex))
+                        ledger.included(hashes, at: ContinuousClock().now, counts: counts)
+                    }
+                    seen += 1
+                }
+            } catch {
+                ledger.failed(error.description)
+                await pause(.milliseconds(100))
+            }
+            await pause(interval)
+        }
+    }
+
+    private static let blocksReadAgain: Height = 16
+
+    private func transactions(of height: Height) async throws(RPCClientError) -> [Hash32] {
+        let block = try await client.answer(to: RPCRequest("eth_getBlockByNumber", .string(height.quantity), false))
+        guard let hashes = block["transactions"]?.array else {
+            throw .malformed(client.endpoint, reason: "block \(height) has no list of transactions")
+        }
+        for (field, height) in [("parentHash", height - 1), ("hash", height)] {
+            if let hash = try? Hash32(hex: block[field]?.string ?? "") { ledger.saw(hash, at: height) }
+        }
+        return hashes.compactMap { try? Hash32(hex: $0.string ?? "") }
+    }
+}
