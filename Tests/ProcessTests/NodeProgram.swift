@@ -89,6 +89,9 @@ enum NodeProgram {
             if process.isRunning { kill(process.processIdentifier, SIGKILL) }
         }
 
+        /// What it has written to standard error so far.
+        func errors() throws -> String { try folder.text("err") }
+
         /// Waits for the end by itself.
         func end(within deadline: Duration) async throws -> Run {
             try await until("node \(arguments.joined(separator: " ")) ends", within: deadline) { !process.isRunning }
