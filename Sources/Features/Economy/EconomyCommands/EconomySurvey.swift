@@ -1,10 +1,10 @@
-import Launcher
-import JSON
-import EconomyContracts
-import ChainAccess
 import Chain
+import ChainAccess
 import ChainClient
 import Configuration
+import EconomyContracts
+import JSON
+import Launcher
 import Primitives
 
 /// Who has what at stake on a network with an economy, what it has earned, and what was lost.
@@ -56,10 +56,21 @@ struct EconomySurvey: Sendable {
                 staking: member.field("staking").uint256(), unstaking: member.field("unstaking").uint256(),
                 balance: member.field("balance").uint256())
         }
-        penalties = try await chain.economyEvents(from: head - min(head, Self.blocksMax)).compactMap { entry in
+        penalties = Self.penalties(in: try await chain.economyEvents(from: head - min(head, Self.blocksMax)))
+    }
+
+    /// A conviction names all signers of a block, also those that an earlier proof has slashed, such as its proposer.
+    /// The contract takes nothing from them again, so they are not listed again.
+    static func penalties(in events: [(height: Height, event: EconomyEvent)]) -> [Penalty] {
+        var slashedAt: [Address: Height] = [:]
+        return events.compactMap { entry in
             guard case .convicted(let finder, let rule, let height, let guilty, let lost, let toFinder) = entry.event
             else { return nil }
-            return Penalty(height: height, guilty: guilty, rule: rule, lost: lost, finder: finder, toFinder: toFinder)
+            let slashed = guilty.filter { node in slashedAt[node].map { $0 < height } ?? true }
+            for node in slashed { slashedAt[node] = entry.height }
+            return Penalty(
+                height: height, guilty: slashed.isEmpty ? guilty : slashed, rule: rule, lost: lost, finder: finder,
+                toFinder: toFinder)
         }
     }
 
