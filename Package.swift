@@ -61,6 +61,12 @@ let featureRules: [Target] = [
         "EconomyContracts",
         uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "NativeCalls", "Governance"]),
     pure(
+        "EconomyAgents",
+        uses: [
+            "Primitives", "Crypto", "EVM", "Chain", "Validation", "Calls", "FaultProofs", "ChainAccess", "NativeCalls",
+            "EconomyContracts",
+        ]),
+    pure(
         "ChildChainContracts",
         uses: ["Primitives", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "NativeCalls"]),
     pure(
@@ -87,10 +93,6 @@ let node: [Target] = [
     pure("Consensus", uses: ["Primitives", "Crypto", "Chain"]),
     pure("Ranger", uses: ["Primitives", "Chain", "FaultProofs"]),
     pure("Node", uses: ["Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "Consensus", "Ranger"]),
-    // What a node does with an account where its chain has an economy.
-    pure(
-        "Stewardship",
-        uses: ["Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts"]),
     // Nodes that break the rules on purpose.
     pure(
         "Misconduct",
@@ -151,7 +153,7 @@ let process: [Target] = [
         "NodeHost",
         uses: [
             "CMachine", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain",
-            "Calls", "FaultProofs", "NativeCalls", "SystemContracts", "Consensus", "Ranger", "Node", "Stewardship",
+            "Calls", "FaultProofs", "NativeCalls", "EconomyAgents", "SystemContracts", "Consensus", "Ranger", "Node",
             "Misconduct", "Network", "Storage", "RPC", "Configuration", "ChainClient", .nio, .nioPosix, .logging,
         ]),
 ]
@@ -185,8 +187,8 @@ let tools: [Target] = [
         "Simulator",
         uses: [
             "Primitives", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "Wasm",
-            "ChainAccess", "ChildChainContracts", "ChildChainAgents", "CourtContracts", "CourtAgents",
-            "SystemContracts", "Consensus", "Ranger", "Node", "Stewardship", "Misconduct", "Lab",
+            "ChainAccess", "EconomyAgents", "ChildChainContracts", "ChildChainAgents", "CourtContracts", "CourtAgents",
+            "SystemContracts", "Consensus", "Ranger", "Node", "Misconduct", "Lab",
         ]),
     // Reads the scenario files of the lab.
     shell("Scenarios", uses: ["Primitives", "FaultProofs", "Configuration", "Lab"]),
@@ -234,8 +236,8 @@ let featureCommands: [Target] = [
     shell(
         "EconomyCommands",
         uses: [
-            "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "ChainAccess", "NativeCalls",
-            "EconomyContracts", "SystemContracts", "Stewardship", "Storage", "Configuration", "ChainClient", "NodeHost",
+            "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "Calls", "ChainAccess", "NativeCalls",
+            "EconomyContracts", "SystemContracts", "Storage", "Configuration", "ChainClient", "NodeHost",
             "EconomyService", "Launcher", "Commands", .arguments,
         ]),
 
@@ -375,8 +377,8 @@ let tests: [Target] = [
     tests(
         "EconomyTests",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "Governance", "EconomyContracts",
-            "SystemContracts", "Stewardship", "Misconduct", "SampleChain", "ContractCases",
+            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess", "Governance",
+            "EconomyContracts", "EconomyAgents", "SystemContracts", "Misconduct", "SampleChain", "ContractCases",
         ]),
     tests(
         "ChildChainTests",
@@ -442,10 +444,10 @@ let tests: [Target] = [
         "ProcessTests",
         uses: [
             "Primitives", "Compression", "Crypto", "JSON", "Chain", "Validation", "EthereumChain", "Calls",
-            "FaultProofs", "ChainAccess", "ChildChainAgents", "SystemContracts", "Node", "Misconduct", "Storage", "RPC",
-            "Configuration", "ChainClient", "NodeHost", "ChildChainService", "ClientProfiles", "Launcher", "Load",
-            "Commands", "EconomyCommands", "ChildChainCommands", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
-            .nioWebSocket, .logging,
+            "FaultProofs", "ChainAccess", "EconomyContracts", "ChildChainAgents", "SystemContracts", "Node",
+            "Misconduct", "Storage", "RPC", "Configuration", "ChainClient", "NodeHost", "ChildChainService",
+            "ClientProfiles", "Launcher", "Load", "Commands", "EconomyCommands", "ChildChainCommands", "SampleChain",
+            "RPCCases", .nio, .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
         ]),
     tests("TidyTests", uses: []),
 ]

@@ -13,13 +13,13 @@ public enum FeePolicy: Hashable, Sendable {
     /// One gwei per gas for the proposer.
     public static let tip: UInt256 = 1_000_000_000
 
-    /// The fees for a new transaction. The cap leaves room for the price to double.
+    /// The fees for a new transaction.
     public func offer(at level: FeeLevel, balance: UInt256) -> FeeOffer {
         // On a chain without fees an empty account can still send, even if others pay tips.
         let price = self == .minimal || balance.isZero ? level.baseFee : level.suggestedPrice
-        let tip = price.isZero ? 0 : Self.tip
-        if case .withCap(let least) = self { return FeeOffer(tip: tip, cap: max(least, price * 2 + tip)) }
-        return FeeOffer(tip: tip, cap: price * 2 + tip)
+        let offer = FeeOffer(price: price, tip: price.isZero ? 0 : Self.tip)
+        if case .withCap(let least) = self { return FeeOffer(tip: offer.tip, cap: max(least, offer.cap)) }
+        return offer
     }
 }
 
@@ -29,6 +29,9 @@ public struct FeeOffer: Hashable, Sendable {
     public let cap: UInt256
 
     public init(tip: UInt256, cap: UInt256) { (self.tip, self.cap) = (tip, cap) }
+
+    /// An offer whose cap leaves room for `price` to double.
+    public init(price: UInt256, tip: UInt256) { self.init(tip: tip, cap: price * 2 + tip) }
 
     /// At least this offer, and high enough to replace `old`: pools require 10% more in both fields.
     public func replacing(_ old: FeeOffer) -> FeeOffer {

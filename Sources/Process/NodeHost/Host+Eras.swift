@@ -7,7 +7,6 @@ import Node
 import Primitives
 import RPC
 import Ranger
-import Stewardship
 import Storage
 import Validation
 
@@ -35,7 +34,7 @@ extension Host {
     /// The orders that this node was given to misbehave are forgotten with the blocks.
     private func continued(after end: RewoundChain) {
         forgetMisconduct()
-        steward?.goBack()
+        staking?.goBack()
         // What was in blocks comes first: what waited may follow on its nonces.
         let waiting = end.transactions + node.transactionsToKeep
         stranded = StrandedTransactions(blocksLeft: StrandedTransactions.blocksMax)

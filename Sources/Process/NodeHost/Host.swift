@@ -10,7 +10,6 @@ import Node
 import Primitives
 import RPC
 import Ranger
-import Stewardship
 import Storage
 import Validation
 
@@ -48,14 +47,8 @@ actor Host {
     let board: Board
     /// What follows where this node has stopped below a bad block; nil: people decide.
     private var recovery: SelfRecovery?
-    /// Takes care of this node's account; nil where it has none.
-    var steward: Steward?
-    /// Whether it is at a block.
-    var isStewardBusy = false
-    /// Faults that this node has heard of since it was last asked.
-    var newFinds: [NotedFind] = []
-    /// Of a drill that this node was asked for since then.
-    var drillSecret: Hash32?
+    /// Nil if this node has no account in the economy.
+    var staking: StakingDriver?
     /// Whether clients were last told that this node is catching up.
     var isSaidToSync = false
     /// Whether the crew has blocks that a peer has sent.
@@ -252,7 +245,7 @@ actor Host {
     private func append(_ block: SealedBlock) {
         ledger.append(block, isMoreComing: node.isCatchingUp) { self.post(.storageFailed($0)) }
         if !block.block.transactions.isEmpty { recallStranded() }
-        consultSteward()
+        runStakingAgent()
     }
 
     private func serve(from: Height, count: UInt64, to number: PeerNumber) {

@@ -3,6 +3,7 @@ import ChainClient
 package import Configuration
 import Consensus
 package import Crypto
+import EconomyAgents
 import FaultProofs
 import FoundationEssentials
 package import Logging
@@ -13,7 +14,6 @@ import Network
 import Node
 import Primitives
 import RPC
-import Stewardship
 import Storage
 import SystemContracts
 import Validation
@@ -138,8 +138,8 @@ package struct RunningNode {
     ) async throws {
         let listening = try await network.start()
         if let economy = chain.rules.economy, let secret = settings.account {
-            let steward = Steward(try AccountKey(secret), of: settings.role == .council ? key : nil, in: economy)
-            await host.employ(steward, known: knownProofs)
+            let agent = StakingAgent(try AccountKey(secret), of: settings.role == .council ? key : nil, in: economy)
+            await host.startStakingAgent(agent, known: knownProofs)
         }
         await host.start(on: network)
         await host.recall(envelopes)

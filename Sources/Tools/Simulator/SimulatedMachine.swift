@@ -1,12 +1,12 @@
 public import Chain
 import Consensus
 public import Crypto
+import EconomyAgents
 import FaultProofs
 public import Misconduct
 public import Node
 public import Primitives
 import Ranger
-import Stewardship
 public import Validation
 
 /// One computer of the simulated network: its disk outlives the node that runs on it.
@@ -68,7 +68,7 @@ public struct SimulatedMachine: Sendable {
     var ledgerFree = Duration.zero
     var voteLogFree = Duration.zero
     /// Takes care of a ranger's account, where there is an economy.
-    var steward: Steward?
+    var stakingAgent: StakingAgent?
     /// Milliseconds by which its clock was set wrong.
     var clockError: Int64 = 0
 

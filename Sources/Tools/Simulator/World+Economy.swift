@@ -1,23 +1,23 @@
 import Chain
 import Crypto
+import EconomyAgents
 import FaultProofs
 import Node
 public import Primitives
-import Stewardship
 import SystemContracts
 import Validation
 
 // Rangers that are paid for their finds, and a thief who would like to be, with friends among the proposers.
 extension World {
     /// Has a ranger that was just started take care of its account, from what is on its disk.
-    mutating func employSteward(at index: Int) {
+    mutating func startStakingAgent(at index: Int) {
         guard let economy = origin.spec.rules.economy, isRanger(index) else { return }
-        machines[index].steward = Steward(SimulatedNetwork.rangerAccount(index), in: economy)
+        machines[index].stakingAgent = StakingAgent(SimulatedNetwork.rangerAccount(index), in: economy)
         for (proof, fault) in machines[index].disk.proofs { claim(proof, fault, of: index, isOwn: true) }
     }
 
     /// By whom rangers' finds are claimed, and who would like to be paid for them; nobody where there is no economy.
-    public var rangerAddresses: [Address] { machines.compactMap { $0.steward?.address } }
+    public var rangerAddresses: [Address] { machines.compactMap { $0.stakingAgent?.address } }
     public var thiefAddress: Address { SimulatedNetwork.thief.address }
 
     /// A machine has heard of a fault, or found it by itself.
@@ -26,21 +26,21 @@ extension World {
         else {
             return
         }
-        machines[index].steward?.note(proof, showing: fault, judgedBy: council, isOwn: isOwn)
+        machines[index].stakingAgent?.note(proof, showing: fault, judgedBy: council, isOwn: isOwn)
         thief?.councils[proof.rlp] = council.rlp
     }
 
-    /// The machine's steward looks at the new head, and the thief at what the steward sends.
-    mutating func consultSteward(of index: Int) {
-        guard var steward = machines[index].steward else { return }
+    /// The machine's staking agent looks at the new head, and the thief at what the staking agent sends.
+    mutating func runStakingAgent(of index: Int) {
+        guard var agent = machines[index].stakingAgent else { return }
         let store = machines[index].disk.store
         let order: Transaction?
         do throws(StateGap) {
-            order = try steward.act(after: store.tail, reading: store.ledger, NoArchive(), on: spec(of: index))
+            order = try agent.act(after: store.tail, reading: store.ledger, NoArchive(), on: spec(of: index))
         } catch {
             preconditionFailure("a simulated ledger is whole: \(error)")
         }
-        machines[index].steward = steward
+        machines[index].stakingAgent = agent
         if let order { offer(order.envelope, at: index) }
         for envelope in thief?.plot(against: order, at: store.tail.height) ?? [] {
             for machine in machines.indices where machines[machine].node != nil { offer(envelope, at: machine) }

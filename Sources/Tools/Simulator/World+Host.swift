@@ -147,7 +147,7 @@ extension World {
         machines[index].disk.append(
             CertifiedBlock(block: block.block, certificate: block.certificate),
             leading: ledger(after: block, on: store.ledger), safeFrom: now + .milliseconds(delay))
-        consultSteward(of: index)
+        runStakingAgent(of: index)
     }
 
     /// Shared where the oracle has come to the same state.

@@ -10,7 +10,7 @@ extension World {
         guard machines[index].node == nil else { return }
         milestones += 1
         machines[index].boot()
-        employSteward(at: index)
+        startStakingAgent(at: index)
         corrupt([index])
         (machines[index].ledgerFree, machines[index].voteLogFree) = (now, now)
         plan(.started, for: index, at: now)

@@ -1,12 +1,11 @@
-import Commands
 import ArgumentParser
 import Chain
+import Commands
 import Configuration
 import FoundationEssentials
 import Launcher
 import NativeCalls
 import Primitives
-import Stewardship
 import Storage
 import SystemContracts
 import Validation

@@ -1,9 +1,9 @@
+import Calls
 import Chain
 import EVM
 import Launcher
 import NodeHost
 import Primitives
-import Stewardship
 import Storage
 import SystemContracts
 import Validation

@@ -1,16 +1,17 @@
+import Calls
 import Chain
 import Crypto
+import EconomyContracts
 import FaultProofs
 import Primitives
-import SystemContracts
 import Validation
 
 // What a member does for the chain beside consensus: drills, and seals that are called up.
-extension Steward {
+extension StakingAgent {
     /// It waits where the member has held one lately.
     mutating func announceDrill<Ledger: LedgerReader>(
         by key: NodeKey, after head: Height, in sandbox: Sandbox<Ledger>, _ archive: some BlockArchive
-    ) throws(Ledger.Failure) -> (StewardOrder, Gas)? {
+    ) throws(Ledger.Failure) -> (AgentCall, Gas)? {
         guard let plan = drill else { return nil }
         let node = key.publicKey.address
         let since = plan.since ?? head
@@ -23,7 +24,7 @@ extension Steward {
         }
         drill?.since = since
         let commitment = Drill.commitment(to: height, plan.secret, by: node)
-        let order = StewardOrder.announceDrill(commitment, by: key, on: sandbox.chain.genesis.identity)
+        let order = AgentCall.announceDrill(commitment, by: key, on: sandbox.chain.genesis.identity)
         guard let order = try ifPossible(order, in: sandbox) else { return nil }
         drill?.height = height
         return order
@@ -31,7 +32,7 @@ extension Steward {
 
     mutating func openDrill<Ledger: LedgerReader>(
         of key: NodeKey, after head: Height, in sandbox: Sandbox<Ledger>
-    ) throws(Ledger.Failure) -> (StewardOrder, Gas)? {
+    ) throws(Ledger.Failure) -> (AgentCall, Gas)? {
         guard let plan = drill, let height = plan.height else { return nil }
         // What was sent is in a block by now.
         drill?.isAnnounced = true
@@ -58,7 +59,7 @@ extension Steward {
     /// block, for the places of those who do not answer, and for seals that others have not seen.
     func rollCall<Ledger: LedgerReader>(
         by node: Address, after head: Height, in sandbox: Sandbox<Ledger>, _ archive: some BlockArchive
-    ) throws(Ledger.Failure) -> (StewardOrder, Gas)? {
+    ) throws(Ledger.Failure) -> (AgentCall, Gas)? {
         guard let answer = try sandbox.call(SystemAddress.contributions, RollCallAnswer.question),
             let heights = RollCallAnswer.heights(in: answer.output), !heights.isEmpty
         else { return nil }
@@ -68,7 +69,7 @@ extension Steward {
             let own = council.members.firstIndex { $0.address == node }
             let turn = isSecondHalf ? Int(head % Height(council.members.count)) : place % council.members.count
             guard own == turn, let (sealed, _) = archive.sealedHeader(at: height) else { continue }
-            let order = StewardOrder.answerRollCall(UInt64(place), sealed, council)
+            let order = AgentCall.answerRollCall(UInt64(place), sealed, council)
             if let order = try ifPossible(order, in: sandbox) { return order }
         }
         return nil

@@ -1,6 +1,6 @@
 import Chain
+import EconomyContracts
 public import Primitives
-import SystemContracts
 
 /// A drill that a member of the council holds, from the idea to the day on which everybody hears of it.
 public struct DrillPlan: Sendable {

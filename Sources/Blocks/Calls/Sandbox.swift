@@ -1,14 +1,13 @@
 public import Chain
 public import EVM
 public import Primitives
-import SystemContracts
 public import Validation
 
 /// What would come of a call in the next block, as far as that is known now.
 public struct Sandbox<Ledger: LedgerReader> {
-    let chain: ChainSpec
+    public let chain: ChainSpec
     private let head: ChainHead
-    private let ledger: Ledger
+    public let ledger: Ledger
 
     /// - Parameter ledger: The state after `head`.
     public init(_ chain: ChainSpec, after head: ChainHead, reading ledger: Ledger) {
@@ -22,12 +21,7 @@ public struct Sandbox<Ledger: LedgerReader> {
         public let gasUsed: Gas
     }
 
-    var baseFee: UInt256 { chain.baseFee(after: head.header) }
-
-    /// Whether its author has said that a block was a drill.
-    func isDrill(_ block: Hash32) throws(Ledger.Failure) -> Bool {
-        try !ledger.storage(SystemAddress.rangers, Drill.slot(of: block)).isZero
-    }
+    public var baseFee: UInt256 { chain.baseFee(after: head.header) }
 
     /// - Parameter height: The block in which the call seems to stand; nil: the next one.
     /// - Returns: nil where the call fails.

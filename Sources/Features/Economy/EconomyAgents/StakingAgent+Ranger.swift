@@ -1,15 +1,18 @@
+import Calls
 import Chain
 import Crypto
+import EVM
+import EconomyContracts
 import FaultProofs
+import NativeCalls
 import Primitives
-import SystemContracts
 import Validation
 
 // What a ranger is paid for: finds, and having executed what it is asked about.
-extension Steward {
+extension StakingAgent {
     func registration<Ledger: LedgerReader>(
         in sandbox: Sandbox<Ledger>
-    ) throws(Ledger.Failure) -> (StewardOrder, Gas)? {
+    ) throws(Ledger.Failure) -> (AgentCall, Gas)? {
         guard let bond = try sandbox.call(SystemAddress.rangers, RangerCall.bond).flatMap({ $0.output.word }) else {
             return nil
         }
@@ -18,7 +21,7 @@ extension Steward {
 
     mutating func claim<Ledger: LedgerReader>(
         after head: Height, in sandbox: Sandbox<Ledger>
-    ) throws(Ledger.Failure) -> (StewardOrder, Gas)? {
+    ) throws(Ledger.Failure) -> (AgentCall, Gas)? {
         for index in finds.indices {
             let find = finds[index]
             finds[index].attempts += 1
@@ -72,7 +75,7 @@ extension Steward {
 
     func watch<Ledger: LedgerReader>(
         in sandbox: Sandbox<Ledger>, _ archive: some BlockArchive
-    ) throws(Ledger.Failure) -> (StewardOrder, Gas)? {
+    ) throws(Ledger.Failure) -> (AgentCall, Gas)? {
         guard let answer = try sandbox.call(SystemAddress.rangers, RangerCall.question(for: address)),
             let question = WatchQuestion(answer: answer.output),
             let (sealed, blockExtension) = archive.sealedHeader(at: question.height),
@@ -80,6 +83,13 @@ extension Steward {
         else { return nil }
         return try ifPossible(
             .watch(question, header: sealed.header, blockExtension, list), in: sandbox)
+    }
+}
+
+extension Sandbox {
+    /// Whether the author of `block` has revealed that it was a drill.
+    fileprivate func isDrill(_ block: Hash32) throws(Ledger.Failure) -> Bool {
+        try !ledger.storage(SystemAddress.rangers, Drill.slot(of: block)).isZero
     }
 }
 

@@ -1,13 +1,13 @@
 import Chain
 import Crypto
 import EVM
+import EconomyAgents
 import FaultProofs
 import Logging
 import Misconduct
 import NIOCore
 import Node
 import Primitives
-import Stewardship
 import Storage
 import Validation
 
@@ -15,51 +15,45 @@ import Validation
 extension Host {
     /// - Parameter known: Faults that this node knew before it was started, oldest first. Nobody may have claimed them yet,
     ///   so it does not wait for others.
-    func employ(_ steward: Steward, known: [(proof: FaultProof, fault: ProvenFault)]) {
-        self.steward = steward
-        for (proof, fault) in known.suffix(Steward.findsMax) { claim(proof, showing: fault, isOwn: true) }
+    func startStakingAgent(_ agent: StakingAgent, known: [(proof: FaultProof, fault: ProvenFault)]) {
+        staking = StakingDriver(agent)
+        for (proof, fault) in known.suffix(StakingAgent.findsMax) { claim(proof, showing: fault, isOwn: true) }
     }
 
-    /// Lets the steward look at the newest block, unless it is still at an older one.
-    func consultSteward() {
-        guard var steward, !isStewardBusy, node.standstill == nil, syncReport == nil else { return }
-        isStewardBusy = true
-        for find in newFinds {
-            steward.note(find.proof, showing: find.fault, judgedBy: find.council, isOwn: find.isOwn)
-        }
-        newFinds = []
-        if let drillSecret { steward.planDrill(by: drillSecret) }
-        drillSecret = nil
-        if let header = byzantine.circulated { steward.noteDrill(header) }
-        let (chain, councils, consulted) = (board.chain, node.councils, steward)
+    /// Lets the staking agent look at the newest block, unless it is still at an older one.
+    func runStakingAgent() {
+        guard node.standstill == nil, syncReport == nil, case let circulated = byzantine.circulated,
+            let consulted = staking?.beginStep(circulated: circulated)
+        else { return }
+        let (chain, councils) = (board.chain, node.councils)
         let era = node.eras.identity
         ledger.afterAppends {
             self.crew.read { reader in
-                var (next, entry): (Steward, OfferedTransaction?) = (consulted, nil)
+                var (next, entry): (StakingAgent, OfferedTransaction?) = (consulted, nil)
                 do throws(StorageError) {
-                    let (steward, order) = try reader.read { (view) throws(StorageError) in
+                    let (agent, order) = try reader.read { (view) throws(StorageError) in
                         try consulted.acting(on: chain, view, councils)
                     }
-                    (next, entry) = (steward, order.flatMap { reader.entries(for: [$0.envelope])[0] })
+                    (next, entry) = (agent, order.flatMap { reader.entries(for: [$0.envelope])[0] })
                 } catch {
                     self.log.warning("cannot prepare the automatic transactions of this node's account: \(error)")
                 }
                 let answer = (next, entry)
-                self.loop.execute { self.assumeIsolated { $0.heed(answer.0, answer.1, in: era) } }
+                self.loop.execute { self.assumeIsolated { $0.finishStakingStep(answer.0, answer.1, in: era) } }
             }
         }
     }
 
-    private func heed(_ steward: Steward, _ entry: OfferedTransaction?, in era: ChainIdentity) {
-        isStewardBusy = false
-        self.steward = steward
+    private func finishStakingStep(_ agent: StakingAgent, _ entry: OfferedTransaction?, in era: ChainIdentity) {
+        staking?.finishStep(agent)
         // The chain has gone back meanwhile: what it had in mind is about blocks that are gone.
-        guard node.eras.identity == era else { return self.steward?.goBack() ?? () }
-        if let plan = steward.drill, plan.isAnnounced, let height = plan.height, height > node.tail.height {
+        guard node.eras.identity == era else { return staking?.goBack() ?? () }
+        if let plan = agent.drill, plan.isAnnounced, let height = plan.height, height > node.tail.height {
             hold(DrillOrder(height: height, stateRoot: plan.stateRoot))
         }
         guard let entry else { return }
         for case .failure(let refusal) in take([entry]) {
+            if case .replacementUnderpriced = refusal { staking?.noteUnderpricedReplacement(entry.sent.transaction) }
             log.warning("a transaction from this node's account was rejected: \(refusal)")
         }
     }
@@ -68,50 +62,39 @@ extension Host {
     ///
     /// - Returns: Why it cannot; nil where it will.
     func planDrill() -> String? {
-        guard let steward, !steward.isRanger else {
+        guard staking?.isRanger == false else {
             return
                 "this node has no account for drills: only validators on a chain with an economy can run one"
         }
         guard node.councils.council(at: node.tail.height + 1).member(publicKey.address) != nil else {
             return "this node is not in the council"
         }
-        guard steward.drill == nil, drillSecret == nil else { return "this node is already running a drill" }
-        drillSecret = NodeKey().secret
-        return nil
+        return staking?.requestDrill(secret: NodeKey().secret) == true ? nil : "this node is already running a drill"
     }
 
-    /// Keeps a fault for the steward.
+    /// Keeps a fault for the staking agent.
     func claim(_ proof: FaultProof, showing fault: ProvenFault, isOwn: Bool) {
-        guard steward?.isRanger == true else { return }
-        if newFinds.count >= Steward.findsMax { newFinds.removeFirst() }
+        guard staking?.isRanger == true else { return }
         let council = node.councils.inEra(of: proof.continuation).council(at: proof.height)
-        newFinds.append(NotedFind(proof: proof, fault: fault, council: council, isOwn: isOwn))
+        staking?.add(StakingDriver.Fault(proof: proof, fault: fault, council: council, isOwn: isOwn))
     }
 }
 
-/// A fault on its way to the steward.
-struct NotedFind: Sendable {
-    let proof: FaultProof
-    let fault: ProvenFault
-    let council: Council
-    let isOwn: Bool
-}
-
-extension Steward {
+extension StakingAgent {
     /// What it does after the last block that `view` has.
     fileprivate func acting(
         on chain: ChainSpec, _ view: StoreView, _ councils: ProvenCouncils
-    ) throws(StorageError) -> (steward: Steward, order: Transaction?) {
-        var steward = self
-        guard let head = try view.head(at: view.stateHeight) else { return (steward, nil) }
+    ) throws(StorageError) -> (agent: StakingAgent, order: Transaction?) {
+        var agent = self
+        guard let head = try view.head(at: view.stateHeight) else { return (agent, nil) }
         let ledger = PastState(view, after: head.height)
         let archive = StoredArchive(view: view, chain: chain, councils: councils)
-        let order = try steward.act(after: head, reading: ledger, archive, on: chain)
-        return (steward, order)
+        let order = try agent.act(after: head, reading: ledger, archive, on: chain)
+        return (agent, order)
     }
 }
 
-/// The sealed blocks of this node, for its steward.
+/// The sealed blocks of this node, for its staking agent.
 private struct StoredArchive: BlockArchive {
     let view: StoreView
     let chain: ChainSpec

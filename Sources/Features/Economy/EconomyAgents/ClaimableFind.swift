@@ -1,7 +1,7 @@
 import Chain
+import EconomyContracts
 import FaultProofs
 import Primitives
-import SystemContracts
 
 /// A fault that a ranger knows of, on its way to the chain.
 struct ClaimableFind {

@@ -1,12 +1,14 @@
+import Calls
 public import Chain
+import ChainAccess
 public import Crypto
 public import EVM
+import EconomyContracts
 public import FaultProofs
 public import Primitives
-import SystemContracts
 public import Validation
 
-/// What a steward needs to know of blocks that are sealed already.
+/// What a staking agent needs to know of blocks that are sealed already.
 public protocol BlockArchive {
     /// nil where it cannot be read.
     func sealedHeader(at height: Height) -> (CertifiedHeader, BlockExtension)?
@@ -15,12 +17,12 @@ public protocol BlockArchive {
     func council(sealing height: Height) -> Council?
 }
 
-/// Takes care of an account by which a node has a part in the economy of its chain.
+/// Sends the transactions by which a node takes part in its chain's economy.
 ///
-/// A ranger's registers it, claims what the ranger has found, and answers what it is asked each epoch. A member's shows
-/// the seals of heights that are called up. It tries each call on the state of the head before it sends a transaction,
-/// and has one at a time under way: so it pays for nothing that is in vain, and no nonce is ever in its way.
-public struct Steward: Sendable {
+/// For a ranger it registers, claims the rewards for faults, and answers each epoch's challenge. For a validator it
+/// answers roll calls and runs drills. It tries each call on the head's state first, so that it pays for no failing
+/// transaction. Only one is pending at a time, and a late one is replaced by whichever call is due then.
+public struct StakingAgent: Sendable {
     public let key: AccountKey
     /// The key of the node, if that is to have a seat in the council; nil for a ranger.
     private let nodeKey: NodeKey?
@@ -31,13 +33,13 @@ public struct Steward: Sendable {
     public internal(set) var drill: DrillPlan?
     /// What is on its way into a block.
     private var pending: (nonce: UInt64, since: Height)?
+    /// The last offer that was too low to replace the pool's transaction with the same nonce.
+    private var outbid: (nonce: UInt64, fees: FeeOffer)?
 
     /// Proofs that wait to be claimed.
     public static let findsMax = 64
     /// Blocks after which a transaction that is in none is replaced by one that pays more.
     static let patience: Height = 8
-    /// Peb per gas for the proposer. Twice as much once patience is over.
-    static let tip: UInt256 = 1_000_000_000
 
     /// Blocks in which a claim may fail until it is given up: somebody was faster, or it never held.
     static let attemptsMax = 100
@@ -87,8 +89,15 @@ public struct Steward: Sendable {
 
     /// The chain has gone back: what was sent is gone with its blocks.
     public mutating func goBack() {
-        (pending, drill) = (nil, nil)
+        (pending, outbid, drill) = (nil, nil, nil)
         for index in finds.indices { finds[index].beginAgain() }
+    }
+
+    /// Records that the pool has kept another transaction with this nonce, so that the next attempt pays more.
+    ///
+    /// The kept one may be below the base fee, and may come from before a restart, so its fees are not known here.
+    public mutating func noteUnderpricedReplacement(_ transaction: Transaction) {
+        outbid = (transaction.nonce, FeeOffer(tip: transaction.maxPriorityFeePerGas, cap: transaction.maxFeePerGas))
     }
 
     /// What to send now that `head` is the last block; nil: nothing.
@@ -107,15 +116,16 @@ public struct Steward: Sendable {
         let sandbox = Sandbox(chain, after: head, reading: ledger)
         guard let (order, gasUsed) = try nextOrder(after: head.height, in: sandbox, archive) else { return nil }
         pending = (account.nonce, head.height)
-        let tip = isLate ? 2 * Self.tip : Self.tip
+        var fees = FeeOffer(price: sandbox.baseFee, tip: isLate ? 2 * FeePolicy.tip : FeePolicy.tip)
+        if let outbid, outbid.nonce == account.nonce { fees = fees.replacing(outbid.fees) }
         return order.transaction(
-            by: key, nonce: account.nonce, chainID: chain.rules.chainID, baseFee: sandbox.baseFee, tip: tip,
+            by: key, nonce: account.nonce, chainID: chain.rules.chainID, fees: fees,
             gasUsed: gasUsed, gasMax: chain.rules.transactionGasMax)
     }
 
     private mutating func nextOrder<Ledger: LedgerReader>(
         after head: Height, in sandbox: Sandbox<Ledger>, _ archive: some BlockArchive
-    ) throws(Ledger.Failure) -> (StewardOrder, Gas)? {
+    ) throws(Ledger.Failure) -> (AgentCall, Gas)? {
         if let nodeKey {
             if drill?.height == nil, let order = try announceDrill(by: nodeKey, after: head, in: sandbox, archive) {
                 return order
@@ -131,8 +141,8 @@ public struct Steward: Sendable {
 
     /// An order with the gas that it takes, if it would succeed now.
     func ifPossible<Ledger: LedgerReader>(
-        _ order: StewardOrder, in sandbox: Sandbox<Ledger>
-    ) throws(Ledger.Failure) -> (StewardOrder, Gas)? {
+        _ order: AgentCall, in sandbox: Sandbox<Ledger>
+    ) throws(Ledger.Failure) -> (AgentCall, Gas)? {
         try sandbox.call(order.contract, order.data, from: address, value: order.value).map { (order, $0.gasUsed) }
     }
 }
