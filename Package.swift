@@ -132,7 +132,6 @@ let process: [Target] = [
             "FaultProofs", "NativeCalls", "Governance", "EconomyContracts", "Consensus", "Ranger", "RPCServer",
             "EthRPC", "DebugRPC", .nio, .nioPosix,
         ]),
-    shell("RPC", uses: ["JSON", "RPCServer", "EthJSON", "EthRPC", "ChainRPC"]),
     // Goes over the chains of networks that others run, which it knows by their JSON-RPC alone.
     shell(
         "Follower",
@@ -154,7 +153,8 @@ let process: [Target] = [
         uses: [
             "CMachine", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain",
             "Calls", "FaultProofs", "NativeCalls", "EconomyAgents", "SystemContracts", "Consensus", "Ranger", "Node",
-            "Misconduct", "Network", "Storage", "RPC", "Configuration", "ChainClient", .nio, .nioPosix, .logging,
+            "Misconduct", "Network", "Storage", "RPCServer", "EthRPC", "ChainRPC", "Configuration", "ChainClient", .nio,
+            .nioPosix, .logging,
         ]),
 ]
 
@@ -187,23 +187,24 @@ let tools: [Target] = [
         "Simulator",
         uses: [
             "Primitives", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "Wasm",
-            "ChainAccess", "EconomyAgents", "ChildChainContracts", "ChildChainAgents", "CourtContracts", "CourtAgents",
-            "SystemContracts", "Consensus", "Ranger", "Node", "Misconduct", "Lab",
+            "ChainAccess", "NativeCalls", "EconomyContracts", "EconomyAgents", "ChildChainContracts",
+            "ChildChainAgents", "CourtContracts", "CourtAgents", "SystemContracts", "Consensus", "Ranger", "Node",
+            "Misconduct", "Lab",
         ]),
     // Reads the scenario files of the lab.
-    shell("Scenarios", uses: ["Primitives", "FaultProofs", "Configuration", "Lab"]),
+    shell("Scenarios", uses: ["Primitives", "JSON", "FaultProofs", "Configuration", "Lab"]),
     // What Besu, GoQuorum and geth each mean by a genesis file, and the state dumps that they write.
     shell(
         "ClientProfiles",
         uses: [
-            "Primitives", "Compression", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Follower",
-            "Configuration",
+            "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals",
+            "Follower", "Configuration",
         ]),
     shell(
         "Launcher",
         uses: [
             "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "NativeCalls", "Governance", "CourtAgents",
-            "SystemContracts", "Configuration", "ChainClient",
+            "Configuration", "ChainClient",
         ]),
     // The load generator: signs and sends thousands of transactions a second, and measures their inclusion.
     shell(
@@ -225,9 +226,9 @@ let tools: [Target] = [
         uses: [
             "Primitives", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
             "FaultProofs", "ChainAccess", "NativeCalls", "SystemContracts", "Node", "Misconduct", "Storage",
-            "RPCServer", "EthRPC", "RPC", "Follower", "Configuration", "ChainClient", "NodeHost", "Lab", "Simulator",
-            "Scenarios", "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging,
-            .arguments,
+            "RPCServer", "EthRPC", "ChainRPC", "Follower", "Configuration", "ChainClient", "NodeHost", "Lab",
+            "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix,
+            .logging, .arguments,
         ]),
 ]
 
@@ -251,9 +252,9 @@ let featureCommands: [Target] = [
     shell(
         "BridgeCommands",
         uses: [
-            "Primitives", "Crypto", "ABI", "EVM", "Chain", "ChainAccess", "ChildChainContracts", "ChildChainAgents",
-            "Configuration", "ChainClient", "ChildChainService", "Launcher", "Commands", "ChildChainCommands",
-            .arguments,
+            "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess", "ChildChainContracts",
+            "ChildChainAgents", "Configuration", "ChainClient", "ChildChainService", "Launcher", "Commands",
+            "ChildChainCommands", .arguments,
         ]),
 
     shell(
@@ -282,8 +283,8 @@ let samples: [Target] = [
     pure(
         "CourtCases",
         uses: [
-            "Primitives", "EVM", "Chain", "Validation", "Wasm", "CourtAgents", "SystemContracts", "SampleChain",
-            "WasmCases",
+            "Primitives", "ABI", "EVM", "Chain", "Validation", "Wasm", "CourtContracts", "CourtAgents",
+            "SystemContracts", "SampleChain", "WasmCases",
         ]),
     shell(
         "ProofCases",
@@ -336,8 +337,8 @@ let trials: [Target] = [
         "benchmarks", in: "Tests/Benchmarks/Benchmarks",
         uses: [
             "Primitives", "Crypto", "Curves", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "FaultProofs",
-            "SystemContracts", "Node", "Misconduct", "Storage", "Launcher", "Load", "SampleChain", "SealMaker",
-            "CAllocationCount", .arguments,
+            "NativeCalls", "EconomyContracts", "SystemContracts", "Node", "Misconduct", "Storage", "Launcher", "Load",
+            "SampleChain", "SealMaker", "CAllocationCount", .arguments,
         ]),
 ]
 
@@ -372,26 +373,29 @@ let tests: [Target] = [
         "SystemContractsTests",
         uses: [
             "Primitives", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "Wasm", "NativeCalls",
-            "Governance", "SystemContracts", "Misconduct", "SampleChain", "ContractCases",
+            "Governance", "ChildChainContracts", "CourtContracts", "SystemContracts", "Misconduct", "SampleChain",
+            "ContractCases",
         ]),
     tests(
         "EconomyTests",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess", "Governance",
-            "EconomyContracts", "EconomyAgents", "SystemContracts", "Misconduct", "SampleChain", "ContractCases",
+            "Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess", "NativeCalls",
+            "Governance", "EconomyContracts", "EconomyAgents", "SystemContracts", "Misconduct", "SampleChain",
+            "ContractCases",
         ]),
     tests(
         "ChildChainTests",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess", "ChildChainContracts",
-            "ChildChainAgents", "SystemContracts", "Misconduct", "Simulator", "SampleChain", "ContractCases",
+            "Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess", "NativeCalls",
+            "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Misconduct", "Simulator", "SampleChain",
+            "ContractCases",
         ]),
     tests(
         "CourtTests",
         uses: [
-            "Primitives", "Crypto", "Chain", "Validation", "FaultProofs", "Wasm", "ChainAccess", "CourtContracts",
-            "CourtAgents", "SystemContracts", "Misconduct", "Configuration", "Simulator", "SampleChain", "WasmCases",
-            "CourtCases",
+            "Primitives", "Crypto", "ABI", "Chain", "Validation", "FaultProofs", "Wasm", "ChainAccess",
+            "CourtContracts", "CourtAgents", "SystemContracts", "Misconduct", "Configuration", "Simulator",
+            "SampleChain", "WasmCases", "CourtCases",
         ]),
     tests("ConsensusTests", uses: ["Primitives", "Crypto", "Chain", "Consensus"]),
     tests(
@@ -414,14 +418,14 @@ let tests: [Target] = [
     tests(
         "FollowerTests",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs",
-            "SystemContracts", "Misconduct", "Storage", "RPC", "Follower", "NodeHost", "ClientProfiles", "Commands",
-            "SampleChain", "SealMaker", .nio, .nioPosix,
+            "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
+            "FaultProofs", "SystemContracts", "Misconduct", "Storage", "EthRPC", "ChainRPC", "Follower", "NodeHost",
+            "ClientProfiles", "Commands", "SampleChain", "SealMaker", .nio, .nioPosix,
         ]),
     tests(
         "ChainClientTests",
         uses: ["Primitives", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess", "Node", "ChainClient"]),
-    tests("LabTests", uses: ["Primitives", "Configuration", "Lab", "Scenarios"]),
+    tests("LabTests", uses: ["Primitives", "JSON", "Configuration", "Lab", "Scenarios"]),
     tests(
         "MisconductTests",
         uses: [
@@ -438,16 +442,18 @@ let tests: [Target] = [
         "LauncherTests",
         uses: [
             "COpenSSL", "Primitives", "Crypto", "JSON", "EVM", "Chain", "ChainAccess", "NativeCalls", "Node", "Network",
-            "RPC", "Configuration", "ChainClient", "Lab", "Launcher", "Load", "LabRunner", .nio, .nioPosix, .nioHTTP1,
+            "RPCServer", "Configuration", "ChainClient", "Lab", "Launcher", "Load", "LabRunner", .nio, .nioPosix,
+            .nioHTTP1,
         ]),
     tests(
         "ProcessTests",
         uses: [
-            "Primitives", "Compression", "Crypto", "JSON", "Chain", "Validation", "EthereumChain", "Calls",
-            "FaultProofs", "ChainAccess", "EconomyContracts", "ChildChainAgents", "SystemContracts", "Node",
-            "Misconduct", "Storage", "RPC", "Configuration", "ChainClient", "NodeHost", "ChildChainService",
-            "ClientProfiles", "Launcher", "Load", "Commands", "EconomyCommands", "ChildChainCommands", "SampleChain",
-            "RPCCases", .nio, .nioPosix, .nioHTTP1, .nioWebSocket, .logging,
+            "Primitives", "Compression", "Crypto", "JSON", "ABI", "Chain", "Validation", "EthereumChain", "Calls",
+            "FaultProofs", "ChainAccess", "EconomyContracts", "ChildChainContracts", "ChildChainAgents",
+            "SystemContracts", "Node", "Misconduct", "Storage", "RPCServer", "EthJSON", "EthRPC", "Configuration",
+            "ChainClient", "NodeHost", "ChildChainService", "ClientProfiles", "Launcher", "Load", "Commands",
+            "EconomyCommands", "ChildChainCommands", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
+            .nioWebSocket, .logging,
         ]),
     tests("TidyTests", uses: []),
 ]
@@ -546,12 +552,14 @@ extension [SwiftSetting] {
         // Each function begins a line of the cache, so its loops lie the same way wherever the linker puts it.
         if ["Primitives", "Accelerated", "EVM"].contains(module) { release += ["-Xllvm", "-align-all-functions=6"] }
         if module == "EVM" { release += ["-Xllvm", "-combiner-store-merging=false"] }
-        // These wait for others, and optimizing would make their build four times as long.
-        if ["Lab", "Launcher"].contains(module) { release += ["-Onone"] }
-        // Little time is spent in these, and less code is compiled sooner.
-        if ["ClientProfiles", "Configuration", "Follower", "Misconduct", "Commands"].contains(module) {
-            release += ["-Osize"]
+        // These wait for nodes or people, and optimizing would make their build four times as long.
+        let waiting = ["Configuration", "Lab", "Scenarios", "Launcher", "LabRunner", "Examples"]
+        if waiting.contains(module) || module.hasSuffix("Commands") || module.hasSuffix("Service") {
+            release += ["-Onone"]
         }
+        // Little time is spent in these, and less code is compiled sooner.
+        let small = ["ChainAccess", "ChainClient", "ChainRPC", "ClientProfiles", "Follower", "Misconduct", "NodeHost"]
+        if small.contains(module) || module.hasSuffix("Agents") { release += ["-Osize"] }
         #if arch(x86_64)
             if module == "Accelerated" { always += ["-Xcc", "-mbmi", "-Xcc", "-mbmi2", "-Xcc", "-mavx2"] }
         #endif

@@ -1,4 +1,5 @@
 import Chain
+import ChildChainContracts
 import ContractCases
 import Crypto
 import EVM

@@ -3,6 +3,7 @@ import Crypto
 import EVM
 import FaultProofs
 import Misconduct
+import NativeCalls
 import Primitives
 import SampleChain
 import Testing

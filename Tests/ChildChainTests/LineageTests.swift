@@ -1,12 +1,11 @@
 import Chain
+import ChildChainContracts
 import Crypto
 import EVM
 import Primitives
 import SampleChain
 import Testing
 import Validation
-
-@testable import SystemContracts
 
 extension SampleChain {
     /// A block with one call of a contract.

@@ -1,3 +1,4 @@
+import ABI
 import Chain
 import ContractCases
 import Crypto
@@ -8,7 +9,6 @@ import Testing
 import Validation
 
 @testable import ChildChainContracts
-@testable import SystemContracts
 
 /// A parent and its child, each a whole chain, and somebody who carries letters.
 struct Family {

@@ -1,6 +1,6 @@
 import Foundation
-import Primitives
 import JSON
+import Primitives
 
 /// One recorded file: requests, each with the answer that it got.
 struct Conversation {

@@ -1,7 +1,7 @@
 import Fixtures
 import Foundation
-import Primitives
 import JSON
+import Primitives
 
 /// The part of JSON Schema that the OpenRPC document of execution-apis uses.
 struct Schema {

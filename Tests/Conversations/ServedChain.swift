@@ -1,9 +1,9 @@
 import ChainClient
 import Configuration
 import Foundation
+import JSON
 import Launcher
 import Primitives
-import JSON
 
 /// `node import` as a child process that serves one chain.
 final class ServedChain {

@@ -1,7 +1,7 @@
 import Chain
 import CourtAgents
+import CourtContracts
 import Primitives
-import SystemContracts
 import Wasm
 import WasmCases
 

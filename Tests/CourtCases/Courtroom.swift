@@ -1,8 +1,10 @@
+public import ABI
 public import Chain
+public import CourtContracts
 import EVM
 public import Primitives
 import SampleChain
-public import SystemContracts
+import SystemContracts
 import Validation
 
 /// What a law of the court says where it is broken.

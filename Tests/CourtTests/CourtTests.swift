@@ -1,9 +1,10 @@
+import ABI
 import Chain
 import CourtAgents
 import CourtCases
+import CourtContracts
 import Foundation
 import Primitives
-import SystemContracts
 import Testing
 import Wasm
 import WasmCases

@@ -1,8 +1,9 @@
+import ABI
 import Chain
 import CourtAgents
 import CourtCases
+import CourtContracts
 import Primitives
-import SystemContracts
 import Testing
 
 /// Each tries here what has gone wrong in Truebit or one of its successors. Leaves that pass for branches are in WasmTests.

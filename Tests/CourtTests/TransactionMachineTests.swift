@@ -1,5 +1,7 @@
+import ABI
 import Chain
 import CourtCases
+import CourtContracts
 import Crypto
 import FaultProofs
 import Misconduct

@@ -1,3 +1,4 @@
+import ABI
 import Chain
 import ContractCases
 import Crypto
@@ -6,8 +7,6 @@ import FaultProofs
 import Misconduct
 import Primitives
 import Testing
-
-@testable import SystemContracts
 
 /// People who do at random whatever the contracts of an economy offer, with sense and without.
 private final class Crowd {

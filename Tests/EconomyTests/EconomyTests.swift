@@ -1,13 +1,14 @@
+import ABI
 import Chain
 import ContractCases
 import Crypto
 import EVM
 import FaultProofs
+import Governance
 import Primitives
 import Testing
 
 @testable import EconomyContracts
-@testable import SystemContracts
 
 struct `The economy of a chain` {
     static let klay: UInt256 = 1_000_000_000_000_000_000

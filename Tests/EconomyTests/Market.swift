@@ -1,8 +1,10 @@
+import ABI
 import Chain
 import ContractCases
 import Crypto
 import EVM
 import FaultProofs
+import NativeCalls
 import Primitives
 import Testing
 import Validation

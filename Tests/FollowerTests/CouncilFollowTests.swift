@@ -1,10 +1,12 @@
 import Chain
+import ChainRPC
 import Crypto
+import EthRPC
 import FaultProofs
 import Fixtures
+import JSON
 import Misconduct
 import Primitives
-import RPC
 import SampleChain
 import Storage
 import SystemContracts
@@ -12,8 +14,8 @@ import Testing
 import Validation
 
 @testable import Commands
-@testable import NodeHost
 @testable import Follower
+@testable import NodeHost
 
 /// Networks of this project's own, followed from outside.
 struct CouncilFollowTests {

@@ -2,10 +2,10 @@ import Chain
 import Crypto
 import EthereumChain
 import Fixtures
+import JSON
 import NIOCore
 import NIOPosix
 import Primitives
-import RPC
 import SealMaker
 import Seals
 import Testing

@@ -1,14 +1,16 @@
 import Calls
 import Chain
+import ChainRPC
 import ClientProfiles
 import Crypto
+import EthRPC
 import EthereumChain
 import Fixtures
 import Foundation
+import JSON
 import NIOCore
 import NIOPosix
 import Primitives
-import RPC
 import SealMaker
 import Seals
 import Synchronization

@@ -1,8 +1,8 @@
 import Chain
 import EthereumChain
 import Fixtures
+import JSON
 import Primitives
-import RPC
 import SealMaker
 import Synchronization
 import Testing

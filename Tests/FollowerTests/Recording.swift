@@ -1,14 +1,16 @@
 import Calls
+import ChainRPC
 import ClientProfiles
+import EthRPC
 import Fixtures
 import Foundation
+import JSON
 import Primitives
-import RPC
 import Testing
 
 @testable import Commands
-@testable import NodeHost
 @testable import Follower
+@testable import NodeHost
 
 /// A network that was recorded from a running client. It is read in place, from `clients/networks` beside the fixtures.
 struct Recording: Sendable {

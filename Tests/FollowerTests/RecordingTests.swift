@@ -2,8 +2,8 @@ import ClientProfiles
 import EthereumChain
 import Fixtures
 import Foundation
+import JSON
 import Primitives
-import RPC
 import Testing
 
 @testable import Commands

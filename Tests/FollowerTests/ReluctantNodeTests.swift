@@ -1,7 +1,7 @@
 import Chain
 import Fixtures
+import JSON
 import Primitives
-import RPC
 import Synchronization
 import Testing
 

@@ -1,5 +1,6 @@
 import Configuration
 import Fixtures
+import JSON
 import Primitives
 import Testing
 

@@ -1,9 +1,10 @@
-@testable import LabRunner
 import Configuration
+import JSON
 import Lab
 import Primitives
 import Testing
 
+@testable import LabRunner
 @testable import Launcher
 
 // Testing has one too.

@@ -1,6 +1,5 @@
-import ChainAccess
-@testable import Load
 import Chain
+import ChainAccess
 import Configuration
 import Node
 import Primitives
@@ -8,6 +7,7 @@ import Testing
 
 @testable import ChainClient
 @testable import Launcher
+@testable import Load
 
 struct `Load` {
     @Test

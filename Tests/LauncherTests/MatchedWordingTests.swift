@@ -1,7 +1,5 @@
-import ChainAccess
-@testable import Load
-@testable import LabRunner
 import Chain
+import ChainAccess
 import Lab
 import Network
 import Node
@@ -9,7 +7,9 @@ import Primitives
 import Testing
 
 @testable import ChainClient
+@testable import LabRunner
 @testable import Launcher
+@testable import Load
 
 /// The lab and the load generator recognize some messages of a node by their text. Rewording one must fail a test.
 struct `Wording that tools match on` {
@@ -26,7 +26,8 @@ struct `Wording that tools match on` {
     }
 
     @Test func `makes a load try another node`() {
-        #expect(LoadRefusal(.init(code: -32000, message: PoolRefusal.stopped("block 5 is invalid").description)) == .byNode)
+        #expect(
+            LoadRefusal(.init(code: -32000, message: PoolRefusal.stopped("block 5 is invalid").description)) == .byNode)
         #expect(LoadRefusal(.init(code: -32000, message: PoolRefusal.syncing.description)) == .byNode)
     }
 }

@@ -1,9 +1,9 @@
-@testable import LabRunner
 import Configuration
 import Lab
 import Primitives
 import Testing
 
+@testable import LabRunner
 @testable import Launcher
 
 struct `The proofs of a run` {

@@ -1,4 +1,5 @@
 import Configuration
+import JSON
 import Testing
 
 @testable import ChainClient

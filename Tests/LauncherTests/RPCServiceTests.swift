@@ -1,8 +1,9 @@
 import Configuration
 import Foundation
+import JSON
 import NIOHTTP1
 import Primitives
-import RPC
+import RPCServer
 import Synchronization
 import Testing
 

@@ -2,6 +2,7 @@ import Chain
 import Configuration
 import Crypto
 import Fixtures
+import JSON
 import Primitives
 import Testing
 

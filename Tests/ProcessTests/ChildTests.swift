@@ -3,12 +3,13 @@ import ChainAccess
 import ChainClient
 import ChildChainAgents
 import ChildChainCommands
+import ChildChainContracts
 import ChildChainService
 import Configuration
 import Crypto
 import Foundation
+import JSON
 import Primitives
-import SystemContracts
 import Testing
 
 @testable import Launcher
@@ -143,7 +144,8 @@ extension Processes {
                 let before = try await child.head(of: ranger)
                 let key = try AccountKey(parent.record.accounts[0].secret)
                 let chains = try await ChainLineage(
-                    ancestors: [parent.network.chainClient()], child: ChainClient([RPCAddress(child.record.nodes[0].rpc)]))
+                    ancestors: [parent.network.chainClient()],
+                    child: ChainClient([RPCAddress(child.record.nodes[0].rpc)]))
                 var council = try await Relayer(key: key, genesis: LineageGenesis(of: chains), checkpointInterval: 10)
                 let start = ContinuousClock.now
                 try await until("the ranger has the next block from above", within: .seconds(40)) {

@@ -1,7 +1,8 @@
-import Load
 import Chain
 import Configuration
 import Crypto
+import JSON
+import Load
 import Primitives
 import Testing
 

@@ -1,11 +1,12 @@
+import ABI
 import Chain
 import Configuration
 import Crypto
+import JSON
 import Primitives
 import Testing
 
 @testable import Launcher
-@testable import SystemContracts
 
 extension Processes {
     /// Members of the council vote on who comes and who goes, while the chain goes on.

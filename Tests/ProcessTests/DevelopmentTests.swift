@@ -1,6 +1,7 @@
 import Chain
 import ChainClient
 import Configuration
+import JSON
 import Primitives
 import Testing
 

@@ -1,5 +1,6 @@
 import Configuration
 import Foundation
+import JSON
 import NIOCore
 import NIOPosix
 import Primitives

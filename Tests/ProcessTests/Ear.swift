@@ -1,4 +1,5 @@
 import Configuration
+import JSON
 import Launcher
 import NIOCore
 import NIOHTTP1

@@ -1,9 +1,9 @@
-@testable import EconomyCommands
 import Chain
 import Configuration
 import Primitives
 import Testing
 
+@testable import EconomyCommands
 @testable import Launcher
 
 extension Processes {

@@ -2,6 +2,7 @@ import Chain
 import Configuration
 import Fixtures
 import Foundation
+import JSON
 import Launcher
 import Primitives
 import Testing

@@ -2,6 +2,7 @@ import ChainClient
 import Configuration
 import Fixtures
 import Foundation
+import JSON
 import Launcher
 import Primitives
 import Testing

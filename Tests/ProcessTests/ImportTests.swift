@@ -1,12 +1,13 @@
 import Chain
 import ChainClient
 import Configuration
+import EthJSON
 import EthereumChain
 import Fixtures
 import Foundation
+import JSON
 import Launcher
 import Primitives
-import RPC
 import Testing
 
 /// `node import`, on chains that others have made. What it answers is compared in `scripts/test conversations`.

@@ -1,9 +1,10 @@
 import Calls
 import ClientProfiles
+import EthRPC
 import Fixtures
 import Foundation
+import JSON
 import Primitives
-import RPC
 import RPCCases
 import Testing
 

@@ -1,6 +1,7 @@
 import Configuration
 import Fixtures
 import Foundation
+import JSON
 import Primitives
 import Testing
 

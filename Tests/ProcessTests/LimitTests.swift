@@ -2,7 +2,7 @@ import Configuration
 import NIOCore
 import Node
 import Primitives
-import RPC
+import RPCServer
 import Testing
 
 @testable import NodeHost

@@ -3,6 +3,7 @@ import ChainClient
 import Configuration
 import Crypto
 import Fixtures
+import JSON
 import Primitives
 import Testing
 

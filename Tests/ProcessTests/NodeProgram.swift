@@ -1,6 +1,7 @@
 import Configuration
 import Fixtures
 import Foundation
+import JSON
 import Launcher
 import Primitives
 import Testing

@@ -1,12 +1,12 @@
 import Chain
 import Crypto
+import EthRPC
 import FaultProofs
 import Fixtures
 import Foundation
 import Logging
 import Misconduct
 import Primitives
-import RPC
 import SampleChain
 import Storage
 import SystemContracts

@@ -1,6 +1,7 @@
 import ChainClient
 import Configuration
 import Foundation
+import JSON
 import Primitives
 import Testing
 

@@ -3,6 +3,7 @@ import Compression
 import Configuration
 import Fixtures
 import Foundation
+import JSON
 import Primitives
 import Testing
 

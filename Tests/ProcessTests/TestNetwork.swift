@@ -4,6 +4,7 @@ import Configuration
 import Crypto
 import Fixtures
 import Foundation
+import JSON
 import Primitives
 import Testing
 

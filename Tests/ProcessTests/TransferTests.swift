@@ -1,6 +1,7 @@
 import Chain
 import Configuration
 import Crypto
+import JSON
 import Launcher
 import Primitives
 import Testing

@@ -1,7 +1,8 @@
-import ChainAccess
 import Chain
+import ChainAccess
 import Configuration
 import Crypto
+import JSON
 import Primitives
 import Testing
 

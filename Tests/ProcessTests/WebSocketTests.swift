@@ -1,5 +1,6 @@
 import Chain
 import Configuration
+import JSON
 import Primitives
 import Testing
 

@@ -1,8 +1,7 @@
+import ABI
 import Fixtures
 import Primitives
 import Testing
-
-@testable import SystemContracts
 
 /// Draws types and values of them.
 struct ABIDrawing {

@@ -1,10 +1,9 @@
+import ABI
 import Crypto
 import Fixtures
 import Foundation
 import Primitives
 import Testing
-
-@testable import SystemContracts
 
 /// A vector: types, values, and the words of their encoding.
 struct ABIVector: Sendable, CustomTestStringConvertible {

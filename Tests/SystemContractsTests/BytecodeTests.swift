@@ -1,9 +1,8 @@
+import ABI
 import ContractCases
 import EVM
 import Primitives
 import Testing
-
-@testable import SystemContracts
 
 /// Bytecode that calls a native contract, as contracts of users will.
 struct `Bytecode` {

@@ -1,6 +1,8 @@
 import ABI
 import Chain
+import ChildChainContracts
 import ContractCases
+import CourtContracts
 import Crypto
 import EVM
 import NativeCalls

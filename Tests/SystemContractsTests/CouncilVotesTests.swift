@@ -1,11 +1,10 @@
+import ABI
 import Chain
 import ContractCases
 import Crypto
 import EVM
 import Primitives
 import Testing
-
-@testable import SystemContracts
 
 /// The contract of the council, called again and again on one state.
 struct `The votes of the council` {

@@ -1,9 +1,9 @@
 import Chain
 import Crypto
 import EVM
+import Governance
 import Primitives
 import SampleChain
-import SystemContracts
 import Testing
 import Validation
 

@@ -1,11 +1,11 @@
+import ABI
 import Chain
 import ContractCases
 import EVM
+import Governance
 import Primitives
 import Testing
 import Validation
-
-@testable import SystemContracts
 
 struct `Votes on parameters of the chain` {
     /// More than half of four members vote for it.

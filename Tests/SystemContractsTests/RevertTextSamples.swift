@@ -1,8 +1,8 @@
+import ABI
 import Chain
 import Crypto
 import FaultProofs
 import Primitives
-import SystemContracts
 import Trie
 import Validation
 import Wasm

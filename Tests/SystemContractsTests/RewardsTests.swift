@@ -1,7 +1,10 @@
+import ABI
 import Chain
 import ContractCases
 import Crypto
 import EVM
+import Governance
+import NativeCalls
 import Primitives
 import Testing
 import Validation

@@ -1,3 +1,4 @@
+import ABI
 import ContractCases
 import Crypto
 import EVM
@@ -5,7 +6,6 @@ import Primitives
 import Testing
 
 @testable import NativeCalls
-@testable import SystemContracts
 
 struct `A native contract` {
     let someone = Notebook.someone

@@ -1,6 +1,8 @@
+import ABI
 import Chain
 import ContractCases
 import EVM
+import Governance
 import Primitives
 import SampleChain
 import Testing

@@ -1,12 +1,12 @@
-@_exported public import ABI
+import ABI
 public import Chain
-@_exported public import ChildChainContracts
-@_exported public import CourtContracts
+import ChildChainContracts
+import CourtContracts
 public import Crypto
 import EVM
-@_exported public import EconomyContracts
-@_exported public import Governance
-@_exported public import NativeCalls
+import EconomyContracts
+import Governance
+package import NativeCalls
 import Primitives
 public import Validation
 

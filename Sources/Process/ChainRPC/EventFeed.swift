@@ -1,12 +1,12 @@
-import EthRPC
-import RPCServer
-import JSON
 import Chain
 import Consensus
+import EthRPC
 import EthereumChain
+import JSON
 import NIOCore
 import NIOPosix
 import Primitives
+import RPCServer
 import Synchronization
 
 /// Makes notifications of what happens and hands them to the connections that asked.
@@ -131,7 +131,9 @@ final class EventFeed: NotificationSource {
         }
     }
 
-    private func pending(_ transactions: [SentTransaction], _ subscribed: [Subscription<Topic>], _ piece: inout NotificationBatch) {
+    private func pending(
+        _ transactions: [SentTransaction], _ subscribed: [Subscription<Topic>], _ piece: inout NotificationBatch
+    ) {
         let byHash = subscribed.filter { if case .pending(full: false) = $0.topic { true } else { false } }
         let whole = subscribed.filter { if case .pending(full: true) = $0.topic { true } else { false } }
         guard !byHash.isEmpty || !whole.isEmpty else { return }

@@ -1,4 +1,5 @@
 internal import Chain
+internal import JSON
 internal import Primitives
 
 // Accounts that exist before the first block, as geth's genesis files write them, in a genesis or a manifest.

@@ -1,4 +1,5 @@
 public import Chain
+import JSON
 import Primitives
 
 /// A decision as operators pass it around: what it says, for people, and its encoding, which counts.

@@ -1,3 +1,5 @@
+import JSON
+
 /// The first accounts of a mnemonic (BIP-39, m/44'/60'/0'/0/i) that a test network's nodes sign for.
 ///
 /// Whoever reaches the node's JSON-RPC may spend what the accounts own: they must never own more than play money.

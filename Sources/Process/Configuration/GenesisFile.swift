@@ -1,5 +1,6 @@
 public import Chain
 internal import Crypto
+public import JSON
 internal import Primitives
 
 /// A genesis as a JSON document.

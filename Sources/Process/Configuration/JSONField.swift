@@ -1,5 +1,6 @@
 internal import Chain
 internal import Crypto
+package import JSON
 internal import Primitives
 
 /// One place in a JSON file: reads the value there, or says which file, key, expected and found.

@@ -1,4 +1,4 @@
-@_exported public import JSON
+public import JSON
 public import Primitives
 
 extension JSONTree {

@@ -1,5 +1,6 @@
 public import Chain
 public import Crypto
+public import JSON
 public import Primitives
 
 /// What a node does: seal blocks, or check them.

@@ -1,3 +1,4 @@
+public import JSON
 internal import Primitives
 
 /// Where the nodes of a network run that have an address each: in containers, pods or on machines of their own.

@@ -1,3 +1,5 @@
+import JSON
+
 /// A limit of a node that its configuration may set, by its name under the key "limits".
 ///
 /// There are many more limits; these are the ones that depend on what a network is for.

@@ -1,4 +1,5 @@
 internal import Chain
+internal import JSON
 internal import Primitives
 
 extension JSONField {

@@ -1,3 +1,4 @@
+package import JSON
 public import Primitives
 
 /// A file of the repository's `configs` as it is inside the program: a manifest, or a scenario of the lab.

@@ -1,4 +1,5 @@
 public import Chain
+public import JSON
 public import Primitives
 
 /// What a test network shall look like: `configs/*.json`, given to `testnet up --manifest`.

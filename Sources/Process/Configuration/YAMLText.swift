@@ -1,3 +1,5 @@
+public import JSON
+
 extension JSONTree {
     /// The document as YAML for people to read and edit, with sorted keys.
     public var yaml: String { lines.joined(separator: "\n") + "\n" }

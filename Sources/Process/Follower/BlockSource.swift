@@ -1,7 +1,7 @@
 import Chain
 import EthereumChain
-import Primitives
 import JSON
+import Primitives
 import Seals
 import Synchronization
 

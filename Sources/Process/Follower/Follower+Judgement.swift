@@ -1,6 +1,6 @@
 import EthereumChain
-import Primitives
 import JSON
+import Primitives
 import Seals
 import Storage
 

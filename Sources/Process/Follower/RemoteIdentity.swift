@@ -1,5 +1,5 @@
-public import Primitives
 import JSON
+public import Primitives
 
 /// What a node says about itself and its network. A field is nil if the node does not answer that question.
 public struct RemoteIdentity: Sendable {

@@ -1,5 +1,5 @@
-public import Primitives
 import JSON
+public import Primitives
 
 /// A node of another network that answers JSON-RPC.
 public protocol RemoteNode: Sendable {

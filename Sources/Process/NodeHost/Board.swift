@@ -1,8 +1,9 @@
 import Chain
+import EthRPC
 import FaultProofs
 import Node
 import Primitives
-import RPC
+import RPCServer
 import Ranger
 import Synchronization
 import Validation

@@ -1,9 +1,10 @@
 package import Calls
 package import Chain
 package import EVM
+package import EthRPC
 package import EthereumChain
 package import Primitives
-package import RPC
+import RPCServer
 package import Storage
 import Validation
 

@@ -1,11 +1,11 @@
 import Chain
 import Crypto
+import EthRPC
 import Logging
 import Misconduct
 import NIOCore
 import Node
 import Primitives
-import RPC
 import Ranger
 import Storage
 import Validation

@@ -1,8 +1,8 @@
 import Chain
 import Consensus
+import EthRPC
 import Node
 import Primitives
-import RPC
 import Ranger
 
 // What clients who listen are told, as it happens.

@@ -1,9 +1,10 @@
 import Chain
 import Consensus
 import Crypto
+import EthRPC
 import Node
 import Primitives
-import RPC
+import RPCServer
 import Ranger
 import Storage
 

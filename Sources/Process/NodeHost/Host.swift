@@ -1,6 +1,7 @@
 import Chain
 import Consensus
 import Crypto
+import EthRPC
 import FaultProofs
 import Logging
 import Misconduct
@@ -8,7 +9,7 @@ import NIOCore
 import Network
 import Node
 import Primitives
-import RPC
+import RPCServer
 import Ranger
 import Storage
 import Validation

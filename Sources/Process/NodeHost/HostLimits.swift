@@ -2,7 +2,7 @@ import Configuration
 import NIOCore
 import Node
 import Primitives
-import RPC
+import RPCServer
 
 extension NodeConfiguration {
     /// The limits of the node's pool.

@@ -1,11 +1,12 @@
 import Chain
 import Consensus
 import Crypto
+import EthRPC
 import EthereumChain
 import FaultProofs
 import Node
 import Primitives
-import RPC
+import RPCServer
 import Ranger
 import Storage
 import Validation

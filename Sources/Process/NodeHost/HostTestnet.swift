@@ -1,9 +1,9 @@
+import EthRPC
 import Logging
 import Misconduct
 import Network
 import Node
 import Primitives
-import RPC
 
 /// Faults on purpose, as JSON-RPC asks for them.
 struct HostTestnet: TestnetService {

@@ -2,7 +2,6 @@ import Chain
 import Crypto
 import FaultProofs
 import Primitives
-import RPC
 import Storage
 import Validation
 

@@ -1,5 +1,5 @@
+package import EthRPC
 package import Primitives
-package import RPC
 
 /// The network that a launcher started this node in. The program supplies it, so that a node does not import the launcher.
 package protocol LaunchedNetwork: NetworkService {

@@ -6,7 +6,6 @@ import FaultProofs
 import NIOCore
 import Node
 import Primitives
-import RPC
 import Storage
 import Synchronization
 import Validation

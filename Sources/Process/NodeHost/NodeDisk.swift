@@ -9,7 +9,6 @@ import Journals
 package import Logging
 package import Node
 import Primitives
-import RPC
 import Ranger
 package import Storage
 package import Validation

@@ -1,10 +1,11 @@
 package import Chain
 package import Configuration
 package import Crypto
+package import EthRPC
 package import Logging
 import Node
 package import Primitives
-package import RPC
+package import RPCServer
 package import Validation
 
 /// What a feature adds to a running node. It is called once, when the node has started and before it serves JSON-RPC.

@@ -1,9 +1,11 @@
 import Chain
 import ChainClient
+import ChainRPC
 package import Configuration
 import Consensus
 package import Crypto
 import EconomyAgents
+import EthRPC
 import FaultProofs
 import FoundationEssentials
 package import Logging
@@ -13,7 +15,7 @@ import NativeCalls
 import Network
 import Node
 import Primitives
-import RPC
+import RPCServer
 import Storage
 import SystemContracts
 import Validation

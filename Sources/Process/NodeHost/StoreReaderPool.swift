@@ -2,7 +2,7 @@ package import Chain
 import EVM
 import Node
 import Primitives
-import RPC
+import RPCServer
 package import Storage
 import Synchronization
 import Validation

@@ -2,9 +2,10 @@ import Calls
 import Chain
 import ChainClient
 import EVM
+package import EthRPC
 import EthereumChain
 package import Primitives
-package import RPC
+import RPCServer
 import Storage
 package import Validation
 

@@ -1,9 +1,9 @@
-import Load
-import LabRunner
 import ArgumentParser
 import ChainClient
 import Configuration
+import LabRunner
 import Launcher
+import Load
 import Primitives
 
 /// `node bench`: what `scripts/bench` runs.

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ChainAccess
 import Configuration
+import JSON
 import Launcher
 import Misconduct
 import Primitives

@@ -1,9 +1,9 @@
 import ChainClient
 import Configuration
+import EthRPC
 import Launcher
 import NodeHost
 import Primitives
-import RPC
 
 /// The test network that a node was launched in, as JSON-RPC asks for it.
 struct HostNeighbours: LaunchedNetwork {

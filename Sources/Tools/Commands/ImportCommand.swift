@@ -1,15 +1,17 @@
 import ArgumentParser
 import Calls
 import ChainClient
+import ChainRPC
 import ClientProfiles
 import Configuration
 import Crypto
+import EthRPC
 import EthereumChain
 import Launcher
 import Logging
 import NodeHost
 import Primitives
-import RPC
+import RPCServer
 
 /// `node import --trust-seals CHAIN --genesis FILE`: serves an Ethereum chain that others have sealed.
 struct ImportCommand: AsyncParsableCommand {

@@ -1,8 +1,8 @@
-import LabRunner
 import ArgumentParser
 import Configuration
 import FaultProofs
 import Lab
+import LabRunner
 import Launcher
 import Misconduct
 import Primitives

@@ -1,4 +1,5 @@
-package import Configuration
+import Configuration
+package import JSON
 
 /// Prints `document` over several lines.
 package func sayJSON(_ document: JSONTree) {

@@ -1,5 +1,6 @@
 import Configuration
 import FoundationEssentials
+import JSON
 import Launcher
 import NodeHost
 import Primitives

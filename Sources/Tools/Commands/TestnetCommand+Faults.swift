@@ -1,10 +1,11 @@
-import Load
 import ArgumentParser
 import Chain
 import ChainClient
 import Configuration
 import FaultProofs
+import JSON
 import Launcher
+import Load
 import Misconduct
 import Primitives
 

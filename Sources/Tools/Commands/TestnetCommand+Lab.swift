@@ -1,4 +1,3 @@
-import LabRunner
 import ArgumentParser
 import Chain
 import ChainClient
@@ -7,6 +6,7 @@ import Crypto
 import FaultProofs
 import FoundationEssentials
 import Lab
+import LabRunner
 import Launcher
 import Primitives
 import Scenarios

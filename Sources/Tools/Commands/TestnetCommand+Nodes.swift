@@ -1,5 +1,6 @@
 import ArgumentParser
 import Configuration
+import JSON
 import Launcher
 
 struct StatusCommand: AsyncParsableCommand {

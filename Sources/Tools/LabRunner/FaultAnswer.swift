@@ -1,6 +1,7 @@
-public import Launcher
-public import Configuration
+internal import Configuration
+public import JSON
 public import Lab
+public import Launcher
 internal import Primitives
 
 /// Who noticed a fault that was committed on purpose, when, and by which proof.

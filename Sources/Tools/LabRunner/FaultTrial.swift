@@ -1,7 +1,7 @@
-public import Launcher
 internal import ChainClient
 internal import Configuration
 public import Lab
+public import Launcher
 internal import Primitives
 
 /// A fault that is committed in a network that runs already, and who notices it: what `inject --wait` does, with the

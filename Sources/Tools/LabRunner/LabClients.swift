@@ -1,8 +1,9 @@
-internal import Launcher
 internal import ChainClient
 internal import Configuration
 internal import Crypto
+internal import JSON
 internal import Lab
+internal import Launcher
 internal import NIOPosix
 internal import Network
 internal import Primitives

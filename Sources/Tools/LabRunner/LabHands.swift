@@ -1,7 +1,7 @@
-internal import Launcher
 internal import Chain
 internal import Configuration
 internal import Lab
+internal import Launcher
 internal import Primitives
 
 #if canImport(Glibc)

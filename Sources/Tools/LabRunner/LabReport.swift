@@ -1,5 +1,6 @@
 internal import ChainClient
-public import Configuration
+internal import Configuration
+public import JSON
 public import Lab
 internal import Launcher
 internal import Load

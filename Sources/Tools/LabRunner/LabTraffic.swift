@@ -1,12 +1,12 @@
-internal import Load
-internal import JSON
-internal import ChainAccess
-internal import Launcher
 internal import Chain
+internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import Crypto
+internal import JSON
 internal import Lab
+internal import Launcher
+internal import Load
 internal import Primitives
 
 /// A few transactions in every block, so that there is something to spoil.
@@ -39,7 +39,8 @@ struct LabTraffic: Sendable {
         let keys = try await Faucet(network, on: setup).usableKeys().dropFirst().prefix(Self.senders)
         var token: LoadToken?
         if kind == .token {
-            token = try await LoadToken.deploy(for: keys.map(\.address), each: Self.transfersEach, in: network, on: setup)
+            token = try await LoadToken.deploy(
+                for: keys.map(\.address), each: Self.transfersEach, in: network, on: setup)
         }
         let chain = network.chainClient(timeout: Self.timeout)
         let validators = network.record.council.map { network.client($0, timeout: Self.timeout) }

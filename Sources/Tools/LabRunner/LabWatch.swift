@@ -1,7 +1,8 @@
-internal import Launcher
 internal import ChainClient
 internal import Configuration
+internal import JSON
 internal import Lab
+internal import Launcher
 internal import Primitives
 
 /// Asks the nodes of a network over and over what they see, and tells it to the notebook. What it means

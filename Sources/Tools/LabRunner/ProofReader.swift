@@ -1,7 +1,8 @@
-internal import Launcher
 internal import ChainClient
 internal import Configuration
+internal import JSON
 internal import Lab
+internal import Launcher
 public import Primitives
 
 /// Checks the evidence of a fault against a genesis file, with nothing else.

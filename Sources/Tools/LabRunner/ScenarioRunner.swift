@@ -1,7 +1,7 @@
-public import Launcher
 internal import ChainClient
 internal import Configuration
 public import Lab
+public import Launcher
 import Primitives
 
 /// Runs a scenario on processes: a fresh network of its own, the disruptions, a watch of every node, the

@@ -1,4 +1,5 @@
 internal import Configuration
+internal import JSON
 public import Primitives
 
 /// Whether a network's chain goes on, judged by what all its nodes say at one moment.

@@ -1,5 +1,6 @@
 internal import ChainClient
 internal import Configuration
+internal import JSON
 internal import Primitives
 
 extension FaultLab {

@@ -1,5 +1,6 @@
 internal import Chain
 import Configuration
+import JSON
 internal import Primitives
 
 /// A network as objects of Kubernetes: the genesis as a ConfigMap, and for each node a Secret with its key and

@@ -1,5 +1,6 @@
 internal import ChainClient
 internal import Configuration
+internal import JSON
 internal import Primitives
 
 /// Disturbs the links between the nodes of a running network: each node filters its own (`testnet_setLinks`).

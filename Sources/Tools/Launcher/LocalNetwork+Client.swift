@@ -1,7 +1,7 @@
-internal import Synchronization
 package import ChainAccess
 package import ChainClient
 internal import Configuration
+internal import Synchronization
 
 extension LocalNetwork {
     /// A client of all nodes of this network, which explains on standard error why it waits for a block.

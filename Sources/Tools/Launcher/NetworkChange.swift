@@ -2,6 +2,7 @@ internal import Chain
 internal import Configuration
 internal import CourtAgents
 internal import Crypto
+internal import JSON
 internal import NativeCalls
 internal import Primitives
 

@@ -1,5 +1,6 @@
 internal import ChainClient
 internal import Configuration
+internal import JSON
 
 #if canImport(Glibc)
     internal import Glibc

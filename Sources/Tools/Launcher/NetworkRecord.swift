@@ -1,6 +1,7 @@
 internal import Chain
 public import Configuration
 internal import Crypto
+internal import JSON
 public import Primitives
 
 /// `network.json`: what is in a network's folder, read by every command and by scripts.

@@ -1,6 +1,7 @@
 internal import ChainClient
-public import Configuration
+internal import Configuration
 internal import Crypto
+public import JSON
 public import Primitives
 
 /// One node at one moment, seen from outside.

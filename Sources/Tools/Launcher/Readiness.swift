@@ -1,5 +1,6 @@
 internal import ChainClient
 internal import Configuration
+internal import JSON
 package import Primitives
 
 /// Waits for nodes to answer, and says which one did not and what it logged.

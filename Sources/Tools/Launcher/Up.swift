@@ -1,6 +1,7 @@
 internal import Chain
 internal import ChainClient
 public import Configuration
+internal import JSON
 public import Primitives
 
 /// Brings a network up: makes it where there is none, starts what is stopped, waits until it seals blocks.

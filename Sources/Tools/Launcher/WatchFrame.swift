@@ -1,4 +1,5 @@
 internal import Configuration
+internal import JSON
 internal import Primitives
 
 /// What `watch` shows at one moment, as text. Knows no terminal.

@@ -1,5 +1,6 @@
 internal import ChainClient
 internal import Configuration
+internal import JSON
 public import Primitives
 
 /// Takes a running network back to a block of its past, from which all nodes go on together.

@@ -1,10 +1,10 @@
-internal import Launcher
-internal import JSON
-internal import ChainAccess
 internal import Chain
+internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import Crypto
+internal import JSON
+internal import Launcher
 internal import Primitives
 
 // A load of calls to somebody's own contract.

@@ -1,9 +1,9 @@
-public import Launcher
-internal import ChainAccess
 internal import Chain
+internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import Crypto
+public import Launcher
 internal import Primitives
 
 /// Sends traffic to a network and measures what becomes of it.

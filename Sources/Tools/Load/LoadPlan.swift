@@ -1,8 +1,8 @@
-internal import Launcher
-internal import ChainAccess
 internal import Chain
+internal import ChainAccess
 internal import ChainClient
 internal import Crypto
+internal import Launcher
 internal import Primitives
 
 /// What the transactions of a load have in common.

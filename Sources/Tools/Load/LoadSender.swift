@@ -1,6 +1,7 @@
-package import ChainClient
 internal import ChainAccess
+package import ChainClient
 internal import Configuration
+internal import JSON
 package import Primitives
 
 /// Transactions of several senders in the order of their nonces, to be sent to one node.

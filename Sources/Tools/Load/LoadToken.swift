@@ -1,10 +1,10 @@
-package import Launcher
-internal import ChainAccess
 internal import ABI
 internal import Chain
+internal import ChainAccess
 package import ChainClient
 internal import Configuration
 internal import Crypto
+package import Launcher
 package import Primitives
 
 /// The ERC-20 token that a load of kind `erc20` moves: deployed for it, all of it first with a development account.

@@ -1,10 +1,10 @@
-internal import Launcher
-internal import JSON
-internal import ChainAccess
 internal import Chain
+internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import Crypto
+internal import JSON
+internal import Launcher
 internal import Primitives
 
 /// The accounts that send load: further accounts of the network's mnemonic, funded by the development accounts.
@@ -31,7 +31,9 @@ struct LoadWallet {
     }
 
     /// `count` senders, each with at least `need` peb; funds what is missing and waits until it has arrived.
-    func senders(_ count: Int, from first: UInt32 = Provision.loadAccountsFrom, need: UInt256) async throws(TestnetError) -> [Sender] {
+    func senders(_ count: Int, from first: UInt32 = Provision.loadAccountsFrom, need: UInt256)
+        async throws(TestnetError) -> [Sender]
+    {
         let keys = try await unhinderedKeys(count, from: first)
         let addresses = keys.map(\.address)
         let balances = try await onChain { () throws(ChainError) in try await chain.balances(of: addresses) }

@@ -1,5 +1,6 @@
 internal import Configuration
 internal import FaultProofs
+internal import JSON
 internal import Lab
 
 /// What can be seen, by its name in scenario files.

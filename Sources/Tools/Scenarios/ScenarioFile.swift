@@ -1,4 +1,5 @@
 public import Configuration
+public import JSON
 public import Lab
 internal import Primitives
 

@@ -1,7 +1,9 @@
 import Chain
 import Crypto
 import EconomyAgents
+import EconomyContracts
 import FaultProofs
+import NativeCalls
 import Node
 public import Primitives
 import SystemContracts

@@ -7,7 +7,6 @@ import Misconduct
 import Node
 import Primitives
 import Ranger
-import SystemContracts
 import Validation
 
 // The host's part, done by the simulator: messages, execution, disk and signatures, each with its delay.

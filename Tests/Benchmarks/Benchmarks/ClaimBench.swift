@@ -1,8 +1,10 @@
 import Chain
 import Crypto
 import EVM
+import EconomyContracts
 import FaultProofs
 import Foundation
+import NativeCalls
 import Primitives
 import SampleChain
 import SystemContracts

@@ -1,10 +1,10 @@
-import Load
 import Chain
 import Crypto
 import EVM
 import FaultProofs
 import Foundation
 import Launcher
+import Load
 import Misconduct
 import Primitives
 import SampleChain

@@ -1,11 +1,12 @@
-import ChildChainAgents
 import Chain
 import ChainAccess
 import ChainClient
+import ChildChainAgents
 import ChildChainCommands
 import ChildChainService
 import Configuration
 import Crypto
+import JSON
 import Launcher
 import Primitives
 
@@ -82,7 +83,8 @@ struct BridgeClient: Sendable {
         let root = ancestors[0]
         let identity = try await root.eraIdentity(since: root.genesis().identity)
         guard try await child.chain.genesis().rules.parent?.identity == identity else {
-            return "chain \(root.chainID) was rolled back or replaced after \(child.name) was created, so no message can be "
+            return
+                "chain \(root.chainID) was rolled back or replaced after \(child.name) was created, so no message can be "
                 + "delivered between them. \(recreate)"
         }
         guard try await parent.chain.registration(of: child.chainID) != nil else {
@@ -131,7 +133,9 @@ struct BridgeClient: Sendable {
             try await side.requireGasMoney(sender)
             report("Deploying the bridge on \(side.name).")
             do throws(ChainError) {
-                for code in contracts.creationCodes { try await DeploymentProxy().deploy(code, on: side.chain, from: signer) }
+                for code in contracts.creationCodes {
+                    try await DeploymentProxy().deploy(code, on: side.chain, from: signer)
+                }
             } catch {
                 throw try await side.explained(error, payer: sender)
             }

@@ -1,6 +1,6 @@
-import ChainClient
-import Chain
 import ABI
+import Chain
+import ChainClient
 import Configuration
 import Primitives
 

@@ -1,6 +1,7 @@
 import Commands
 import Configuration
 import Crypto
+import JSON
 import Launcher
 import Primitives
 

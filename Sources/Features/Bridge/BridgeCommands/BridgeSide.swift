@@ -1,8 +1,8 @@
-import ChildChainAgents
-import ChainAccess
 import ABI
 import Chain
+import ChainAccess
 import ChainClient
+import ChildChainAgents
 import Configuration
 import Crypto
 import Launcher
@@ -66,7 +66,8 @@ struct BridgeSide: Sendable {
     func logs(_ topics: [Hash32], of contract: Address, from first: Height) async throws(ChainError) -> [ChainLog] {
         let head = try await chain.height()
         guard first <= head else { return [] }
-        return try await chain.allLogs(matching: LogQuery(contract: contract, topics: topics.map { [$0] }), in: first...head)
+        return try await chain.allLogs(
+            matching: LogQuery(contract: contract, topics: topics.map { [$0] }), in: first...head)
     }
 
     /// How many messages the chain has sent to a neighbor. If this node reports fewer than `expected`, it may only be
@@ -74,7 +75,9 @@ struct BridgeSide: Sendable {
     func messagesSent(to neighbor: UInt64, expected: UInt64) async throws(ChainError) -> UInt64 {
         var sent = try await chain.messageCounts(with: neighbor).sent
         for node in network.record.nodes where sent < expected && network.isRunning(node) {
-            sent = max(sent, try await ChainClient([RPCAddress(node.rpc)], chainID: chainID).messageCounts(with: neighbor).sent)
+            sent = max(
+                sent, try await ChainClient([RPCAddress(node.rpc)], chainID: chainID).messageCounts(with: neighbor).sent
+            )
         }
         return sent
     }

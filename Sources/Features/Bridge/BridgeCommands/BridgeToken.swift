@@ -1,7 +1,7 @@
-import ChainAccess
-import Chain
-import Crypto
 import ABI
+import Chain
+import ChainAccess
+import Crypto
 import Primitives
 
 /// A token contract on one chain, as it describes itself.

@@ -2,12 +2,13 @@ import Chain
 import ChainAccess
 import ChainClient
 import ChildChainAgents
+import ChildChainContracts
 import ChildChainService
-package import Launcher
 import Configuration
 import Crypto
+import JSON
+package import Launcher
 import Primitives
-import ChildChainContracts
 
 extension NetworkFolder {
     /// Brings home what people have on this chain and on those below it, as far as their keys are here, and what their
@@ -97,14 +98,16 @@ struct Farewell {
     /// Accounts whose keys the launcher has, with KLAY on the chain.
     private func accounts() async throws -> [AccountKey] {
         // One batch, since there are more than a thousand.
-        let balances = try await child.request(keys.map { RPCRequest("eth_getBalance", .string($0.address.hex), "latest") })
+        let balances = try await child.request(
+            keys.map { RPCRequest("eth_getBalance", .string($0.address.hex), "latest") })
         return try zip(keys, balances).filter { try !$1.uint256().isZero }.map(\.0)
     }
 
     /// Returns once all of it has arrived.
     func bringHome() async throws {
         guard !network.runningNodes.isEmpty else {
-            throw TestnetError.operation("none of its nodes is running", reason: "start them with `\(network.command("up"))`")
+            throw TestnetError.operation(
+                "none of its nodes is running", reason: "start them with `\(network.command("up"))`")
         }
         var trouble = "balances on the child chain keep changing"
         let end = ContinuousClock.now + Self.patience

@@ -43,7 +43,8 @@ package struct ForcedExit: Sendable {
         }
         // The genesis has no seals, and nobody has anything there.
         let header =
-            height == 0 ? try await child.genesis().block().header : try await child.sealedBlock(at: height).block.header
+            height == 0
+            ? try await child.genesis().block().header : try await child.sealedBlock(at: height).block.header
         var lines = try await returnMessages(after: header, paidBy: key)
         let exits = try await parent.storage(
             of: SystemAddress.mailbox, accounts.map { MailboxCall.slot(of: $0, leaving: id) }, at: .latest)

@@ -2,10 +2,10 @@ import Chain
 import ChainAccess
 import ChainClient
 import ChildChainAgents
-import Launcher
-import Configuration
-import Primitives
 import ChildChainContracts
+import Configuration
+import Launcher
+import Primitives
 
 /// The story of four chains on real processes: one of them forges money, and nobody else loses any. Each step happens, is
 /// checked against the chains, and is told in a sentence or two.
@@ -147,6 +147,7 @@ struct ServiceChainDemo: Sendable {
     ) async throws {
         try await LocalNetwork(folder).wait(
             within: Self.patience, every: Self.interval, orSay: "the demo failed",
-            "timed out after \(Self.patience.text) waiting for \(what)") { () throws(TestnetError) in try await onChain(condition) }
+            "timed out after \(Self.patience.text) waiting for \(what)"
+        ) { () throws(TestnetError) in try await onChain(condition) }
     }
 }

@@ -7,6 +7,7 @@ import CourtAgents
 import CourtContracts
 import CourtService
 import Crypto
+import JSON
 import Launcher
 import Primitives
 import Wasm

@@ -1,8 +1,8 @@
-import JSON
-import EconomyContracts
-import ChainAccess
 import Chain
+import ChainAccess
 import ChainClient
+import EconomyContracts
+import JSON
 import Primitives
 
 /// What accounts must have, reckoned from the chain's blocks alone: genesis, rewards, transactions, fees, and what
@@ -29,7 +29,9 @@ struct AccountStatement {
             }
         }
         for contract in [SystemAddress.rangers, SystemAddress.staking] {
-            for (height, event) in try await chain.economyEvents(of: contract, from: 0) where height <= head { add(event) }
+            for (height, event) in try await chain.economyEvents(of: contract, from: 0) where height <= head {
+                add(event)
+            }
         }
         for first in stride(from: 1, through: head, by: Int(Self.blocksAtOnce)) {
             try await addTransactions(first...min(head, first + Self.blocksAtOnce - 1))
@@ -45,7 +47,9 @@ struct AccountStatement {
         guard case .object(let rewards) = try answer.field("rewards") else {
             throw .malformed("expected rewards by account, found \(answer.summary)")
         }
-        for (account, amount) in rewards { add(try amount.uint256(), to: try JSONTree.string(account).accountAddress()) }
+        for (account, amount) in rewards {
+            add(try amount.uint256(), to: try JSONTree.string(account).accountAddress())
+        }
     }
 
     private mutating func add(_ event: EconomyEvent) {

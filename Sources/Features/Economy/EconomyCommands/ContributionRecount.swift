@@ -1,7 +1,7 @@
 import Chain
+import EconomyContracts
 import Primitives
 import Storage
-import SystemContracts
 
 /// Contributions as they follow from blocks and receipts, without the contract that pays for them.
 struct ContributionRecount: Sendable {

@@ -1,12 +1,12 @@
 import ABI
-import Launcher
-import JSON
-import EconomyContracts
-import ChainAccess
 import Chain
+import ChainAccess
 import ChainClient
 import Configuration
 import Crypto
+import EconomyContracts
+import JSON
+import Launcher
 import Primitives
 
 /// The story of a chain's economy on real processes. Each step happens, is checked against the chain, and is told in a
@@ -106,7 +106,9 @@ struct EconomyDemo: Sendable {
         // The calls must fall into one epoch, so wait for the start of the next one however late this step runs.
         let epoch = max(2, economy.epoch(of: try await chain.height()) + 1)
         try await reach(epoch * economy.epochLength + 1)
-        for user in [cast.user, cast.investor, cast.author] { try await chain.send(ContractCall(to: service), from: user) }
+        for user in [cast.user, cast.investor, cast.author] {
+            try await chain.send(ContractCall(to: service), from: user)
+        }
         try await reach(economy.lastHeight(of: epoch))
         let paid = try await EpochRewards(of: epoch, on: chain)
         for group in EpochRewards.paidGroups {

@@ -6,26 +6,28 @@ import NodeHost
 extension Feature {
     /// Staking, slashing and contribution rewards.
     package static var economy: Feature {
- var feature = Feature(
-        node: { _ in NodeExtension(methods: economyMethods) }, methodsWithoutNode: economyMethods,
-        commands: [FeatureCommand(DrillCommand.self, in: "Fault"), FeatureCommand(ContributionsCommand.self, in: "Lab")],
-        demos: [
-            Demo(
-                "economy",
-                summary: "Staking, contribution rewards, slashing and a drill for rangers. Under two minutes."
-            ) {
-                stage in
-                var wishes = Up.Wishes()
-                (wishes.manifest, wishes.basePort) = (EconomyDemo.manifest, stage.basePort)
-                let (network, _) = try await Up(stage.folder, executable: stage.executable).run(wishes) { _ in }
-                try await EconomyDemo(network, narrator: stage.narrator).run()
-            }
-        ])
+        var feature = Feature(
+            node: { _ in NodeExtension(methods: economyMethods) }, methodsWithoutNode: economyMethods,
+            commands: [
+                FeatureCommand(DrillCommand.self, in: "Fault"), FeatureCommand(ContributionsCommand.self, in: "Lab"),
+            ],
+            demos: [
+                Demo(
+                    "economy",
+                    summary: "Staking, contribution rewards, slashing and a drill for rangers. Under two minutes."
+                ) {
+                    stage in
+                    var wishes = Up.Wishes()
+                    (wishes.manifest, wishes.basePort) = (EconomyDemo.manifest, stage.basePort)
+                    let (network, _) = try await Up(stage.folder, executable: stage.executable).run(wishes) { _ in }
+                    try await EconomyDemo(network, narrator: stage.narrator).run()
+                }
+            ])
         feature.statusLines = { network in
             let lines = await EconomySurvey.lines(of: network)
             return lines.isEmpty ? [] : [""] + lines
         }
- feature.membership = .economy
- return feature
-}
+        feature.membership = .economy
+        return feature
+    }
 }

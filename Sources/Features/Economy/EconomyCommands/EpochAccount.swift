@@ -1,11 +1,11 @@
 import Calls
 import Chain
 import EVM
+import EconomyContracts
 import Launcher
 import NodeHost
 import Primitives
 import Storage
-import SystemContracts
 import Validation
 
 /// Whom an epoch has paid: as the contract has it, and counted again from the blocks.

@@ -1,10 +1,10 @@
-import Launcher
-import JSON
-import EconomyContracts
-import ChainAccess
 import Chain
+import ChainAccess
 import ChainClient
 import Configuration
+import EconomyContracts
+import JSON
+import Launcher
 import Primitives
 
 /// A drill that somebody orders, from the order to the last moment at which rangers can show that they had flagged it.

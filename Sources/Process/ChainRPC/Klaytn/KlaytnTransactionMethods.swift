@@ -1,8 +1,8 @@
-import EthRPC
-import RPCServer
-import JSON
 import Chain
+import EthRPC
+import JSON
 import Primitives
+import RPCServer
 
 /// What Klaytn asks about transactions that Ethereum does not.
 func klaytnTransactionMethods(_ context: RPCContext, of family: String) -> [RPCMethod] {

@@ -26,7 +26,9 @@ package struct DevelopmentAccounts: Sendable {
     /// the rest.
     ///
     /// - Parameter signed: Who has signed already.
-    package func keys(of account: Address, _ key: KlaytnKey, besides signed: [AccountSigner]) throws(RPCError) -> [AccountKey] {
+    package func keys(of account: Address, _ key: KlaytnKey, besides signed: [AccountSigner]) throws(RPCError)
+        -> [AccountKey]
+    {
         let own: [AccountKey] =
             key == .legacy
             ? [try self.key(of: account)]

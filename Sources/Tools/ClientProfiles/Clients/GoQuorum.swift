@@ -2,6 +2,7 @@ import Configuration
 import EVM
 import EthereumChain
 import Follower
+import JSON
 import Primitives
 import Seals
 

@@ -1,4 +1,5 @@
 import Configuration
+import JSON
 import Primitives
 
 /// The fields of a JSON object in a file. Errors name the file, the line, the column and the path of the field.

@@ -1,5 +1,6 @@
 import Compression
 import Configuration
+import JSON
 public import Primitives
 
 /// Reads files as people have them.

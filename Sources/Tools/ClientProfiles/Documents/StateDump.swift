@@ -1,6 +1,7 @@
 public import Chain
 import Configuration
 import Crypto
+import JSON
 import Primitives
 import Validation
 

@@ -1,5 +1,6 @@
 import Configuration
 import Follower
+import JSON
 import Primitives
 
 extension JSONTree {

@@ -1,6 +1,6 @@
+import EthRPC
 import Follower
 import Primitives
-import RPC
 import Synchronization
 
 /// What clients may ask about a chain that is followed, without waiting for whoever follows it.

@@ -6,7 +6,6 @@ import Follower
 import Launcher
 import Logging
 import Primitives
-import RPC
 
 /// `node follow URL… --genesis FILE`: checks a network that others run, from outside.
 struct FollowCommand: AsyncParsableCommand {

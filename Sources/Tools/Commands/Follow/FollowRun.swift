@@ -1,16 +1,19 @@
 import Calls
 import ChainClient
+import ChainRPC
 import Configuration
+import EthRPC
 import EthereumChain
 import Follower
 import FoundationEssentials
+import JSON
 import Launcher
 import Logging
 import NIOCore
 import NIOPosix
 import NodeHost
 import Primitives
-import RPC
+import RPCServer
 import Storage
 
 /// A network that is being followed: its chain on disk, what does not agree, and whoever reads both.

@@ -1,10 +1,10 @@
 import Calls
 import Chain
+import EthRPC
 import EthereumChain
 import Follower
 import NodeHost
 import Primitives
-import RPC
 import Seals
 import Storage
 import Validation

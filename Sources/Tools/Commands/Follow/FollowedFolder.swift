@@ -1,6 +1,7 @@
 import ChainClient
 import Configuration
 import FoundationEssentials
+import JSON
 import Launcher
 import Primitives
 

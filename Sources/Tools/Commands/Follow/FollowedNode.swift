@@ -1,7 +1,7 @@
 import Chain
+import EthRPC
 import Follower
 import Primitives
-import RPC
 
 /// What a node that follows another network says beside its chain.
 struct FollowedNode: OnlookingService {

@@ -4,9 +4,10 @@ import ChainClient
 import ClientProfiles
 import Crypto
 import EVM
+import EthRPC
 import EthereumChain
 import Primitives
-import RPC
+import RPCServer
 import Seals
 import Trie
 import Validation

@@ -2,10 +2,10 @@ import Calls
 import Chain
 import ChainClient
 import EVM
+import EthRPC
 import EthereumChain
 import FaultProofs
 import Primitives
-import RPC
 
 /// What is beside the chain where nothing is sealed any more: a pool that takes transactions and keeps them, and
 /// nobody else.

@@ -1,6 +1,6 @@
+import EthRPC
 import FaultProofs
 import Primitives
-import RPC
 
 /// A node that serves a chain and takes no part in any network: nothing is built on it, nobody is connected.
 protocol OnlookingService: NodeService {}

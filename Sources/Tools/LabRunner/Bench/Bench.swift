@@ -1,7 +1,8 @@
-public import Launcher
-internal import Load
 internal import ChainClient
 internal import Configuration
+internal import JSON
+public import Launcher
+internal import Load
 internal import Primitives
 
 /// Measures whole networks on this machine, one figure after another, from one run.
@@ -172,7 +173,9 @@ public struct Bench: Sendable {
             var transfers = 2 * probes
             // Twice, to show whether a longer chain is slower.
             for _ in 0..<2 {
-                transfers += try await LoadGenerator(network, LoadOptions(transfersPerSecond: 200, duration: loadDuration)).run {
+                transfers += try await LoadGenerator(
+                    network, LoadOptions(transfersPerSecond: 200, duration: loadDuration)
+                ).run {
                     _ in
                 }.included
                 let (height, seconds) = try await sync(network)

@@ -1,11 +1,11 @@
-internal import Load
-internal import JSON
-internal import ChainAccess
-internal import Launcher
 internal import Chain
+internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import Crypto
+internal import JSON
+internal import Launcher
+internal import Load
 internal import Primitives
 
 /// One transfer after another: how long from sending it at one node until its receipt is there.
@@ -61,7 +61,8 @@ struct LatencyProbe {
         while try await receiver.request(RPCRequest("eth_getTransactionReceipt", .string(transfer.hash.hex))).isNull {
             guard !Task.isCancelled else { throw .cancelled }
             guard clock.now - start < Self.deadline else {
-                throw .failed("cannot measure latency", reason: "no block included a transfer within \(Self.deadline.text)")
+                throw .failed(
+                    "cannot measure latency", reason: "no block included a transfer within \(Self.deadline.text)")
             }
             await pause(.microseconds(500))
         }

@@ -1,10 +1,11 @@
-internal import ChainClient
 public import Chain
+internal import ChainClient
 public import Configuration
 internal import CourtAgents
 internal import Crypto
+internal import Governance
+internal import JSON
 public import Primitives
-internal import SystemContracts
 
 /// Nodes that come to a network and leave it while it runs.
 public struct Membership: Sendable {
@@ -14,7 +15,8 @@ public struct Membership: Sendable {
     private let report: @Sendable (String) -> Void
 
     package init(
-        _ network: LocalNetwork, executable: String, hooks: [MembershipHooks] = [], report: @escaping @Sendable (String) -> Void
+        _ network: LocalNetwork, executable: String, hooks: [MembershipHooks] = [],
+        report: @escaping @Sendable (String) -> Void
     ) {
         (self.network, self.executable, self.hooks, self.report) = (network, executable, hooks, report)
     }

@@ -3,7 +3,8 @@ package import ChainClient
 /// What a feature does for a node that joins a running network.
 package struct MembershipHooks: Sendable {
     package typealias AfterStart = @Sendable (NodeRecord, LocalNetwork) async throws(TestnetError) -> Void
-    package typealias BeforeVote = @Sendable (NodeRecord, LocalNetwork, ChainClient) async throws(TestnetError) -> String?
+    package typealias BeforeVote =
+        @Sendable (NodeRecord, LocalNetwork, ChainClient) async throws(TestnetError) -> String?
 
     /// Runs when a new node responds.
     let afterStart: AfterStart?

@@ -1,12 +1,12 @@
 import Chain
 import ChainAccess
 import ChildChainAgents
+import ChildChainContracts
 import Crypto
 import EVM
 import Misconduct
 import Node
 import Primitives
-import SystemContracts
 import Validation
 
 /// A chain and one below it, each with its own weather and liars, and the shipping relayers between them.

@@ -5,7 +5,6 @@ import Misconduct
 import Node
 import Primitives
 import Ranger
-import SystemContracts
 
 // What two chains need that know of each other.
 extension SimulatedNetwork {
