@@ -1,4 +1,5 @@
 import ABI
+import Chain
 public import Primitives
 
 /// What logs of an economy's contracts tell of money that was lost, found or given back. Amounts are in peb.
@@ -14,6 +15,10 @@ public enum EconomyEvent: Hashable, Sendable {
 
     /// nil where the log tells of something else.
     public init?(from contract: Address, topics: [Hash32], data: Bytes) {
+        // Any contract can emit an event with the same topics.
+        guard [SystemAddress.rangers, SystemAddress.staking, SystemAddress.contributions].contains(contract) else {
+            return nil
+        }
         if let (finder, rule, height, guilty, lost, toFinder) = try? Rangers.convicted.decode(
             topics: topics, data: data)
         {
