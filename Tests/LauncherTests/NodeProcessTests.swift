@@ -17,7 +17,15 @@ struct `A node's process` {
     }
 
     private func script(_ body: String) throws -> String {
-        try folder.write("#!/bin/sh\n\(body)\n", to: "program", mode: 0o755)
+        // Another process writes the program. If this one did, a child that another test is starting could inherit the
+        // open file, and Linux would refuse to run it.
+        let (draft, path) = (
+            try folder.write("#!/bin/sh\n\(body)\n", to: "draft", mode: 0o755), "\(folder.path)/program"
+        )
+        let copy = try Process.run(URL(filePath: "/bin/cp"), arguments: ["-f", draft, path])
+        copy.waitUntilExit()
+        try #require(copy.terminationStatus == 0)
+        return path
     }
 
     @Test
