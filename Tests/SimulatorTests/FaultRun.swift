@@ -1,6 +1,7 @@
 import Chain
 import Crypto
 import FaultProofs
+import Fixtures
 import Misconduct
 import Node
 import Primitives
@@ -11,7 +12,7 @@ import Testing
 /// A council and two rangers in which one fault is committed on purpose, at `height`.
 struct FaultRun {
     static let height: Height = 6
-    static let seeds: [UInt64] = [1, 2, 3]
+    static let seeds: [UInt64] = Array(1...UInt64(SearchSize.of(3)))
 
     let world: World
     let injection: Injection

@@ -54,14 +54,22 @@ run_clients() {
 }
 
 # A parent and a child chain. The child has one validator, so that one invalid block freezes it.
-run_child_chain_clients() {
+start_parent_and_child() {
     create_clients_directory
-    local child=(--child "$clients_directory/net/children/shop/network.json")
+    child_option=(--child "$clients_directory/net/children/shop/network.json")
     start_network --council 1 --rangers 1
     start_network --child shop --council 1 --rangers 1
-    call_client family "${child[@]}"
-    call_client game "${child[@]}" --program "$FIRETOWER_NODE" --tps 20 --seconds 3
-    call_client bridge "${child[@]}" --freeze
+}
+
+run_child_chain_clients() {
+    start_parent_and_child
+    call_client family "${child_option[@]}"
+    call_client game "${child_option[@]}" --program "$FIRETOWER_NODE" --tps 20 --seconds 3
+}
+
+run_bridge_client() {
+    start_parent_and_child
+    call_client bridge "${child_option[@]}" --freeze
 }
 
 # run_court_client SCRIPT [OPTION...]: one network for each script, because a solver takes whatever tasks are left. The

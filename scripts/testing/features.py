@@ -4,16 +4,22 @@
 # Any other entry is a part in plan.py. A feature should take at most two minutes on a warm build.
 FEATURES = {
     "basics": ["PrimitivesTests", "CryptoTests", "TrieTests", "CurvesTests", "ChainTests", "TidyTests"],
-    "bridge": ["bridge-transfers", "bridge-deployment", "bridge-rollbacks"],
+    "bridge": ["bridge-contracts", "bridge-transfers", "bridge-deployment", "bridge-rollbacks"],
     "child-chains": [
-        "ChildChainTests", "SimulatorTests.FamilyTests", "ProcessTests.Processes/`A chain below another one`",
-        "child-chain-clients",
+        "ChildChainTests", "ProcessTests.Processes/`A chain below another one`", "child-chain-clients",
     ],
     "consensus": [
         "ConsensusTests", "NodeTests", "SimulatorTests.ChangingCouncilTests", "SimulatorTests.HealingTests",
         "ProcessTests.Processes/`A council that votes`", "ProcessTests.Processes/`A network that goes back`",
     ],
-    "contracts": ["SystemContractsTests", "ProcessTests.Processes/`Time and state at will`"],
+    "client": [
+        "ChainClientTests", "ProcessTests.Processes/`The chain client`",
+        "ProcessTests.Processes/`Commands on a stalled chain`",
+    ],
+    "contracts": [
+        "SystemContractsTests", "ProcessTests.Processes/`Time and state at will`",
+        "ProcessTests.Processes/`The sample feature`",
+    ],
     "court": ["CourtTests", "WasmTests", "court-tasks", "court-dogecoin", "court-market", "court-files"],
     "economy": [
         "EconomyTests", "SimulatorTests.ClaimTests", "ProcessTests.Processes/`A network with an economy`",
@@ -36,8 +42,7 @@ FEATURES = {
     ],
     "network": ["NetworkTests", "ProcessTests.Processes/`Transfers sent to different nodes`"],
     "rpc": [
-        "RPCTests", "ChainClientTests", "ProcessTests.Processes/`A node over WebSocket`", "rpc-conversations",
-        "klaytn-rpc",
+        "RPCTests", "ProcessTests.Processes/`A node over WebSocket`", "rpc-conversations", "klaytn-rpc",
     ],
     "simulator": ["SimulatorTests"],
     "storage": [

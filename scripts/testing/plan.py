@@ -16,8 +16,8 @@ CLIENT_PACKAGES = "Tests/Clients/requirements.txt"
 CONTAINER_PACKAGES = "Tests/Packages/requirements.txt"
 
 # Swift test modules with deadlines, which must not compete with CPU-bound tests. All other modules are CPU-bound.
-SOCKET_MODULES = ["NetworkTests", "RPCTests", "LauncherTests", "ChainClientTests", "ConformanceTests"]
-PROCESS_MODULES = ["ProcessTests", "SampleFeatureTests"]
+SOCKET_MODULES = ["NetworkTests", "RPCTests", "LauncherTests", "ConformanceTests"]
+PROCESS_MODULES = ["ProcessTests"]
 # Process tests start one network at a time. The full run gives each of these groups a process, and the rest another.
 PROCESS_SHARDS = [
     [
@@ -140,6 +140,7 @@ class Plan:
             client("court-tasks", STEPS, "run_court_client", "tasks", installs=["chromium"]),
             client("klaytn-tools", STEPS, "run_clients", no_tips, "klaytn_tools"),
             client("child-chain-clients", STEPS, "run_child_chain_clients"),
+            client("bridge-contracts", STEPS, "run_bridge_client"),
             client("economy-clients", STEPS, "run_clients", economy, "economy", "manual", "shop"),
             client("court-dogecoin", STEPS, "run_court_client", "dogecoin"),
             client("bridge-transfers", *with_program(bridge, "Transfers")),

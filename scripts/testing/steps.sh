@@ -44,8 +44,9 @@ run_simulations() {
     [ "$count" -lt 3000 ] || coverage=(--require-coverage)
     "$program" simulate --count "$count" --jobs "$jobs" --quiet "${coverage[@]}"
     "$program" simulate --count "$count" --jobs "$jobs" --quiet --collusion
-    # Two chains take as long as fifty of the others.
+    # Networks with agents take far longer than the others.
     "$program" simulate --count "$(((count + 49) / 50))" --jobs "$jobs" --quiet --child-chains
+    "$program" simulate --count "$(((count + 49) / 50))" --jobs "$jobs" --quiet --court
 }
 
 # Compares the program with the public interface of a release. The checker is in the directory above the fixtures.
