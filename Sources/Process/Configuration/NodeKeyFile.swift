@@ -1,4 +1,5 @@
 public import Crypto
+internal import JSON
 internal import Primitives
 
 /// A secret key on disk, of a node or of an account: one line of 0x and 64 hex digits, readable by its owner only.
