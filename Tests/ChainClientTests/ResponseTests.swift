@@ -31,6 +31,10 @@ struct ResponseTests {
         #expect(throws: ChainError.self) { try json.uint256() }
     }
 
+    @Test func `null is no value`() {
+        #expect([JSONTree.null, 0].compactMap(\.nonNull) == [0])
+    }
+
     @Test func `a number is read in its own width`() throws {
         let wide: JSONTree = "0x10000000000000000"
         #expect(try wide.uint256() == UInt256(UInt64.max) + 1)

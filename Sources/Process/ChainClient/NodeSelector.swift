@@ -22,6 +22,8 @@ final class NodeSelector: Sendable {
     static let nodesMax = 256
     /// Nodes that are probed at once.
     private static let candidatesMax = 4
+    /// Per node. A request that the node holds until the next block must not delay the ones that find out why.
+    private static let connectionsMax = 4
     private static let probeTimeout = Duration.seconds(2)
 
     init(_ addresses: [RPCAddress], chainID: UInt64, current: Int, timeout: Duration) {
@@ -127,7 +129,7 @@ final class NodeSelector: Sendable {
 
     static func client(_ address: RPCAddress, timeout: Duration) -> RPCClient {
         var options = RPCClientOptions()
-        (options.timeout, options.takesPacked) = (timeout, false)
+        (options.timeout, options.takesPacked, options.connectionsMax) = (timeout, false, connectionsMax)
         return RPCClient(address, options)
     }
 }

@@ -11,8 +11,8 @@ extension JSONTree {
         return value
     }
 
-    /// Nil for null.
-    public var nonNull: JSONTree? { isNull ? nil : self }
+    /// Nil for null. A `nil` literal would be read as the tree's own null here.
+    public var nonNull: JSONTree? { isNull ? Optional.none : self }
 
     public func elements() throws(ChainError) -> [JSONTree] {
         guard let items else { throw unexpected("an array") }
