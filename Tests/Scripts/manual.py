@@ -208,7 +208,8 @@ class ManualTests(unittest.TestCase):
 
     def test_the_table_of_rules_has_every_version(self):
         source = read(REPOSITORY / "Sources/Blocks/Chain/ChainRules.swift")
-        first, last = map(int, re.search(r"let versions: ClosedRange<UInt64> = (\d+)\.\.\.(\d+)", source).groups())
+        first = int(re.search(r"let versions: ClosedRange<UInt64> = (\d+)", source)[1])
+        last = int(re.search(r"let featureListVersion: UInt64 = (\d+)", source)[1])
         self.assertEqual({str(version) for version in range(first, last + 1)}, rows_of(REPOSITORY / "docs/upgrading.md"))
 
     def test_the_scenario_that_is_shown_is_green(self):
