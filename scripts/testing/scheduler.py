@@ -4,6 +4,7 @@ import contextlib
 import enum
 import os
 import re
+import shutil
 import signal
 import subprocess
 import time
@@ -127,7 +128,7 @@ class Scheduler:
 
     def _start(self, part: Part) -> None:
         # `env` reports a missing program in the log, like any other failure.
-        prefix = ["nice", "-n", "19"] if part.lane is Lane.CPU else ["env"]
+        prefix = lowest_priority() if part.lane is Lane.CPU else ["env"]
         with self._log(part.name).open("wb") as log:
             # A process group, not a session: Linux compares nice values only within a session.
             process = subprocess.Popen(
@@ -180,6 +181,11 @@ class Scheduler:
                 f" {result.outcome.value}  {result.note}".rstrip())
         print(f"{'total':{width}}  {'':5}  {self._now():7.0f}  {children_cpu_seconds():5.0f}\n")
         print(f"{self._count(Outcome.PASSED)} passed, {self._count(Outcome.FAILED)} failed", flush=True)
+
+
+def lowest_priority() -> list[str]:
+    """A command prefix. `nice` is not enough for root: Swift's thread pool raises the priority of its threads again."""
+    return ["chrt", "--idle", "0"] if shutil.which("chrt") else ["nice", "-n", "19"]
 
 
 def children_cpu_seconds() -> float:
