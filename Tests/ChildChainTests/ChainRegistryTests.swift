@@ -1,3 +1,4 @@
+import ABI
 import Chain
 import ContractCases
 import Crypto
