@@ -76,7 +76,7 @@ const own = new URLSearchParams(location.search).get("node") ?? location.host;
 
 function connect() {
   // A node that was killed or paused cannot answer: the next one can.
-  const others = network.nodes.filter((node) => node.isReached).map((node) => new URL(node.url).host);
+  const others = network.nodes.filter((node) => node.isReached && node.url).map((node) => new URL(node.url).host);
   const hosts = [own, ...others.filter((host) => host !== own)];
   const host = hosts[failures % hosts.length];
   const opened = new WebSocket(`${location.protocol === "https:" ? "wss" : "ws"}://${host}`);
