@@ -20,7 +20,7 @@ package struct TaskTerms: Sendable {
 
     /// The deposit of a task with these terms, at the current fees.
     package func deposit(on chain: some ChainView) async throws(ChainError) -> UInt256 {
-        let minimum = try await chain.read(CourtABI.depositMin, (), of: SystemAddress.court)
+        let minimum = CourtCall.depositMin(atBaseFee: try await chain.fees().baseFee)
         let deposit = self.deposit ?? minimum &+ minimum
         guard deposit >= minimum else {
             let (expected, found) = minimum.formattedKLAY(versus: deposit)

@@ -75,7 +75,7 @@ struct TaskSolver: Sendable {
         (open, count) = (updated.filter { !$0.task.isClosed && $0.task.state != .expired }, last)
         guard open.contains(where: { $0.task.state == .waiting }) else { return }
         balance = try await chain.balance(of: settings.account, at: .height(height))
-        depositMin = try await chain.read(CourtABI.depositMin, (), of: SystemAddress.court, at: .height(height))
+        depositMin = CourtCall.depositMin(atBaseFee: try await chain.fees().baseFee)
         let own = moves.map(\.move).filter { $0.owner == settings.account }
         reserve = own.map { Self.reserve($0.deposit, steps: $0.steps, segments: $0.segmentCount) }.max() ?? 0
     }

@@ -102,7 +102,7 @@ struct Court: SystemContract {
 
     /// The winner's half pays for the largest transaction twice, so that nobody loses by defending the truth.
     private static func depositMin(in block: BlockEnvironment) -> UInt256 {
-        max(UInt256(1_000_000_000_000_000_000), block.baseFeePerGas << 26)
+        CourtCall.depositMin(atBaseFee: block.baseFeePerGas)
     }
 
     // MARK: Programs

@@ -74,6 +74,12 @@ public enum CourtCall {
     public static let count: Bytes = CourtABI.count.data()
     public static let depositMin: Bytes = CourtABI.depositMin.data()
 
+    /// What the contract's `depositMin` returns in a block with this base fee. Clients compute it, because `eth_call`
+    /// without a gas price runs at a base fee of 0.
+    public static func depositMin(atBaseFee baseFee: UInt256) -> UInt256 {
+        max(UInt256(1_000_000_000_000_000_000), baseFee << 26)
+    }
+
     /// - Parameter prepared: Of WebAssembly, the lowered program.
     public static func name(of prepared: Bytes, on machine: MachineKind = .wasm) -> Hash32 {
         keccak256([machine.rawValue] + prepared)
