@@ -88,6 +88,11 @@ struct MarketClient: Sendable {
         return try await task(id)
     }
 
+    private func wasRolledBack(_ task: MarketTask, since era: UInt64?) async throws(ChainError) -> Bool {
+        guard try await chain.latestRecovery()?.era != era else { return false }
+        return try await market.count(on: chain, at: chain.height()) < task.id
+    }
+
     /// Reports each change of a task, and closes the task if nobody else does.
     ///
     /// - Returns: The task once it is closed, or as it is at the timeout or on cancellation.
@@ -95,7 +100,7 @@ struct MarketClient: Sendable {
         _ posted: MarketTask, timeout: Duration, report: (MarketTask) -> Void
     ) async throws(ChainError) -> MarketTask {
         var (last, since, notice) = (posted, ContinuousClock.now, WaitNotice(chain))
-        let end = since + timeout
+        let (end, era) = (since + timeout, try await chain.latestRecovery()?.era)
         var failure: ChainError?
         while !last.isClosed, ContinuousClock.now < end, !Task.isCancelled {
             await pause(Self.pollInterval)
@@ -110,6 +115,9 @@ struct MarketClient: Sendable {
             } catch {
                 // A node may be restarting, or the solver closed the task first. The error counts only if it persists.
                 failure = error
+                if !error.isUnavailable, try await wasRolledBack(posted, since: era) {
+                    throw .failed("task \(posted.id) no longer exists", reason: "the chain was rolled back")
+                }
             }
             guard (found.postedAt, found.giver, found.program) == (posted.postedAt, posted.giver, posted.program) else {
                 throw .failed("task \(posted.id) was replaced by a different task", reason: "the chain was rolled back")
