@@ -449,7 +449,7 @@ let tests: [Target] = [
         "ProcessTests",
         uses: [
             "Primitives", "Compression", "Crypto", "JSON", "ABI", "Chain", "Validation", "EthereumChain", "Calls",
-            "FaultProofs", "ChainAccess", "EconomyContracts", "ChildChainContracts", "ChildChainAgents",
+            "FaultProofs", "ChainAccess", "EconomyContracts", "ChildChainContracts", "ChildChainAgents", "CourtAgents",
             "SystemContracts", "Node", "Misconduct", "Storage", "RPCServer", "EthJSON", "EthRPC", "Configuration",
             "ChainClient", "NodeHost", "ChildChainService", "ClientProfiles", "Launcher", "Load", "Commands",
             "EconomyCommands", "ChildChainCommands", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
@@ -553,12 +553,12 @@ extension [SwiftSetting] {
         if ["Primitives", "Accelerated", "EVM"].contains(module) { release += ["-Xllvm", "-align-all-functions=6"] }
         if module == "EVM" { release += ["-Xllvm", "-combiner-store-merging=false"] }
         // These wait for nodes or people, and optimizing would make their build four times as long.
-        let waiting = ["Configuration", "Lab", "Scenarios", "Launcher", "LabRunner", "Examples"]
+        let waiting = ["Configuration", "ClientProfiles", "Lab", "Scenarios", "Launcher", "LabRunner", "Examples"]
         if waiting.contains(module) || module.hasSuffix("Commands") || module.hasSuffix("Service") {
             release += ["-Onone"]
         }
         // Little time is spent in these, and less code is compiled sooner.
-        let small = ["ChainAccess", "ChainClient", "ChainRPC", "ClientProfiles", "Follower", "Misconduct", "NodeHost"]
+        let small = ["ChainAccess", "ChainClient", "ChainRPC", "Follower", "Misconduct", "NodeHost"]
         if small.contains(module) || module.hasSuffix("Agents") { release += ["-Osize"] }
         #if arch(x86_64)
             if module == "Accelerated" { always += ["-Xcc", "-mbmi", "-Xcc", "-mbmi2", "-Xcc", "-mavx2"] }

@@ -17,6 +17,7 @@ final class ScriptedChain: ChainView {
         /// The next submissions fail like this. After `.unavailable` the pool has the transaction nevertheless.
         var failures: [ChainError] = []
         var submissions = 0
+        var rebroadcasts: [Transaction] = []
 
         var nonce: UInt64 { UInt64(included.count) }
     }
@@ -58,6 +59,8 @@ final class ScriptedChain: ChainView {
             if let failure { throw failure }
         }
     }
+
+    func rebroadcast(_ transaction: Transaction) { state.withLock { $0.rebroadcasts.append(transaction) } }
 
     func progress(of account: Address, transactions: [Hash32]) -> AccountProgress {
         state.withLock { state in

@@ -79,6 +79,18 @@ struct TransactionSenderTests {
         #expect(try await sender.update(on: chain).count == 2)
     }
 
+    @Test func `a transaction that blocks pass over is offered to other nodes`() async throws {
+        var sender = TransactionSender(key: key)
+        try await sender.submit(call, on: chain)
+        var counts: [Int] = []
+        for blocks in [0, TransactionSender.rebroadcastBlocks - 1, 1, 1, TransactionSender.rebroadcastBlocks] {
+            chain.state.withLock { $0.head += blocks }
+            #expect(try await result(&sender) == nil)
+            counts.append(chain.state.withLock(\.rebroadcasts.count))
+        }
+        #expect(counts == [0, 0, 1, 1, 2])
+    }
+
     @Test func `a submission without a response is followed, and not sent under a second nonce`() async throws {
         chain.state.withLock { $0.failures = [.unavailable(reason: "timeout")] }
         var sender = TransactionSender(key: key)

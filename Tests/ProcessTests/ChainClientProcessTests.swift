@@ -2,6 +2,7 @@ import Chain
 import ChainAccess
 import ChainClient
 import Configuration
+import CourtAgents
 import Crypto
 import JSON
 import Launcher
@@ -45,6 +46,25 @@ extension Processes {
                 let receipt = try await chain.send(payment, from: key)
                 #expect(try await chain.balance(of: friend, at: .height(receipt.height)) == 15)
                 #expect(try await chain.nonce(of: key.address, at: .pending) == 3)
+            }
+        }
+
+        @Test func `fund uses a node that follows the chain, and reports the new balance`() async throws {
+            try await TestNetwork.run(rangers: 0) { network in
+                _ = try await Links(network.network).partition([["cn1"], ["cn2", "cn3", "cn4"]])
+                try await network.advance(3, Array(network.record.nodes.dropFirst()))
+                #expect(try await network.network.fund(friend, with: 5) == 5)
+            }
+        }
+
+        @Test func `a task's default deposit follows the base fee`() async throws {
+            try await TestNetwork.run(council: 1, rangers: 0) { network in
+                let (chain, _) = try await connect(to: network)
+                let vote = try await NodeProgram.run(
+                    "vote", "kip71.lowerboundbasefee", "50000000000", "--dir", network.folder.path)
+                try #require(vote.succeeded, "\(vote.testDescription)")
+                try await until("the base fee has risen") { try await chain.fees().baseFee == 50_000_000_000 }
+                #expect(try await TaskTerms().deposit(on: chain) == UInt256(2 * 50_000_000_000) << 26)
             }
         }
 

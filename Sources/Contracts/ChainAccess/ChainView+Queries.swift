@@ -1,4 +1,4 @@
-import Chain
+public import Chain
 public import Primitives
 
 // Queries that are built from the requirements, and so are the same for every view.
@@ -23,6 +23,9 @@ extension ChainView {
     {
         try await call([ContractCall(to: contract, data: data)], at: block)[0]
     }
+
+    /// A view of a single node has no others.
+    public func rebroadcast(_ transaction: Transaction) async {}
 
     /// Nil if no block includes the transaction.
     public func receipt(of transaction: Hash32) async throws(ChainError) -> ChainReceipt? {

@@ -40,6 +40,8 @@ public protocol ChainView: Sendable {
     func progress(of account: Address, transactions: [Hash32]) async throws(ChainError) -> AccountProgress
     /// Adds a transaction to a node's pool. After `.unavailable`, a node may or may not have it.
     func submit(_ transaction: Transaction) async throws(ChainError)
+    /// Offers a transaction to other nodes than the one that has it. Those that do not take it are ignored.
+    func rebroadcast(_ transaction: Transaction) async
 }
 
 /// A block by its position.

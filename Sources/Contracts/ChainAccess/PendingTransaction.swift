@@ -16,6 +16,8 @@ public struct PendingTransaction: Sendable {
     private(set) var hashes: [Hash32]
     /// The era of the chain whose state it was made for.
     let era: UInt64
+    /// The chain's height when it was first seen in the pool, or last offered to other nodes.
+    var offeredAt: Height?
     public internal(set) var waitReason = WaitReason.inPool
 
     public var nonce: UInt64 { transaction.nonce }

@@ -31,6 +31,8 @@ public struct TransactionSender: Sendable {
     static let blockedBlocksMax: Height = 8
     /// A transaction that the node did not accept is offered again in every update whose number is a multiple of this.
     static let retryPeriod: UInt64 = 8
+    /// Blocks that may pass a transaction over before it is offered to other nodes.
+    static let rebroadcastBlocks: Height = 4
     /// Updates after which an earlier era is accepted: the network was then created again, not merely behind.
     static let staleUpdatesMax = 100
     private static let transferGas: Gas = 21_000
@@ -156,6 +158,11 @@ public struct TransactionSender: Sendable {
         let (isMissing, isUnderpriced) = (entry.nonce >= progress.pendingNonce, entry.fees.cap < level.baseFee)
         guard isMissing || isUnderpriced else {
             entry.waitReason = .inPool
+            // A node can receive blocks through a peer, and still be unable to pass transactions on to validators.
+            let offeredAt = entry.offeredAt ?? progress.head
+            let isOverdue = progress.head >= offeredAt + Self.rebroadcastBlocks
+            entry.offeredAt = isOverdue ? progress.head : offeredAt
+            if isOverdue { await chain.rebroadcast(entry.transaction) }
             return nil
         }
         guard entry.waitReason == .inPool || updates.isMultiple(of: Self.retryPeriod) else { return nil }

@@ -130,6 +130,10 @@ extension ChainClient: ChainView {
             receipts: answers[4...].compactMap(\.nonNull).map { (json) throws(ChainError) in try json.chainReceipt() })
     }
 
+    public func rebroadcast(_ transaction: Transaction) async {
+        await nodes.sendToOthers(RPCRequest("eth_sendRawTransaction", .string(transaction.envelope.hex)))
+    }
+
     public func submit(_ transaction: Transaction) async throws(ChainError) {
         let call = RPCRequest("eth_sendRawTransaction", .string(transaction.envelope.hex))
         try await withFailover { (node, wasUnanswered) throws(ChainError) in

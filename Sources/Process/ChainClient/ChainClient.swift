@@ -68,9 +68,13 @@ public final class ChainClient: Sendable {
 
     /// The result of a request that must not take effect twice, such as a cheat code. It is sent to one node only.
     public func requestOnce(_ call: RPCRequest) async throws(ChainError) -> JSONTree {
-        // A read first, so that the request does not go to a node that is known to be down.
-        _ = try await request(RPCRequest("eth_chainId"))
-        return try await nodes.current.results(of: [call])[0]
+        try await requestOnce(call, thenRead: [])[0]
+    }
+
+    /// The same, followed by the results of reads from that very node. Another node may not show the effect yet.
+    public func requestOnce(_ call: RPCRequest, thenRead reads: [RPCRequest]) async throws(ChainError) -> [JSONTree] {
+        let node = await nodes.furthestAhead()
+        return try await node.results(of: [call]) + node.results(of: reads)
     }
 
     /// Runs `attempt` on the node in use, and on others for as long as the node is at fault.

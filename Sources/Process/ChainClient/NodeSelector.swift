@@ -57,6 +57,23 @@ final class NodeSelector: Sendable {
         return NodeHealth.best(of: others.map(\.health), toReplace: own).map { use(others[$0].client) } ?? node
     }
 
+    /// The node that is furthest ahead at this moment, for a request that cannot be repeated at another.
+    func furthestAhead() async -> RPCClient {
+        let node = current
+        let found = await probe([node] + candidates(besides: [node.address]))
+        return NodeHealth.best(of: found.map(\.health), toReplace: nil).map { use(found[$0].client) } ?? node
+    }
+
+    /// Sends a request to some other nodes, and ignores their responses: the caller has an answer from its own node.
+    func sendToOthers(_ request: RPCRequest) async {
+        await withTaskGroup { group in
+            for node in candidates(besides: [current.address]) {
+                let client = Self.client(node.address, timeout: min(timeout, Self.probeTimeout))
+                group.addTask { _ = try? await client.call(request) }
+            }
+        }
+    }
+
     /// Switches to the best node that responds. Nil if there is none besides `failed`.
     func replacement(for failed: [RPCAddress]) async -> RPCClient? {
         var tried = failed

@@ -15,15 +15,17 @@ extension LocalNetwork {
                 "cannot fund \(address)", reason: "no node is running; start the network with \(command("up"))")
         }
         let chain = chainClient()
-        if try genesis().rules.isForDevelopment {
-            // The node responds only when a block has applied the cheat code.
-            let mint = RPCRequest("anvil_addBalance", .string(address.hex), .string(amount.quantity))
-            _ = try await chain.reportingStalls { () throws(TestnetError) in
-                try await onChain { () throws(ChainError) in try await chain.requestOnce(mint) }
-            }
-        } else {
+        guard try genesis().rules.isForDevelopment else {
             try await Faucet(self, on: chain).pay([(address, amount)])
+            return try await onChain { () throws(ChainError) in try await chain.balance(of: address) }
         }
-        return try await onChain { () throws(ChainError) in try await chain.balance(of: address) }
+        // The node responds only when a block has applied the cheat code.
+        let mint = RPCRequest("anvil_addBalance", .string(address.hex), .string(amount.quantity))
+        let balance = RPCRequest("eth_getBalance", .string(address.hex), BlockID.latest.json)
+        return try await chain.reportingStalls { () throws(TestnetError) in
+            try await onChain { () throws(ChainError) in
+                try await chain.requestOnce(mint, thenRead: [balance])[1].uint256()
+            }
+        }
     }
 }
