@@ -19,6 +19,8 @@ extension Processes {
             /// Nil where it is that of today: nothing has to be converted.
             let storeVersion: Int?
             let isFixture: Bool
+            /// Rules version 11 needs a feature beyond the built-in ones.
+            var hasSampleFeature = false
 
             static let all = [
                 Release(commit: "35309f5", storeVersion: 2, isFixture: true),
@@ -28,6 +30,7 @@ extension Processes {
                 Release(commit: "87dd4ef", storeVersion: nil, isFixture: false),
                 Release(commit: "d302d58", storeVersion: nil, isFixture: false),
                 Release(commit: "1ee8d18", storeVersion: nil, isFixture: false),
+                Release(commit: "7dafa8b", storeVersion: nil, isFixture: false, hasSampleFeature: true),
             ]
 
             var testDescription: String { commit }
@@ -48,9 +51,11 @@ extension Processes {
             let place = NetworkFolder("\(folder.path)/net")
             do {
                 try Self.unpack(release, to: folder, place)
-                let up = try await NodeProgram.run("testnet", "up", "--dir", place.path)
+                let program = try release.hasSampleFeature ? NodeProgram.samplePath() : NodeProgram.path()
+                let up = try await NodeProgram.Job(["testnet", "up", "--dir", place.path], program: program)
+                    .end(within: NodeProgram.runDeadline)
                 try #require(up.succeeded, "\(up.testDescription)")
-                let network = TestNetwork(network: try LocalNetwork(place), executable: try NodeProgram.path())
+                let network = TestNetwork(network: try LocalNetwork(place), executable: program)
                 try await Self.compare(network, try Self.expected(release))
                 try await network.advance(2, network.record.nodes)
                 try await network.nobodyIsPenalised()
