@@ -104,6 +104,8 @@ build_product() {
     local options=(-c release --disable-build-manifest-caching -debug-info-format none)
     # Nothing is loaded into the program later: what it would export keeps 2 MB of names and unused code in it.
     [ "$(uname -s)" = Darwin ] || options+=(--static-swift-stdlib -Xlinker --no-export-dynamic)
+    # The search for vector instructions that Package.swift turns off for our modules is off for the libraries too.
+    options+=(-Xswiftc -Xllvm -Xswiftc -slp-schedule-budget=0 -Xswiftc -Xllvm -Xswiftc -slp-threshold=9999)
     swift_build "${options[@]}" --product "$@"
 }
 
