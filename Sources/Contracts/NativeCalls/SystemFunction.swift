@@ -13,7 +13,7 @@ package struct SystemFunction<State: StateReader> {
     /// Takes the call data after the selector, and returns the return data.
     let answer: (inout Call, ArraySlice<UInt8>) throws(Failure) -> Bytes
 
-    /// A write in a `view` halts, whoever calls it. Only a `payable` function accepts value.
+    /// A write in a `view` halts for any caller. Only a `payable` function accepts value.
     package init<each Input, Output>(
         _ method: ABIMethod<(repeat each Input), Output>,
         body: @escaping (inout Call, repeat each Input) throws(Failure) -> Output

@@ -165,7 +165,7 @@ struct RelayPlanner<View: ChainView> {
         let top = try await chains.root.sealedBlock(at: heights[0])
         let sealed = CertifiedHeader(header: top.block.header, certificate: top.certificate)
         let council = try await chains.root.council(sealing: .height(heights[0]))
-        // Each further ancestor's header is proven by the registry of the chain above it.
+        // Each further ancestor's header is proven by its parent chain's registry.
         var (headers, witness): ([Header], [Bytes]) = ([], [])
         for (index, lower) in chains.ancestors.enumerated().dropFirst() {
             let header = try await lower.sealedBlock(at: heights[index]).block.header

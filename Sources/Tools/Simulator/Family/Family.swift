@@ -9,9 +9,9 @@ import Node
 import Primitives
 import Validation
 
-/// A chain and one below it, each with its own weather and liars, and the shipping relayers between them.
+/// A parent and a child chain, each with its own failures and faulty nodes, and the shipping relayers.
 ///
-/// Nothing leaves a wallet but letters to its owner on the other chain, and there are no fees. So everybody must have
+/// A wallet only sends messages to its owner on the other chain, and there are no fees. So everybody must have
 /// what they had, whatever happens.
 struct Family: Sendable {
     private(set) var parent: World
