@@ -20,14 +20,16 @@ extension ChainFeature {
 extension Genesis {
     /// The chain that starts with this genesis.
     ///
-    /// - Precondition: `rules.features` is empty. For a genesis from a file or a peer, use `spec(features:verifying:)`.
+    /// - Precondition: `rules.features` has only amendments. For a genesis from a file or a peer, use
+    ///   `spec(features:verifying:)`.
     public var spec: ChainSpec { spec(verifying: P256()) }
 
     /// - Parameter scheme: The scheme of the nodes' signatures. Simulated networks use a faster one.
-    /// - Precondition: `rules.features` is empty.
+    /// - Precondition: `rules.features` has only amendments.
     public func spec(verifying scheme: any SignatureScheme) -> ChainSpec {
-        precondition(rules.features.isEmpty, "a chain with features is assembled by spec(features:verifying:)")
-        return assemble(ChainContext(self, features: [], scheme: scheme, assemble: assemble))
+        do throws(FeatureError) { return try spec(features: [], verifying: scheme) } catch {
+            preconditionFailure("a chain with features is assembled by spec(features:verifying:): \(error)")
+        }
     }
 
     /// The chain that starts with this genesis, with the built-in features and those that its rules name.

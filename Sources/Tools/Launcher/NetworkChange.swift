@@ -192,8 +192,8 @@ struct Demand {
             ),
             ("court", manifest.court == rules.hasCourt, rules.hasCourt ? "a court" : "no court"),
             (
-                "features", manifest.features == rules.features,
-                rules.features.isEmpty ? "no features" : "different features"
+                "features", manifest.features.withoutAmendments == rules.features.withoutAmendments,
+                rules.features.withoutAmendments.isEmpty ? "no features" : "different features"
             ),
             ("mnemonic", isMnemonic(of: record), "accounts from a different mnemonic"),
             (

@@ -1,0 +1,22 @@
+package import Chain
+
+extension ChainFeature {
+    /// Entries of `ChainRules.features` that correct the behavior of built-in contracts. They add no contract of their
+    /// own, so every program knows them. New networks get them by default, and older chains keep their rules.
+    package static let amendments: [ChainFeature] = [
+        amendment(ChainTreeRules.featureName) { $0.tree == nil ? "its parameters are invalid" : nil }
+    ]
+
+    private static func amendment(
+        _ name: String, problem: @escaping @Sendable (ChainRules) -> String? = { _ in nil }
+    ) -> ChainFeature {
+        ChainFeature(name: name, problem: problem, accounts: { _ in [] }, contracts: { _ in [] })
+    }
+}
+
+extension [FeatureEntry] {
+    /// The entries that a user chose, as opposed to those that a new network gets by default.
+    package var withoutAmendments: [FeatureEntry] {
+        filter { entry in !ChainFeature.amendments.contains { $0.name == entry.name } }
+    }
+}
