@@ -54,9 +54,10 @@ extension Processes {
                     return counts.allSatisfy { $0 == UInt64(network.record.nodes.count - 1) }
                 }
                 let account = network.record.accounts[1].address
+                // A block may come between the two, and reverting to the earlier one would discard the later.
+                let earlier = try await network.call(cn2, "evm_snapshot")
                 let first = try await network.call(cn1, "evm_snapshot")
-                let second = try await network.call(cn2, "evm_snapshot")
-                #expect(first != second)
+                #expect(first != earlier)
                 let filter = try await network.call(rn1, "eth_newBlockFilter")
                 let before = try await network.balance(account, at: network.head(of: cn1), of: cn1)
                 let hash = try await transfer(network)
@@ -80,7 +81,7 @@ extension Processes {
                     #expect(try await !network.call(cn1, "eth_getTransactionReceipt", sealed).isNull)
                 }
                 // Another moment, and the same one again.
-                #expect(try await network.call(cn1, "evm_revert", second) == true)
+                #expect(try await network.call(cn1, "evm_revert", earlier) == true)
                 #expect(try await network.call(cn1, "evm_revert", "0x1234567") == false)
                 _ = try await network.up()
                 try await network.advance(3, network.record.nodes)
