@@ -92,7 +92,8 @@ public struct Decision: Hashable, Sendable {
 
     /// Whether one of `trusted` has signed it, or a quorum of `council`, the one that sealed before.
     public func isSigned(
-        byOneOf trusted: [NodePublicKey], orBy council: Council, of chain: ChainIdentity, scheme: some SignatureScheme
+        byOneOf trusted: [NodePublicKey], orBy council: Council? = nil, of chain: ChainIdentity,
+        scheme: some SignatureScheme
     ) -> Bool {
         let digest = continuation.identity(of: chain).genesis
         func holds(_ seal: Seal, by key: NodePublicKey?) -> Bool {
@@ -101,6 +102,7 @@ public struct Decision: Hashable, Sendable {
         if seals.contains(where: { seal in holds(seal, by: trusted.first { $0.address == seal.validator }) }) {
             return true
         }
+        guard let council else { return false }
         let members = Set(
             seals.filter { holds($0, by: council.member($0.validator)?.publicKey) }.map(\.validator))
         return members.count >= council.whole.quorum

@@ -9,9 +9,15 @@ package protocol SystemContract: Sendable {
     static var name: String { get }
     static var address: Address { get }
     static var events: [ABIEvent] { get }
+    /// Further events that it has under the amendments of this chain.
+    var amendedEvents: [ABIEvent] { get }
 
     /// The functions, for whatever state they are to run on. The same ones in the same order at every call.
     func functions<State: StateReader>() -> [SystemFunction<State>]
+}
+
+extension SystemContract {
+    package var amendedEvents: [ABIEvent] { [] }
 }
 
 extension ChainSpec {
@@ -45,7 +51,8 @@ struct DeployedContract<Contract: SystemContract>: DescribedContract {
         self.contract = contract
         let functions = declarations(of: contract)
         interface = ContractInterface(
-            name: Contract.name, address: Contract.address, functions: functions, events: Contract.events)
+            name: Contract.name, address: Contract.address, functions: functions,
+            events: Contract.events + contract.amendedEvents)
         entries = functions.enumerated().map { (selector: $0.element.selector, position: $0.offset) }
             .sorted { $0.selector < $1.selector }
     }

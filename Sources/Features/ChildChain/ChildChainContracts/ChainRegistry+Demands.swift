@@ -107,10 +107,11 @@ extension ChainRegistry {
     ) throws(NativeFailure<State.Failure>) {
         var (child, demand) = try open(id, &call)
         let height = demand.height
-        guard let before = try child.newest(&call, where: { $0.height < height })?.commitment else {
+        guard let before = try child.newest(&call, where: { $0.height < height }) else {
             throw call.reverted("the last commitment below block \(height) is forgotten")
         }
-        let sealed = try lightClient(of: child, council: before.council, &call).check(encoded, by: council, &call)
+        let sealed = try lightClient(of: child, after: before.index, council: before.commitment.council, &call)
+            .check(encoded, by: council, &call)
         _ = try awaited(sealed.header.rlp, by: demand, &call)
         try call.require(sealed.header.number == height, "block \(height) is asked for, not \(sealed.header.number)")
         _ = try call.blockExtension(extensionBytes, of: sealed.header)
@@ -179,7 +180,7 @@ extension ChainRegistry {
         try call.setStorage(child.slot(.bond), to: bond - reward)
         try call.transfer(reward, to: try demander(of: child, &call))
         try dropDemand(of: &child, above: good.commitment.height, &call)
-        try child.freeze(after: good.index, &call)
+        try child.freeze(after: good.index, under: rules, &call)
         try call.emit(Self.frozen, id, good.commitment.height)
     }
 

@@ -50,7 +50,11 @@ struct ChainRegistry: SystemContract {
             SystemFunction(RegistryABI.announce, body: announce),
             SystemFunction(RegistryABI.refute, body: refute),
             SystemFunction(RegistryABI.close, body: close),
-        ] + views() + demands()
+        ] + views() + demands() + (rules.hasTreeRules ? endorsements() + recoveries() : [])
+    }
+
+    var amendedEvents: [ABIEvent] {
+        rules.hasTreeRules ? [Self.rangersSet.declaration, Self.endorsed.declaration, Self.resumed.declaration] : []
     }
 
     private func views<State: StateReader>() -> [SystemFunction<State>] {
@@ -109,7 +113,7 @@ struct ChainRegistry: SystemContract {
         try call.require(
             call.value >= Self.bondMin,
             "a child has at least \(Self.bondMin.inKLAY) at stake, and not \(call.value.inKLAY)")
-        try ChildChain.create(genesis, window: window, &call)
+        try ChildChain.create(genesis, window: window, under: rules, &call)
         try call.emit(Self.registered, id, call.caller, genesis.hash, call.value)
     }
 
@@ -130,7 +134,7 @@ struct ChainRegistry: SystemContract {
             child.isFinal(last, at: call.moment), "block \(last.height) of chain \(id) is not final yet")
         let bond = try call.storage(child.slot(.bond))
         try call.setStorage(child.slot(.bond), to: 0)
-        try child.freeze(after: child.terms.count - 1, &call)
+        try child.freeze(after: child.terms.count - 1, under: rules, &call)
         try call.transfer(bond, to: owner)
         try call.emit(Self.closed, id, owner, bond)
     }
@@ -150,7 +154,7 @@ struct ChainRegistry: SystemContract {
         try child.add(
             ChildCommitment(
                 height: height, block: block.certificate.block, council: blockExtension.nextCouncilHash,
-                since: call.moment), &call)
+                since: call.moment), under: rules, &call)
         try call.emit(Self.committed, id, height, block.certificate.block)
     }
 
@@ -158,15 +162,19 @@ struct ChainRegistry: SystemContract {
     private func sealed<State: StateReader>(
         _ encoded: Bytes, by council: Bytes, of child: ChildChain, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) -> CertifiedHeader {
-        try lightClient(of: child, council: try child.councilHash(&call), &call).check(encoded, by: council, &call)
+        let known = try child.councilHash(&call)
+        return try lightClient(of: child, after: child.terms.count - 1, council: known, &call)
+            .check(encoded, by: council, &call)
     }
 
+    /// For the blocks after the checkpoint at `index`.
+    ///
     /// - Parameter council: The hash of the one that has to have sealed.
     func lightClient<State: StateReader>(
-        of child: ChildChain, council: Hash32, _ call: inout SystemCall<State>
+        of child: ChildChain, after index: UInt64, council: Hash32, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) -> LightClient {
         LightClient(
-            chainID: child.id, identity: try call.storage(child.slot(.identity)).hash, council: council,
+            chainID: child.id, identity: try child.identity(after: index, under: rules, &call), council: council,
             committeeSizeMax: child.terms.committeeSizeMax, scheme: scheme)
     }
 
@@ -198,14 +206,14 @@ struct ChainRegistry: SystemContract {
         try dropDemand(of: &child, above: good.commitment.height, &call)
         let remaining = judged.members.filter { !fault.guilty.contains($0.address) }
         guard let next = try? Council(remaining, committeeSize: judged.committeeSize) else {
-            try child.freeze(after: good.index, &call)
+            try child.freeze(after: good.index, under: rules, &call)
             return try call.emit(Self.frozen, id, good.commitment.height)
         }
         let continuation = Continuation(
             era: child.terms.era + 1, height: good.commitment.height, block: good.commitment.block, council: next,
             decidedAt: call.block.timestamp &* 1_000, keepsTransactions: true,
             previous: try call.storage(child.slot(.identity)).hash)
-        try child.goOn(by: continuation, of: genesis.identity, after: good.index, &call)
+        try child.goOn(by: continuation, of: genesis.identity, after: good.index, under: rules, &call)
         try call.emit(
             Self.wentBack, id, call.caller, good.commitment.height, fault.guilty, reward, continuation.rlp)
     }
@@ -221,14 +229,13 @@ struct ChainRegistry: SystemContract {
         } catch {
             throw call.reverted(error.revertText)
         }
-        let (own, identity) = (genesis.identity, try call.storage(child.slot(.identity)))
-        let cast = proof.continuation?.identity(of: own) ?? own
-        try call.require(
-            UInt256(cast.genesis) == identity && cast.chainID == child.id,
-            "the votes were cast on another chain, or before chain \(child.id) went back")
+        let cast = proof.continuation?.identity(of: genesis.identity) ?? genesis.identity
+        // Without the amendment the era is checked first, and is the same for all checkpoints.
+        if !rules.hasTreeRules { try requireEra(cast, after: 0, of: child, &call) }
         guard let good = try child.newest(&call, where: { $0.height < proof.height }) else {
             throw call.reverted("block \(proof.height) is final")
         }
+        if rules.hasTreeRules { try requireEra(cast, after: good.index, of: child, &call) }
         if good.index + 1 < child.terms.count {
             let first = try child.commitment(good.index + 1, &call)
             try call.require(!child.isFinal(first, at: call.moment), "block \(first.height) is final")
@@ -248,6 +255,15 @@ struct ChainRegistry: SystemContract {
                 "the chain itself is not at fault: it has sealed nothing wrong")
             return (fault, judged, good)
         }
+    }
+
+    private func requireEra<State: StateReader>(
+        _ cast: ChainIdentity, after index: UInt64, of child: ChildChain, _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) {
+        let identity = try child.identity(after: index, under: rules, &call)
+        try call.require(
+            cast.genesis == identity && cast.chainID == child.id,
+            "the votes were cast on another chain, or before chain \(child.id) went back")
     }
 
     /// Takes the part of the guilty of what the council has at stake: half is the caller's, half is burnt.

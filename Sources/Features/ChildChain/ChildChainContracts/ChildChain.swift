@@ -14,6 +14,8 @@ struct ChildCommitment: Hashable {
     let council: Hash32
     /// When this came to the parent.
     let since: Moment
+    /// Whether it cannot become final before a ranger endorses it.
+    var needsEndorsement = false
 }
 
 /// A child as the registry keeps it: its terms, and its latest commitments in a ring.
@@ -52,6 +54,10 @@ struct ChildChain {
         case terms, owner, bond, identity
         /// What is asked for, as `BlockDemand` has it.
         case demand, demander, demandedHash
+        /// These exist only with the `chainTree` amendment.
+        case genesis, recoveryKeyX, recoveryKeyY, rangerCount
+        /// The highest block of the child that has proven a delivered message. Also only with the amendment.
+        case deliveredHeight
     }
 
     /// A commitment and its place among all.
@@ -63,6 +69,8 @@ struct ChildChain {
     static let keptMax: UInt64 = 64
 
     func slot(_ field: Field) -> UInt256 { base &+ UInt256(field.rawValue) }
+
+    static func slot(_ field: Field, of id: UInt64) -> UInt256 { base(of: id) &+ UInt256(field.rawValue) }
 
     private static func base(of id: UInt64) -> UInt256 {
         UInt256(keccak256(Bytes("child".utf8) + UInt256(id).hash.bytes))
@@ -114,14 +122,19 @@ struct ChildChain {
     func commitment<State: StateReader>(
         _ index: UInt64, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) -> ChildCommitment {
-        let heights = Self.heights(in: try call.storage(slot(ofCommitment: index, 0)))
+        let timing = Timing(word: try call.storage(slot(ofCommitment: index, 0)))
         return ChildCommitment(
-            height: heights.height, block: try call.storage(slot(ofCommitment: index, 1)).hash,
-            council: try call.storage(slot(ofCommitment: index, 2)).hash, since: heights.since)
+            height: timing.height, block: try call.storage(slot(ofCommitment: index, 1)).hash,
+            council: try call.storage(slot(ofCommitment: index, 2)).hash, since: timing.since,
+            needsEndorsement: timing.needsEndorsement)
     }
 
-    private static func heights(in word: UInt256) -> (height: Height, since: Moment) {
-        ((word & UInt256(UInt64.max)).asUInt64 ?? 0, Moment(word: word))
+    /// The hash that votes are signed for after the checkpoint at `index`. Without the amendment only the current one
+    /// is known.
+    func identity<State: StateReader>(
+        after index: UInt64, under rules: ChainRules, _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) -> Hash32 {
+        try call.storage(rules.hasTreeRules ? slot(ofCommitment: index, 3) : slot(.identity)).hash
     }
 
     /// The hash of the council that seals the blocks after the last commitment.
@@ -137,6 +150,7 @@ struct ChildChain {
     ) throws(NativeFailure<State.Failure>) -> Found? {
         for index in terms.kept.reversed() {
             let found = try commitment(index, &call)
+            guard found.block != .zero else { break }
             if condition(found) { return (index, found) }
         }
         return nil
@@ -149,6 +163,7 @@ struct ChildChain {
         var found: ChildCommitment?
         for index in terms.kept.reversed() {
             let next = try commitment(index, &call)
+            guard next.block != .zero else { break }
             if next.height < height { return found }
             found = next
         }
@@ -157,7 +172,7 @@ struct ChildChain {
 
     /// - Parameter now: On the parent.
     func isFinal(_ commitment: ChildCommitment, at now: Moment) -> Bool {
-        terms.isFinal(commitment.height, since: commitment.since, at: now)
+        !commitment.needsEndorsement && terms.isFinal(commitment.height, since: commitment.since, at: now)
     }
 
     // MARK: From afar
@@ -167,26 +182,37 @@ struct ChildChain {
     /// - Parameters:
     ///   - now: On the other chain.
     ///   - state: What a witness says of the state after that.
+    ///   - rules: Of the chain that asks. Without the amendment it knows nothing of endorsements.
     static func isFinal(
-        _ block: Hash32, of id: UInt64, at now: Moment, in state: WitnessLedger
+        _ block: Hash32, of id: UInt64, at now: Moment, in state: WitnessLedger, under rules: ChainRules
     ) throws(StateGap) -> Bool {
         let base = base(of: id)
         func word(_ slot: UInt256) throws(StateGap) -> UInt256 { try state.storage(SystemAddress.chainRegistry, slot) }
         guard let terms = Terms(word: try word(base)) else { return false }
         for index in terms.kept.reversed()
         where try word(slot(ofCommitment: index, 1, from: base)) == UInt256(block) {
-            let heights = heights(in: try word(slot(ofCommitment: index, 0, from: base)))
-            return terms.isFinal(heights.height, since: heights.since, at: now)
+            var timing = Timing(word: try word(slot(ofCommitment: index, 0, from: base)))
+            if !rules.hasTreeRules { timing.needsEndorsement = false }
+            return timing.isFinal(under: terms, at: now)
         }
         return false
     }
 
-    /// Where the registry keeps the terms of a child.
-    static func termsSlot(of id: UInt64) -> UInt256 { base(of: id) }
+    /// The last block of chain `id` that is final in the registry of another chain. Nil if there is no such child.
+    static func lastFinalBlock(of id: UInt64, at now: Moment, in state: WitnessLedger) throws(StateGap) -> Hash32? {
+        let base = base(of: id)
+        func word(_ slot: UInt256) throws(StateGap) -> UInt256 { try state.storage(SystemAddress.chainRegistry, slot) }
+        guard let terms = Terms(word: try word(base)) else { return nil }
+        for index in terms.kept.reversed()
+        where Timing(word: try word(slot(ofCommitment: index, 0, from: base))).isFinal(under: terms, at: now) {
+            return try word(slot(ofCommitment: index, 1, from: base)).hash
+        }
+        return nil
+    }
 
     /// Where it keeps the commitments of a child, newest first: the blocks, and their heights.
     ///
-    /// - Parameter terms: What stands in `termsSlot`.
+    /// - Parameter terms: The word in the slot of `Field.terms`.
     static func commitmentSlots(of id: UInt64, by terms: UInt256) -> [(block: UInt256, heights: UInt256)] {
         let base = base(of: id)
         return (Terms(word: terms)?.kept ?? 0..<0).reversed().map { index in
@@ -197,7 +223,7 @@ struct ChildChain {
     // MARK: Writing
 
     static func create<State: StateReader>(
-        _ genesis: Genesis, window: UInt64, _ call: inout SystemCall<State>
+        _ genesis: Genesis, window: UInt64, under rules: ChainRules, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) {
         // No council is larger, and the word has no room for more.
         let terms = Terms(window: window, committeeSizeMax: min(genesis.rules.committeeSizeMax, Council.memberMax))
@@ -208,16 +234,17 @@ struct ChildChain {
         let count = try call.storage(countSlot)
         try call.setStorage(countSlot, to: count &+ 1)
         try call.setStorage(countSlot &+ 1 &+ count, to: UInt256(genesis.rules.chainID))
+        if rules.hasTreeRules { try child.storeRecoveryKey(of: genesis, &call) }
         try child.add(
-            ChildCommitment(
-                height: 0, block: genesis.hash, council: genesis.council.hash, since: call.moment), &call)
+            ChildCommitment(height: 0, block: genesis.hash, council: genesis.council.hash, since: call.moment),
+            under: rules, &call)
     }
 
     private init(id: UInt64, terms: Terms, base: UInt256) { (self.id, self.terms, self.base) = (id, terms, base) }
 
     /// Reverts where the oldest commitment that is kept can still be refuted.
     mutating func add<State: StateReader>(
-        _ commitment: ChildCommitment, _ call: inout SystemCall<State>
+        _ commitment: ChildCommitment, under rules: ChainRules, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) {
         if terms.count >= Self.keptMax {
             // The one after the oldest takes its place as the last final one.
@@ -226,8 +253,12 @@ struct ChildChain {
                 isFinal(oldest, at: call.moment),
                 "\(Self.keptMax - 1) commitments of chain \(id) are not final yet")
         }
-        let heights = commitment.since.word | UInt256(commitment.height)
-        try call.setStorage(slot(ofCommitment: terms.count, 0), to: heights)
+        var timing = Timing(height: commitment.height, since: commitment.since)
+        if rules.hasTreeRules {
+            timing.needsEndorsement = try !call.storage(slot(.rangerCount)).isZero
+            try call.setStorage(slot(ofCommitment: terms.count, 3), to: call.storage(slot(.identity)))
+        }
+        try call.setStorage(slot(ofCommitment: terms.count, 0), to: timing.word)
         try call.setStorage(slot(ofCommitment: terms.count, 1), to: UInt256(commitment.block))
         try call.setStorage(slot(ofCommitment: terms.count, 2), to: UInt256(commitment.council))
         terms.count += 1
@@ -236,20 +267,44 @@ struct ChildChain {
 
     /// Forgets what came after the commitment at `index`: the child goes on from there by `continuation`.
     mutating func goOn<State: StateReader>(
-        by continuation: Continuation, of genesis: ChainIdentity, after index: UInt64, _ call: inout SystemCall<State>
+        by continuation: Continuation, of genesis: ChainIdentity, after index: UInt64, under rules: ChainRules,
+        _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) {
-        (terms.count, terms.era) = (index + 1, continuation.era)
+        let identity = UInt256(continuation.identity(of: genesis).genesis)
+        terms.era = continuation.era
         try call.setStorage(slot(ofCommitment: index, 2), to: UInt256(continuation.council.hash))
-        try call.setStorage(slot(.identity), to: UInt256(continuation.identity(of: genesis).genesis))
-        try write(&call)
+        try call.setStorage(rules.hasTreeRules ? slot(ofCommitment: index, 3) : slot(.identity), to: identity)
+        try discard(after: index, under: rules, &call)
     }
 
     /// Nobody is left who could go on.
     mutating func freeze<State: StateReader>(
-        after index: UInt64, _ call: inout SystemCall<State>
+        after index: UInt64, under rules: ChainRules, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) {
-        (terms.count, terms.isFrozen) = (index + 1, true)
+        terms.isFrozen = true
+        try discard(after: index, under: rules, &call)
+    }
+
+    /// Voids the checkpoints after the one at `index`.
+    mutating func discard<State: StateReader>(
+        after index: UInt64, under rules: ChainRules, _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) {
+        if rules.hasTreeRules {
+            // Once the ring has wrapped, the place of a void checkpoint is also that of the oldest kept one.
+            for void in index + 1..<terms.count {
+                for word: UInt64 in [0, 1] { try call.setStorage(slot(ofCommitment: void, word), to: 0) }
+            }
+            try call.setStorage(slot(.identity), to: call.storage(slot(ofCommitment: index, 3)))
+        }
+        terms.count = index + 1
         try write(&call)
+    }
+
+    /// - Parameter since: The start of the checkpoint's challenge period.
+    func setEndorsed<State: StateReader>(
+        _ index: UInt64, height: Height, since: Moment, _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) {
+        try call.setStorage(slot(ofCommitment: index, 0), to: Timing(height: height, since: since).word)
     }
 
     /// Whether the content of a block is missing from now on.
@@ -267,9 +322,10 @@ struct ChildChain {
     ) throws(NativeFailure<State.Failure>) {
         for index in terms.kept.reversed() {
             let slot = slot(ofCommitment: index, 0)
-            let committed = Self.heights(in: try call.storage(slot)).height
-            guard committed >= height else { return }
-            try call.setStorage(slot, to: call.moment.word | UInt256(committed))
+            var timing = Timing(word: try call.storage(slot))
+            guard timing.height >= height else { return }
+            timing.since = call.moment
+            try call.setStorage(slot, to: timing.word)
         }
     }
 
@@ -292,5 +348,24 @@ extension ChildChain.Terms {
     fileprivate var word: UInt256 {
         UInt256(count) | UInt256(era) << 64 | UInt256(window) << 128 | UInt256(UInt64(committeeSizeMax)) << 160
             | UInt256(isFrozen ? 1 : 0) << 192 | UInt256(demanded) << 193
+    }
+}
+
+/// The first word of a checkpoint, which decides when it is final.
+private struct Timing {
+    let height: Height
+    var since: Moment
+    var needsEndorsement = false
+
+    var word: UInt256 { UInt256(height) | since.word | UInt256(needsEndorsement ? 1 : 0) << 192 }
+
+    func isFinal(under terms: ChildChain.Terms, at now: Moment) -> Bool {
+        !needsEndorsement && terms.isFinal(height, since: since, at: now)
+    }
+}
+
+extension Timing {
+    init(word: UInt256) {
+        self.init(height: word.truncatedToUInt64, since: Moment(word: word), needsEndorsement: !(word >> 192).isZero)
     }
 }

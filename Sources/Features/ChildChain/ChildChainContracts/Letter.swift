@@ -83,6 +83,8 @@ public struct Lane {
 
     /// Where it stands how many letters have come.
     public var receivedSlot: UInt256 { slot(.received) }
+    public var receivedHashSlot: UInt256 { slot(.receivedHash) }
+    public var heldSlot: UInt256 { slot(.held) }
     /// Where it stands which letter was given back last, since the neighbour is frozen.
     public var takenBackSlot: UInt256 { slot(.takenBack) }
 

@@ -16,7 +16,7 @@ struct LightClient {
 
     /// A seal of a header. Checking one takes as long as work for 36,000 gas elsewhere, so blocks full of headers are slow:
     /// less so than those full of point evaluations, the slowest that Ethereum's prices allow.
-    private static let sealGas: Gas = 2_900
+    static let sealGas: Gas = 2_900
 
     /// Reverts unless a quorum of the council has sealed the header.
     func check<State: StateReader>(

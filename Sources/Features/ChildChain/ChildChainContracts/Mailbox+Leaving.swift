@@ -97,7 +97,7 @@ extension Mailbox {
     }
 
     /// The state after the last commitment of a frozen chain.
-    private func lastGoodState<State: StateReader>(
+    func lastGoodState<State: StateReader>(
         of chain: UInt64, _ encoded: Bytes, _ witness: [Bytes], _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) -> WitnessLedger {
         try call.require(rules.canHaveChildren, "there is no chain below this one")

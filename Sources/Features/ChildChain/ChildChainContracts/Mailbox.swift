@@ -46,8 +46,13 @@ struct Mailbox: SystemContract {
 
     let rules: ChainRules
     let scheme: any SignatureScheme
+    let tree: ChainTreeRules?
 
-    init(_ rules: ChainRules, verifying scheme: any SignatureScheme) { (self.rules, self.scheme) = (rules, scheme) }
+    init(_ rules: ChainRules, verifying scheme: any SignatureScheme) {
+        (self.rules, self.scheme, tree) = (rules, scheme, rules.tree)
+    }
+
+    var amendedEvents: [ABIEvent] { tree == nil ? [] : [Self.followedRecovery.declaration] }
 
     func functions<State: StateReader>() -> [SystemFunction<State>] {
         [
@@ -68,7 +73,11 @@ struct Mailbox: SystemContract {
                     try call.storage(lane.slot(.held))
                 )
             },
-        ] + leaving()
+        ] + leaving() + amendedFunctions()
+    }
+
+    private func amendedFunctions<State: StateReader>() -> [SystemFunction<State>] {
+        tree == nil ? [] : [SystemFunction(MailboxABI.followRecovery, body: followRecovery)] + descendantExits()
     }
 
     // MARK: Out
@@ -242,6 +251,11 @@ struct Mailbox: SystemContract {
         let (hash, now) = (found.hash, call.moment)
         let isFinal = try call.inside(ChainRegistry.self) { (call) throws(NativeFailure<State.Failure>) in
             let child = try ChildChain(chain, &call)
+            if tree != nil {
+                // The child can no longer roll back below this block.
+                let slot = child.slot(.deliveredHeight)
+                try call.setStorage(slot, to: max(call.storage(slot), UInt256(found.number)))
+            }
             return try child.newest(&call) { $0.block == hash }.map { child.isFinal($0.commitment, at: now) }
                 ?? false
         }
@@ -267,7 +281,7 @@ struct Mailbox: SystemContract {
             let isFinal: Bool
             do throws(StateGap) {
                 isFinal = try ChildChain.isFinal(
-                    header.hash, of: id, at: Moment(upper), in: known.state(of: upper.stateRoot))
+                    header.hash, of: id, at: Moment(upper), in: known.state(of: upper.stateRoot), under: rules)
             } catch {
                 throw call.reverted("the witness does not show what chain \(id) has committed to: \(error)")
             }
@@ -278,14 +292,16 @@ struct Mailbox: SystemContract {
     }
 
     /// What is known of the chain at the top.
-    private func top<State: StateReader>(
+    func top<State: StateReader>(
         _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) -> LightClient {
         guard let terms = rules.parent else { throw call.reverted("there is no chain above this one") }
         let council = try call.storage(Self.councilSlot)
+        let identity = tree == nil ? 0 : try call.storage(RootRecoverySlots.identity)
         return LightClient(
-            chainID: terms.chainID, identity: terms.identity, council: council.isZero ? terms.council : council.hash,
-            committeeSizeMax: Int(terms.committeeSizeMax), scheme: scheme)
+            chainID: terms.chainID, identity: identity.isZero ? terms.identity : identity.hash,
+            council: council.isZero ? terms.council : council.hash, committeeSizeMax: Int(terms.committeeSizeMax),
+            scheme: scheme)
     }
 
     /// The council at the top has changed with this block.

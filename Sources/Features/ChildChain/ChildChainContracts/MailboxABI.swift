@@ -20,6 +20,15 @@ public enum MailboxABI {
     public static let lastWord = ABIMethod<(UInt64, Address, UInt256, Bytes, [Bytes]), (Bool, UInt256)>.view(
         "lastWord", "chain", "account", "slot", "header", "witness", returns: "isContract", "word")
 
+    // With the `chainTree` amendment.
+    public static let followRecovery = ABIMethod<(Bytes, Bytes), Void>.nonpayable("followRecovery", "record", "council")
+    public static let leaveDescendant = ABIMethod<([UInt64], [Bytes], [Bytes], Address), Void>.nonpayable(
+        "leaveDescendant", "line", "headers", "witness", "account")
+    public static let refundDescendant = ABIMethod<([UInt64], [Bytes], [Bytes], Bool, [Bytes]), Void>.nonpayable(
+        "refundDescendant", "line", "headers", "witness", "toParent", "messages")
+    public static let releaseDescendantBond = ABIMethod<([UInt64], [Bytes], [Bytes]), Void>.nonpayable(
+        "releaseDescendantBond", "line", "headers", "witness")
+
     /// Emitted on the destination chain for each message, whether or not its call succeeded.
     public static let delivered = Mailbox.delivered
 

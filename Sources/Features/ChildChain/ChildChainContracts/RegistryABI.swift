@@ -29,4 +29,14 @@ public enum RegistryABI {
     public static let freeze = ABIMethod<UInt64, Void>.nonpayable("freeze", "child")
     public static let demanded = ABIMethod<UInt64, (UInt64, UInt64, Hash32, Bool, UInt64)>.view(
         "demanded", "child", returns: "height", "since", "awaited", "isBlockShown", "transactions")
+
+    // With the `chainTree` amendment.
+    public static let setRangers = ABIMethod<(UInt64, [Address]), Void>.nonpayable("setRangers", "child", "rangers")
+    public static let rangers = ABIMethod<UInt64, [Address]>.view("rangers", "child", returns: "rangers")
+    public static let endorse = ABIMethod<(UInt64, [Hash32], UInt64, Hash32), Void>.nonpayable(
+        "endorse", "child", "blocks", "received", "receivedHash")
+    public static let unendorsed = ABIMethod<UInt64, ([UInt64], [Hash32])>.view(
+        "unendorsed", "child", returns: "heights", "blocks")
+    public static let resume = ABIMethod<(UInt64, Bytes), Void>.nonpayable("resume", "child", "record")
+    public static let genesisHash = ABIMethod<UInt64, Hash32>.view("genesisHash", "child", returns: "hash")
 }

@@ -42,7 +42,11 @@ public enum RegistryCall {
     }
 
     /// Where the registry keeps the terms of a child.
-    public static func termsSlot(of child: UInt64) -> UInt256 { ChildChain.termsSlot(of: child) }
+    public static func termsSlot(of child: UInt64) -> UInt256 { ChildChain.slot(.terms, of: child) }
+
+    public static func bondSlots(of child: UInt64) -> (owner: UInt256, bond: UInt256) {
+        (ChildChain.slot(.owner, of: child), ChildChain.slot(.bond, of: child))
+    }
 
     /// Where it keeps the commitments of a child, newest first: the blocks, and their heights.
     ///
