@@ -174,7 +174,7 @@ let featureServices: [Target] = [
     shell(
         "ChildChainService",
         uses: [
-            "Primitives", "Crypto", "JSON", "Chain", "Validation", "Calls", "ChainAccess", "ChildChainContracts",
+            "Primitives", "Crypto", "JSON", "ABI", "Chain", "Validation", "Calls", "ChainAccess", "ChildChainContracts",
             "ChildChainAgents", "RPCServer", "EthRPC", "Configuration", "ChainClient", "NodeHost", .logging,
         ]),
 ]

@@ -87,7 +87,7 @@ final class ScriptedChain: ChainView {
     func sealedBlock(at height: Height) throws(ChainError) -> CertifiedBlock { throw unused }
     func genesis() throws(ChainError) -> Genesis { throw unused }
     func council(sealing block: BlockID) throws(ChainError) -> Council { throw unused }
-    func latestRecovery() throws(ChainError) -> Continuation? { throw unused }
+    func recoveryRecord(at block: BlockID) throws(ChainError) -> Decision? { throw unused }
     func haltProof() throws(ChainError) -> FaultProof? { throw unused }
     func nonce(of account: Address, at block: BlockID) throws(ChainError) -> UInt64 { throw unused }
     func code(of account: Address, at block: BlockID) throws(ChainError) -> Bytes { throw unused }

@@ -136,7 +136,7 @@ private struct FixedFeeView: ChainView {
     func sealedBlock(at height: Height) throws(ChainError) -> CertifiedBlock { try base.sealedBlock(at: height) }
     func genesis() -> Genesis { base.genesis() }
     func council(sealing block: BlockID) -> Council { base.council(sealing: block) }
-    func latestRecovery() -> Continuation? { base.latestRecovery() }
+    func recoveryRecord(at block: BlockID) -> Decision? { base.recoveryRecord(at: block) }
     func haltProof() -> FaultProof? { base.haltProof() }
     func balance(of account: Address, at block: BlockID) throws(ChainError) -> UInt256 {
         try base.balance(of: account, at: block)

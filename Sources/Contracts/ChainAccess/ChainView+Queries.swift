@@ -14,6 +14,11 @@ extension ChainView {
     /// The number of the latest block.
     public func height() async throws(ChainError) -> Height { try await head().height }
 
+    /// The recovery record that started the current era. Nil if the chain was never rolled back.
+    public func latestRecovery() async throws(ChainError) -> Continuation? {
+        try await recoveryRecord(at: .pending)?.continuation
+    }
+
     public func balance(of account: Address) async throws(ChainError) -> UInt256 {
         try await balance(of: account, at: .latest)
     }

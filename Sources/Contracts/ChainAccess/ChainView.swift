@@ -15,8 +15,8 @@ public protocol ChainView: Sendable {
     func genesis() async throws(ChainError) -> Genesis
     /// The council that seals `block`. With `.pending`, that of the next block.
     func council(sealing block: BlockID) async throws(ChainError) -> Council
-    /// The recovery record that started the current era. Nil if the chain was never rolled back.
-    func latestRecovery() async throws(ChainError) -> Continuation?
+    /// The signed recovery record that started the era of `block`. Nil in the era of the genesis.
+    func recoveryRecord(at block: BlockID) async throws(ChainError) -> Decision?
     /// The proof of the invalid sealed block at which the node has stopped. Nil if it has not stopped for one.
     func haltProof() async throws(ChainError) -> FaultProof?
 

@@ -44,8 +44,8 @@ extension ChainClient: ChainView {
         return council
     }
 
-    public func latestRecovery() async throws(ChainError) -> Continuation? {
-        try await request(.latestRecovery).recovery()
+    public func recoveryRecord(at block: BlockID) async throws(ChainError) -> Decision? {
+        try await request(RPCRequest("council_decision", block.json)).recoveryRecord()
     }
 
     public func haltProof() async throws(ChainError) -> FaultProof? {

@@ -42,8 +42,10 @@ extension JSONTree {
     }
 
     /// The result of `RPCRequest.latestRecovery`.
-    func recovery() throws(ChainError) -> Continuation? {
-        isNull ? nil : (try decodedRLP("the recovery record") as Decision).continuation
+    func recovery() throws(ChainError) -> Continuation? { try recoveryRecord()?.continuation }
+
+    func recoveryRecord() throws(ChainError) -> Decision? {
+        isNull ? nil : (try decodedRLP("the recovery record") as Decision)
     }
 
     func blockSummary() throws(ChainError) -> BlockSummary {

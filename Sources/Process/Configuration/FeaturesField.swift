@@ -16,9 +16,10 @@ extension JSONField {
         return rules.features
     }
 
-    /// Like `features()`, but rejects a feature or version that this program does not have.
+    /// Like `features()`, but rejects a feature or version that this program does not have. Amendments are left out,
+    /// because a new network gets them by default.
     func installedFeatures() throws(ConfigurationError) -> [FeatureEntry] {
-        let entries = try features()
+        let entries = try features().withoutAmendments
         for entry in entries {
             do throws(FeatureError) { _ = try InstalledFeatures.all.feature(for: entry) } catch { throw invalid(error) }
         }

@@ -72,6 +72,8 @@ public struct TestnetManifest: Hashable, Sendable {
     public var children = true
     /// The chain that this one stands below; nil for most.
     public var parent: ParentTerms?
+    /// What a new child needs to follow its root's rollbacks. It comes from the parent chain, not from the file.
+    public var treeRoot: ChainTreeRules.Root?
     /// JSON-RPC of a node there: nodes follow how it judges this chain.
     public var parentNode: String?
     /// A later version of the chain's rules, which the council takes up at a height; nil: none.

@@ -62,12 +62,24 @@ struct HostEras: EraService {
     let key: NodeKey
     /// nil where no launcher has started this node.
     let neighbours: (any LaunchedNetwork)?
+    let extensions: [NodeExtension]
 
     /// Peers that are slower than this are left to follow when they can.
     private static let patience = Duration.seconds(5)
     private static let interval = Duration.milliseconds(2)
 
     func goOn(by order: ContinuationOrder) async -> Result<Continuation, FaultRefusal> {
+        for objection in extensions.compactMap(\.rollbackObjection) {
+            if let reason = await objection() { return .failure(FaultRefusal(reason)) }
+        }
+        let result = await rollBack(by: order)
+        if case .success = result {
+            for hook in extensions.compactMap(\.afterRollback) { await hook() }
+        }
+        return result
+    }
+
+    private func rollBack(by order: ContinuationOrder) async -> Result<Continuation, FaultRefusal> {
         let council = await host.moment { $0.council(at: order.height + 1) }.answer
         let without = order.without + (await gone(from: council))
         let staying = council.members.filter { !without.contains($0.address) }

@@ -1,3 +1,4 @@
+package import Chain
 package import EthRPC
 package import Primitives
 
@@ -5,4 +6,19 @@ package import Primitives
 package protocol LaunchedNetwork: NetworkService {
     /// The addresses of the launcher's nodes, running or not.
     var addresses: [Address] { get }
+    /// The chains that were launched below this one, each before its own children.
+    var descendants: [LaunchedChain] { get }
+}
+
+/// A descendant of a launched network.
+package struct LaunchedChain: Sendable {
+    /// As `--child` takes it, such as "shop/till".
+    package let name: String
+    package let rules: ChainRules
+    /// The JSON-RPC endpoints of its nodes, running or not.
+    package let nodes: [Endpoint]
+
+    package init(name: String, rules: ChainRules, nodes: [Endpoint]) {
+        (self.name, self.rules, self.nodes) = (name, rules, nodes)
+    }
 }

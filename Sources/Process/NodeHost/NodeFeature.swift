@@ -4,7 +4,7 @@ package import Crypto
 package import EthRPC
 package import Logging
 import Node
-package import Primitives
+import Primitives
 package import RPCServer
 package import Validation
 
@@ -19,6 +19,10 @@ package struct NodeExtension: Sendable {
     package var methods: (@Sendable (RPCContext) -> [RPCMethod])?
     /// Each runs in a task of its own once JSON-RPC is served. It must return soon after that task is cancelled.
     package var agents: [@Sendable () async -> Void]
+    /// Runs when this node is asked to roll back the network. It returns the reason if that must not happen.
+    package var rollbackObjection: (@Sendable () async -> String?)?
+    /// Runs after such a rollback, before the caller gets the response.
+    package var afterRollback: (@Sendable () async -> Void)?
 
     package init(
         methods: (@Sendable (RPCContext) -> [RPCMethod])? = nil, agents: [@Sendable () async -> Void] = []
@@ -33,10 +37,14 @@ package struct NodeContext: Sendable {
     package let chain: ChainSpec
     package let key: NodeKey
     package let log: Logger
+    /// Nil if no launcher has started the node.
+    package let network: (any LaunchedNetwork)?
     let host: Host
 
-    /// The hash that votes are signed for in the current era.
-    package func eraIdentity() async -> Hash32 { await host.moment { $0.eras.identity.genesis }.answer }
+    /// Whether the node has completed the rollback that starts `era`, or a later one.
+    package func hasEntered(era: UInt64) async -> Bool {
+        await host.moment { $0.eras.latest?.era ?? 0 >= era }.answer
+    }
 
     /// Rolls the chain back as `decision` says. The caller must have verified it.
     package func rollBack(by decision: Decision) async { await host.handle(.decided(decision)) }

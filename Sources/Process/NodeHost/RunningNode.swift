@@ -145,11 +145,11 @@ package struct RunningNode {
         }
         await host.start(on: network)
         await host.recall(envelopes)
-        let context = NodeContext(settings: settings, chain: chain, key: key, log: log, host: host)
+        let context = NodeContext(settings: settings, chain: chain, key: key, log: log, network: neighbours, host: host)
         let extensions = try features.map { try $0(context) }
         // Clients come last: whoever gets an answer talks to a node that has begun.
         server = try await Self.serve(settings, chain, key, host, board, readers, extensions, neighbours)
-        if settings.recoverByItself, let eras = Self.eras(settings, host, board, neighbours) {
+        if settings.recoverByItself, let eras = Self.eras(settings, host, board, extensions, neighbours) {
             await host.recover(by: SelfRecovery(eras: eras, readers: readers, log: log))
         }
         agents = extensions.flatMap(\.agents).map { agent in Task { await agent() } }
@@ -185,11 +185,12 @@ package struct RunningNode {
 
     /// What takes the whole network back; nil where this node may not.
     private static func eras(
-        _ settings: NodeConfiguration, _ host: Host, _ board: Board, _ neighbours: (any LaunchedNetwork)?
+        _ settings: NodeConfiguration, _ host: Host, _ board: Board, _ extensions: [NodeExtension],
+        _ neighbours: (any LaunchedNetwork)?
     ) -> HostEras? {
         // The parent of a chain would take no commitment any more.
         guard settings.allowFaultInjection, settings.parentNode == nil, let key = settings.decider else { return nil }
-        return HostEras(host: host, board: board, key: key, neighbours: neighbours)
+        return HostEras(host: host, board: board, key: key, neighbours: neighbours, extensions: extensions)
     }
 
     private static func serve(
@@ -214,7 +215,7 @@ package struct RunningNode {
         configuration.identity = NodeIdentity(
             address: key.publicKey.address, protocolVersion: ChainProtocol.version)
         configuration.featureMethods = extensions.compactMap(\.methods)
-        configuration.eras = eras(settings, host, board, neighbours)
+        configuration.eras = eras(settings, host, board, extensions, neighbours)
         configuration.developmentAccounts = try settings.developmentAccounts?.keys ?? []
         if let wallet = settings.developmentAccounts {
             configuration.rewardKey = { wallet.rewardKey(of: $0) }

@@ -10,8 +10,7 @@ enum Container {
     static var isOurs: Bool { ProcessInfo.processInfo.processIdentifier == 1 }
 
     /// Waits for SIGINT or SIGTERM, and stops the network then.
-    static func keep(_ folder: NetworkFolder) async throws(TestnetError) {
-        let signals = StopSignals()
+    static func keep(_ folder: NetworkFolder, until signals: StopSignals) async throws(TestnetError) {
         say("the network runs until this container stops; press Ctrl-C or send SIGTERM to stop it")
         let signal = await signals.first()
         say("stopping: \(signal)")

@@ -1,3 +1,4 @@
+import Chain
 import ChainClient
 import Configuration
 import EthRPC
@@ -23,6 +24,14 @@ struct HostNeighbours: LaunchedNetwork {
 
     /// Of the nodes that the launcher keeps, started or not.
     var addresses: [Address] { network.record.nodes.map(\.address) }
+
+    var descendants: [LaunchedChain] {
+        // A chain whose files cannot be read cannot run either.
+        begun.folder.descendants.compactMap { name, folder in
+            guard let network = try? LocalNetwork(folder), let genesis = try? network.genesis() else { return nil }
+            return LaunchedChain(name: name, rules: genesis.rules, nodes: network.record.nodes.map(\.rpc))
+        }
+    }
 
     func nodes() async -> [NetworkNode] {
         let areProcesses = await canRun()

@@ -20,7 +20,7 @@ struct NewEra {
         configurations = try folder.record().nodes.map { try NodeConfiguration(file: folder.configPath(of: $0.name)) }
     }
 
-    /// - Returns: The last block that all nodes have.
+    /// - Returns: The last block that is kept.
     func begin() throws -> Height {
         let log = Logger(label: "snapshot") { _ in SwiftLogNoOpLogHandler() }
         var disks: [(disk: NodeDisk, key: NodeKey)] = []
@@ -29,9 +29,9 @@ struct NewEra {
             let key = try NodeKeyFile.read(settings.keyPath)
             disks.append((try NodeDisk.open(settings, chain: genesis, key: key, log: log), key))
         }
-        guard let last = disks.min(by: { $0.disk.store.head.height < $1.disk.store.head.height })?.disk else {
-            return 0
-        }
+        // A root keeps what all its nodes have. A child keeps everything, because its parent may have a checkpoint of it.
+        let sorted = disks.map(\.disk).sorted { $0.store.head.height < $1.store.head.height }
+        guard let last = sorted.first?.chain.rules.parent == nil ? sorted.first : sorted.last else { return 0 }
         // Somebody may have been a step behind when the chain went on by another decision.
         let chain =
             disks.map(\.disk.chain).max { ($0.eras.latest?.era ?? 0) < ($1.eras.latest?.era ?? 0) } ?? last.chain

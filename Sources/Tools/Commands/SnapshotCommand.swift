@@ -18,6 +18,7 @@ struct SaveSnapshotCommand: AsyncParsableCommand {
 
     func run() async throws {
         try options.network().requireOwnProcesses(to: "copy the nodes' data")
+        try Snapshots.requireRoot(options.folder)
         say("saved \(name) at block \(try Snapshots(options.folder).save(name).height)")
     }
 }
@@ -80,6 +81,7 @@ struct RestoreSnapshotCommand: AsyncParsableCommand {
             if to != nil { try Snapshots(options.folder).forgetUnstarted(target) }
             throw error
         }
+        try await ChildStarter(executable: try program.path(), movesPorts: to != nil).start(below: network, report: say)
         say("restored \(name) at block \(height): \(network.record.nodes.first?.url ?? "")")
     }
 }

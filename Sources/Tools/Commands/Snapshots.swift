@@ -1,3 +1,4 @@
+import Chain
 import Configuration
 import FoundationEssentials
 import JSON
@@ -50,11 +51,10 @@ struct Snapshots {
             throw TestnetError.operation(
                 "snapshot \(name) already exists", reason: "delete \(target) or choose another name")
         }
-        let record = try folder.record()
         let part = "\(place)/.\(name)"
         try remove(part)
         do {
-            let entry = try write(record, named: name, to: part)
+            let entry = try write(named: name, to: part)
             try files.moveItem(atPath: part, toPath: target)
             return entry
         } catch {
@@ -64,15 +64,8 @@ struct Snapshots {
         }
     }
 
-    private func write(_ record: NetworkRecord, named name: String, to part: String) throws -> Entry {
-        try files.createDirectory(atPath: part, withIntermediateDirectories: true)
-        var heights: [Height] = []
-        for node in record.nodes { heights.append(try copy(node.name, to: "\(part)/\(node.name)")) }
-        for file in ["genesis.json", "manifest.json", ".env"] where files.fileExists(atPath: "\(folder.path)/\(file)") {
-            try files.copyItem(atPath: "\(folder.path)/\(file)", toPath: "\(part)/\(file)")
-        }
-        try files.copyItem(atPath: folder.recordPath, toPath: "\(part)/\(Self.recordName)")
-        let entry = Entry(name: name, height: heights.min() ?? 0, savedAt: WallClock.milliseconds / 1_000)
+    private func write(named name: String, to part: String) throws -> Entry {
+        let entry = Entry(name: name, height: try copyTree(folder, to: part), savedAt: WallClock.milliseconds / 1_000)
         let note: JSONTree = [
             "height": .integer(Int64(clamping: entry.height)), "savedAt": .integer(Int64(clamping: entry.savedAt)),
         ]
@@ -80,8 +73,37 @@ struct Snapshots {
         return entry
     }
 
+    /// A chain is copied before its children, so that it has no message from a block that they lack. They discard what
+    /// they have received from later blocks when they start.
+    ///
+    /// - Returns: The height of the last block that all nodes of the chain have.
+    private func copyTree(_ folder: NetworkFolder, to target: String) throws -> Height {
+        try files.createDirectory(atPath: target, withIntermediateDirectories: true)
+        let heights = try folder.record().nodes.map { try copy($0.name, of: folder, to: "\(target)/\($0.name)") }
+        for file in ["genesis.json", "manifest.json", ".env"] where files.fileExists(atPath: "\(folder.path)/\(file)") {
+            try files.copyItem(atPath: "\(folder.path)/\(file)", toPath: "\(target)/\(file)")
+        }
+        try files.copyItem(atPath: folder.recordPath, toPath: "\(target)/\(Self.recordName)")
+        for (name, child) in folder.children where try Self.canRollBack(child) {
+            _ = try copyTree(child, to: "\(target)/\(NetworkFolder.childrenName)/\(name)")
+        }
+        return heights.min() ?? 0
+    }
+
+    /// Whether the parent of this child chain accepts the new era that a restored copy starts.
+    private static func canRollBack(_ child: NetworkFolder) throws -> Bool {
+        try LocalNetwork(child).genesis().rules.tree?.recoveryKey != nil
+    }
+
+    /// - Throws: If the folder has a child chain. Restoring only that would bring back KLAY that was withdrawn.
+    static func requireRoot(_ folder: NetworkFolder) throws {
+        guard try GenesisFile(file: folder.genesisPath).genesis.rules.parent != nil else { return }
+        throw TestnetError.operation(
+            "a child chain has no snapshots of its own", reason: "a snapshot of the root chain includes it")
+    }
+
     /// - Returns: The height of the last block that the copy has.
-    private func copy(_ node: String, to target: String) throws -> Height {
+    private func copy(_ node: String, of folder: NetworkFolder, to target: String) throws -> Height {
         let settings = try NodeConfiguration(file: folder.configPath(of: node))
         try files.createDirectory(atPath: "\(target)/data", withIntermediateDirectories: true)
         try files.copyItem(atPath: settings.keyPath, toPath: "\(target)/key")
@@ -130,18 +152,37 @@ struct Snapshots {
             throw TestnetError.operation(
                 "cannot restore to \(target.path)", reason: "the directory is not empty; it was not changed")
         }
+        try Self.requireRoot(NetworkFolder(source))
+        for (name, child) in target.descendants where try !Self.canRollBack(child) {
+            throw TestnetError.operation(
+                "restoring would strand the funds on the child chain \(name), which cannot roll back",
+                reason: "delete it first with \(Invocation.testnet("reset", in: child.path)), or restore with --to")
+        }
         let draft = NetworkFolder("\(target.path)/\(Self.draftName)")
         try remove(draft.path)
-        try files.createDirectory(atPath: draft.path, withIntermediateDirectories: true)
-        for name in try files.contentsOfDirectory(atPath: source)
-        where ![Self.noteName, Self.recordName].contains(name) {
-            try files.copyItem(atPath: "\(source)/\(name)", toPath: "\(draft.path)/\(name)")
-        }
-        try files.copyItem(atPath: "\(source)/\(Self.recordName)", toPath: draft.recordPath)
-        let height = try NewEra(of: draft).begin()
+        let height = try prepare(draft, from: source)
         if isNetwork { try await target.down { _ in } }
         try put(draft, inPlaceOf: target)
         return height
+    }
+
+    /// Copies a saved chain and its descendants, and starts a new era on each.
+    ///
+    /// - Returns: The block from which the chain continues.
+    private func prepare(_ draft: NetworkFolder, from source: String) throws -> Height {
+        try files.createDirectory(atPath: draft.path, withIntermediateDirectories: true)
+        for name in try files.contentsOfDirectory(atPath: source)
+        where ![Self.noteName, Self.recordName, NetworkFolder.childrenName].contains(name) {
+            try files.copyItem(atPath: "\(source)/\(name)", toPath: "\(draft.path)/\(name)")
+        }
+        try files.copyItem(atPath: "\(source)/\(Self.recordName)", toPath: draft.recordPath)
+        let children = "\(source)/\(NetworkFolder.childrenName)"
+        if files.fileExists(atPath: children) {
+            for name in try files.contentsOfDirectory(atPath: children) where PlainName.isOne(name) {
+                _ = try prepare(draft.child(name), from: "\(children)/\(name)")
+            }
+        }
+        return try NewEra(of: draft).begin()
     }
 
     /// Only names change: whoever interrupts the long work before this finds the old network.
@@ -149,7 +190,7 @@ struct Snapshots {
         let old = "\(draft.path)/old"
         try files.createDirectory(atPath: old, withIntermediateDirectories: false)
         let names = try files.contentsOfDirectory(atPath: draft.path).filter { $0 != "old" }
-        let leaving = ((try? target.record())?.nodes ?? []).map(\.name)
+        let leaving = ((try? target.record())?.nodes ?? []).map(\.name) + [NetworkFolder.childrenName]
         for name in Set(names + leaving).sorted() where files.fileExists(atPath: "\(target.path)/\(name)") {
             try files.moveItem(atPath: "\(target.path)/\(name)", toPath: "\(old)/\(name)")
         }

@@ -122,7 +122,7 @@ package struct DurationArgument: ExpressibleByArgument {
 
 struct UpCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "up", abstract: "Start a new network, or resume a stopped one, and wait until it produces blocks.",
+        commandName: "up", abstract: "Start a new network, or resume a stopped one and its child chains.",
         discussion: "\(ports)\n\n\(NodeLimit.help)")
 
     private static let ports = """
@@ -198,6 +198,8 @@ struct UpCommand: AsyncParsableCommand {
         let isNew = try !options.folder.holdsNetwork()
         wishes.parentNode = try parent ?? options.parentNode()
         if Container.isOurs, wishes.manifest?.document["rpcHost"] == nil { wishes.rpcHost = Container.rpcHost }
+        // The kernel drops a signal for the first process of a container while that has no handler.
+        let containerEnd = Container.isOurs ? StopSignals() : nil
         let (network, outcome) = try await start(wishes, isNew: isNew)
         if let first = network.record.nodes.first { say("dashboard: \(first.url)\n") }
         for line in Reports.nodes(network) { say(line) }
@@ -221,9 +223,10 @@ struct UpCommand: AsyncParsableCommand {
             }
         }
         for hook in Feature.installed.compactMap(\.afterUp) { try await hook(network, isNew) }
-        listChildren(of: network)
+        try await ChildStarter(executable: try program.path(), deadline: timeout?.duration)
+            .start(below: network, report: say)
         say("for scripts: \(network.folder.recordPath), \(network.folder.environmentPath)")
-        if Container.isOurs { try await Container.keep(network.folder) }
+        if let containerEnd { try await Container.keep(network.folder, until: containerEnd) }
     }
 
     private func start(
@@ -245,15 +248,6 @@ struct UpCommand: AsyncParsableCommand {
         }
         guard let above = options.above else { return try await run(placed(besides: [])) }
         return try await above.placing { try await run(placed(besides: $0)) }
-    }
-
-    private func listChildren(of network: LocalNetwork) {
-        for (name, child) in network.folder.children {
-            let isUp = (try? LocalNetwork(child).runningNodes.isEmpty) == false
-            say(
-                "child chain: \(name)"
-                    + (isUp ? "" : " (stopped); to start it: \(Invocation.testnet("up", in: child.path))"))
-        }
     }
 }
 

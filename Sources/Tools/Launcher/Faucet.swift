@@ -10,6 +10,9 @@ package struct Faucet: Sendable {
     private let network: LocalNetwork
     private let chain: ChainClient
 
+    private static let depositTimeout = Duration.seconds(30)
+    private static let depositPollInterval = Duration.milliseconds(100)
+
     package init(_ network: LocalNetwork, on chain: ChainClient) { (self.network, self.chain) = (network, chain) }
 
     /// The keys of the development accounts that no account update has replaced.
@@ -24,7 +27,7 @@ package struct Faucet: Sendable {
 
     /// The total balance of the usable accounts, in peb.
     package func budget() async throws(TestnetError) -> UInt256 {
-        try await balances(of: usableKeys()).reduce(0, +)
+        try await balancesAfterDeposits(of: usableKeys()).reduce(0, +)
     }
 
     /// Transfers each amount, in peb, and returns when blocks include all transfers.
@@ -35,7 +38,7 @@ package struct Faucet: Sendable {
                 "cannot fund accounts",
                 reason: "the network has no development accounts, or all have changed their keys")
         }
-        var balances = try await balances(of: payers)
+        var balances = try await balancesAfterDeposits(of: payers)
         let level = try await onChain { () throws(ChainError) in try await chain.fees() }
         // Twice the offer, so that the transfer can be repriced.
         let fee = FeePolicy.prompt.offer(at: level, balance: .max).cap * UInt256(2 * GasSchedule.transaction)
@@ -55,6 +58,20 @@ package struct Faucet: Sendable {
             try await onChain { () throws(ChainError) in
                 try await chain.sendAll(batch.1, from: batch.0, gasLimit: GasSchedule.transaction)
             }
+        }
+    }
+
+    /// A new child chain has no KLAY until its first deposits arrive, a few seconds after `up`.
+    private func balancesAfterDeposits(of keys: [AccountKey]) async throws(TestnetError) -> [UInt256] {
+        let (isChild, end) = (network.parentNode != nil, ContinuousClock.now + Self.depositTimeout)
+        var notice = WaitNotice(chain)
+        while true {
+            let found = try await balances(of: keys)
+            guard isChild, found.allSatisfy(\.isZero), ContinuousClock.now < end, !Task.isCancelled else {
+                return found
+            }
+            await notice.reportIfDue("the first deposits from the parent chain have not arrived")
+            await pause(Self.depositPollInterval)
         }
     }
 

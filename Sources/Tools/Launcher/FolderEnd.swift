@@ -10,9 +10,14 @@ extension NetworkFolder {
             if try await endStrays(report) { return }
             throw .noNetwork(directory: path)
         }
-        for (name, child) in children where try !LocalNetwork(child).runningNodes.isEmpty {
-            try await child.down { report("\(name): \($0)") }
+        // Children first, so that none reports its parent as missing.
+        for (name, child) in descendants.reversed() where try !LocalNetwork(child).runningNodes.isEmpty {
+            try await child.stopNodes { report("\(name): \($0)") }
         }
+        try await stopNodes(report)
+    }
+
+    private func stopNodes(_ report: (String) -> Void) async throws(TestnetError) {
         let network = try LocalNetwork(self)
         for (node, end) in try await network.down() { report(end.text(node.name)) }
         try await endStrays(report)

@@ -192,7 +192,7 @@ struct Demand {
             ),
             ("court", manifest.court == rules.hasCourt, rules.hasCourt ? "a court" : "no court"),
             (
-                "features", manifest.features.withoutAmendments == rules.features.withoutAmendments,
+                "features", manifest.features == rules.features.withoutAmendments,
                 rules.features.withoutAmendments.isEmpty ? "no features" : "different features"
             ),
             ("mnemonic", isMnemonic(of: record), "accounts from a different mnemonic"),

@@ -15,8 +15,8 @@ public struct Provision: Sendable {
     var decisionKey: Hash32?
     /// By node, of the accounts that nodes take care of, where there is an economy.
     var accountSecrets: [String: Hash32] = [:]
-    /// Of the account by which one node carries letters, where the chain stands below another one.
-    var relayKey: Hash32?
+    /// The private keys of the relayers of a child chain, by node.
+    var relayKeys: [String: Hash32] = [:]
 
     public init(_ manifest: TestnetManifest, in folder: NetworkFolder) {
         self.manifest = manifest
@@ -41,7 +41,11 @@ public struct Provision: Sendable {
         checked.mnemonic = mnemonic
         var provision = Provision(checked, in: folder)
         if manifest.allowFaultInjection { provision.decisionKey = NodeKey().secret }
-        if manifest.parentNode != nil { provision.relayKey = NodeKey().secret }
+        // Every ranger relays, because it has no part in what the council does. Without one, the first validator does.
+        let relayers = manifest.rangers > 0 ? manifest.council..<manifest.council + manifest.rangers : 0..<1
+        for index in relayers where manifest.parentNode != nil {
+            provision.relayKeys[manifest.nodeName(index)] = NodeKey().secret
+        }
         let wallet = HDWallet(mnemonic: mnemonic)
         for index in 0..<(manifest.economy == nil ? 0 : manifest.council + manifest.rangers) {
             let account = UInt32(index) + (index < manifest.council ? Self.purseAccountsFrom : Self.rewardAccountsFrom)
@@ -164,10 +168,7 @@ public struct Provision: Sendable {
         configuration.decisionKey = decisionKey
         configuration.account = accountSecrets[node.name]
         configuration.parentNode = manifest.parentNode
-        // A ranger has no part in what the council does: if there is one, it tells the parent what is wrong.
-        if node.name == manifest.nodeName(manifest.rangers > 0 ? manifest.council : 0) {
-            configuration.relayKey = relayKey
-        }
+        configuration.relayKey = relayKeys[node.name]
         return configuration
     }
 
@@ -198,6 +199,8 @@ public struct Provision: Sendable {
         rules.hasKlaytnTransactions = manifest.klaytnTransactions
         rules.hasCourt = manifest.court
         rules.features = manifest.features
+        let recoveryKey = decisionKey.flatMap { try? NodeKey($0) }?.publicKey
+        if let tree = manifest.treeRules(recoveryKey: recoveryKey) { rules.features.append(tree.entry) }
         (rules.canHaveChildren, rules.parent) = (manifest.children, manifest.parent)
         rules.isForDevelopment = manifest.isForDevelopment
         rules.codeBytesMax = manifest.codeBytesMax ?? rules.codeBytesMax

@@ -71,17 +71,19 @@ package final class SimulatedChainView: ChainView {
 
     package func genesis() -> Genesis { spec.genesis }
 
-    package func council(sealing block: BlockID) -> Council {
-        let height =
-            switch block {
-            case .latest: headHeight
-            case .pending: headHeight + 1
-            case .height(let height): height
-            }
-        return origin.council(at: height, in: disk.eras)
+    private func number(of block: BlockID) -> Height {
+        switch block {
+        case .latest: headHeight
+        case .pending: headHeight + 1
+        case .height(let height): height
+        }
     }
 
-    package func latestRecovery() -> Continuation? { disk.eras.latest }
+    package func council(sealing block: BlockID) -> Council { origin.council(at: number(of: block), in: disk.eras) }
+
+    package func recoveryRecord(at block: BlockID) -> Decision? {
+        block == .pending ? disk.eras.decisions.last : disk.eras.decision(at: number(of: block))
+    }
 
     package func haltProof() -> FaultProof? {
         standstill.flatMap { stop in disk.faults.firstIndex { $0.id == stop.fault } }.map { disk.proofs[$0].proof }

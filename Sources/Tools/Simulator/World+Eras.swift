@@ -17,10 +17,13 @@ extension World {
         return spec
     }
 
-    mutating func decide(at index: Int, back blocks: Height) {
-        guard let decision = decision(at: index, back: blocks, by: Self.decider) else { return }
+    /// - Returns: False if the machine is off or has halted.
+    @discardableResult
+    mutating func decide(at index: Int, back blocks: Height) -> Bool {
+        guard let decision = decision(at: index, back: blocks, by: Self.decider) else { return false }
         if keepsTrace { record("\(name(index)) rolls the chain back to block \(decision.continuation.height)") }
         plan(.decided(decision), for: index, at: now)
+        return true
     }
 
     /// Tells everybody of a decision by somebody whom nobody trusts.

@@ -45,6 +45,9 @@ package struct LineageGenesis: Sendable {
     /// What the child's genesis says about the root.
     let terms: ParentTerms
     let rootIdentity: ChainIdentity
+    /// Nil if the child was created without the `chainTree` amendment.
+    let tree: ChainTreeRules?
+    let parentHasTreeRules: Bool
 
     /// - Throws: If the child's genesis names another parent.
     package init(of chains: ChainLineage<some ChainView>) async throws(ChainError) {
@@ -58,5 +61,11 @@ package struct LineageGenesis: Sendable {
         }
         (self.child, childIdentity, self.terms) = (child, child.identity, terms)
         rootIdentity = try await chains.root.genesis().identity
+        (tree, parentHasTreeRules) = (child.rules.tree, try await chains.parent.genesis().rules.hasTreeRules)
+    }
+
+    /// The hash that the child's votes are signed for in the era of `recovery`.
+    func childIdentity(in recovery: Continuation?) -> Hash32 {
+        (recovery?.identity(of: childIdentity) ?? childIdentity).genesis
     }
 }

@@ -36,14 +36,26 @@ extension ChainView {
         return height
     }
 
+    /// The accounts whose endorsement makes a checkpoint of the child final. Requires the `chainTree` amendment.
+    package func rangers(of child: UInt64) async throws(ChainError) -> [Address] {
+        try await read(RegistryABI.rangers, child, of: Self.registry)
+    }
+
     /// The registry's rollback, in a block up to `height`, that ended the era in which a child signed for `identity`.
     package func verdict(
         on child: UInt64, ending identity: Hash32, through height: Height
     ) async throws(ChainError) -> RegistryCall.Verdict? {
+        try await verdict(on: child, through: height) { $0.previous == identity }
+    }
+
+    /// The registry's rollback of a child, in a block up to `height`, whose recovery record meets `condition`.
+    func verdict(
+        on child: UInt64, through height: Height, where condition: (Continuation) -> Bool
+    ) async throws(ChainError) -> RegistryCall.Verdict? {
         let query = LogQuery(contract: Self.registry, topics: [[RegistryCall.wentBackTopic], [UInt256(child).hash]])
         var found: RegistryCall.Verdict?
         try await readLogs(matching: query, in: 0...height, backwards: true) { logs in
-            found = logs.compactMap { RegistryCall.verdict(in: $0.data) }.first { $0.continuation.previous == identity }
+            found = logs.compactMap { RegistryCall.verdict(in: $0.data) }.first { condition($0.continuation) }
             return found == nil
         }
         return found
@@ -59,8 +71,10 @@ extension ChainView {
         return RegistryCall.block(in: logs.map { ($0.topics[0], $0.data) })
     }
 
-    /// The trie nodes that prove, after block `height`, that a child has a checkpoint for `block`.
-    func checkpointWitness(for block: Hash32, of child: UInt64, at height: Height) async throws(ChainError) -> [Bytes] {
+    /// The trie nodes that prove, after block `height`, a child's checkpoint for `block` and all later ones.
+    package func checkpointWitness(
+        for block: Hash32, of child: UInt64, at height: Height
+    ) async throws(ChainError) -> [Bytes] {
         let terms = RegistryCall.termsSlot(of: child)
         let slots = RegistryCall.commitmentSlots(
             of: child, by: try await storage(of: Self.registry, [terms], at: .height(height))[0])
@@ -70,7 +84,7 @@ extension ChainView {
                 "chain \(child) has no checkpoint for block \(block.hex)", reason: "it may have been rolled back")
         }
         return try await witness(
-            of: Self.registry, [terms, slots[index].heights] + slots[...index].map(\.block), at: height)
+            of: Self.registry, [terms] + slots[...index].flatMap { [$0.block, $0.heights] }, at: height)
     }
 
     /// The highest block up to `head` that the council of block `first` sealed. A light client that knows only that

@@ -1,7 +1,7 @@
 package import Chain
 package import ChainAccess
 import ChildChainContracts
-package import Primitives
+import Primitives
 
 /// Decides what a node of a child chain has to do because of its parent's registry.
 package struct ParentFollower: Sendable {
@@ -11,6 +11,8 @@ package struct ParentFollower: Sendable {
         case rollBack(Continuation)
         /// - Parameter published: The node's next block, if only the parent chain has it.
         case proceed(published: CertifiedBlock?)
+        /// The parent accepts no more checkpoints, but the withdrawals in the last good one are still due.
+        case frozen
     }
 
     private var gap = MissingBlockDetector()
@@ -18,34 +20,71 @@ package struct ParentFollower: Sendable {
     package init() {}
 
     /// - Parameters:
-    ///   - identity: The hash that the node signs votes for in its current era.
+    ///   - chains: Their child is the node itself.
     ///   - now: The time since any fixed moment.
-    /// - Throws: Also if the chain or one of its ancestors is frozen.
+    /// - Throws: Also if an ancestor is frozen.
     package mutating func step(
-        on chains: ChainLineage<some ChainView>, inEra identity: Hash32, at now: Duration
+        on chains: ChainLineage<some ChainView>, _ genesis: LineageGenesis, at now: Duration
     ) async throws(ChainError) -> Instruction {
         let (parent, id) = (chains.parent, chains.child.chainID)
-        // A verdict in a block that is not final could itself be rolled back.
-        let final = try await chains.finalHeights()[chains.ancestors.count - 1]
-        if let judged = try await parent.registration(of: id, at: .height(final)), judged.identity != identity {
-            guard let verdict = try await parent.verdict(on: id, ending: identity, through: final) else {
-                throw .failed(
-                    "the parent chain no longer accepts this chain's checkpoints",
-                    reason: "this chain was rolled back without a decision by the parent chain")
-            }
-            return .rollBack(verdict.continuation)
-        }
+        if let next = try await Self.rollbackWithRoot(on: chains, genesis) { return .rollBack(next) }
+        if let next = try await Self.rollbackByVerdict(on: chains, genesis) { return .rollBack(next) }
         guard let registration = try await parent.registration(of: id) else { return .waitForRegistration }
-        guard !registration.isFrozen else {
-            throw .failed(
-                "this chain is frozen because its whole council sealed an invalid block or withheld blocks",
-                reason: "users can withdraw their funds with `firetower leave` (forced exit)")
-        }
+        guard !registration.isFrozen else { return .frozen }
         if let frozen = try await chains.ancestors.firstFrozenChain() {
-            throw .failed("the ancestor chain \(frozen) is frozen", reason: "funds on this chain cannot be withdrawn")
+            throw .failed(
+                "the ancestor chain \(frozen) is frozen",
+                reason: genesis.tree == nil
+                    ? "funds on this chain cannot be withdrawn"
+                    : "users can withdraw their funds with `firetower leave` (forced exit)")
         }
         guard let missing = try await gap.missingHeight(on: chains, at: now) else { return .proceed(published: nil) }
         return .proceed(published: try await parent.publishedBlock(missing, of: id))
+    }
+
+    /// The rollback with which the node follows one of the root. Nil if it needs none.
+    ///
+    /// - Throws: If it needs one, and the parent's registry would not accept it.
+    package static func rollbackWithRoot(
+        on chains: ChainLineage<some ChainView>, _ genesis: LineageGenesis
+    ) async throws(ChainError) -> Continuation? {
+        guard let next = try await chains.requiredRollback(genesis) else { return nil }
+        guard genesis.tree?.recoveryKey != nil else {
+            throw .failed(
+                "block \(next.height + 1) has received a message that a rollback of chain \(chains.root.chainID) has "
+                    + "discarded", reason: "this chain has no recovery key with which it could follow. Recreate it")
+        }
+        return next
+    }
+
+    private static func rollbackByVerdict(
+        on chains: ChainLineage<some ChainView>, _ genesis: LineageGenesis
+    ) async throws(ChainError) -> Continuation? {
+        let (parent, id) = (chains.parent, chains.child.chainID)
+        let own = try await chains.child.latestRecovery()
+        let identity = genesis.childIdentity(in: own)
+        // A verdict in a block that is not final could itself be rolled back.
+        let final = try await chains.finalHeights()[chains.ancestors.count - 1]
+        guard let judged = try await parent.registration(of: id, at: .height(final)), judged.identity != identity
+        else { return nil }
+        // A relayer is about to report this era.
+        if genesis.tree?.recoveryKey != nil, judged.era < own?.era ?? 0 { return nil }
+        if let verdict = try await parent.verdict(on: id, ending: identity, through: final) {
+            return verdict.continuation
+        }
+        // The chain followed its root while the registry gave a verdict. A further era keeps only what both keep.
+        if let own, genesis.tree?.recoveryKey != nil, judged.era == own.era,
+            let verdict = try await parent.verdict(
+                on: id, through: final, where: { genesis.childIdentity(in: $0) == judged.identity })?.continuation
+        {
+            let lower = verdict.height <= own.height ? verdict : own
+            return try await chains.recoveryRecord(
+                after: own, era: own.era + 1, keeping: lower.height, council: lower.council,
+                decidedAt: verdict.decidedAt, keepsTransactions: false, genesis)
+        }
+        throw .failed(
+            "the parent chain does not accept this node's checkpoints",
+            reason: "its registry knows another era of this chain than this node")
     }
 }
 

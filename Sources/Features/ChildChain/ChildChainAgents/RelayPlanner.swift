@@ -1,5 +1,5 @@
 import Chain
-import ChainAccess
+package import ChainAccess
 import ChildChainContracts
 import FaultProofs
 import Primitives
@@ -7,6 +7,8 @@ import Primitives
 /// A transaction that a relayer should send.
 struct RelayAction {
     let duty: Relayer.Duty
+    /// How far the duty has come. It changes when any relayer's transaction has succeeded.
+    var position: UInt64 = 0
     let call: ContractCall
     /// Logged when the transaction has succeeded.
     let logLine: String?
@@ -18,9 +20,9 @@ struct RelayPlanner<View: ChainView> {
     let chains: ChainLineage<View>
     let genesis: LineageGenesis
 
-    private var parent: View { chains.parent }
-    private var child: View { chains.child }
-    private var id: UInt64 { child.chainID }
+    var parent: View { chains.parent }
+    var child: View { chains.child }
+    var id: UInt64 { child.chainID }
 
     /// The gas of the messages in one delivery, which leaves room below the limit of a transaction.
     private static var deliveryGasMax: Gas { 15_000_000 }
@@ -32,9 +34,8 @@ struct RelayPlanner<View: ChainView> {
         guard let proof = try await child.haltProof(), let registration = try await parent.registration(of: id),
             !registration.isFrozen
         else { return nil }
-        let era = proof.continuation?.identity(of: genesis.childIdentity) ?? genesis.childIdentity
         // Otherwise the parent has judged it already, and the child's nodes have yet to follow.
-        guard era.genesis == registration.identity else { return nil }
+        guard genesis.childIdentity(in: proof.continuation) == registration.identity else { return nil }
         guard try await parent.finalizedHeight(of: id) < proof.height else {
             throw .failed(
                 "invalid block \(proof.height) is finalized and can no longer be refuted",
@@ -61,14 +62,16 @@ struct RelayPlanner<View: ChainView> {
         guard head > last else { return nil }
         // Messages to the child's own children count too: they are delivered once their block is finalized.
         if head - last < interval, try await !child.hasSentMessages(in: last + 1...head) { return nil }
+        // Another relayer's checkpoint may be pending.
+        guard try await parent.checkpointHeight(of: id, at: .pending) == last else { return nil }
         return try await checkpoint(after: last, through: head)
     }
 
-    private func checkpoint(after last: Height, through head: Height) async throws(ChainError) -> RelayAction {
+    func checkpoint(after last: Height, through head: Height) async throws(ChainError) -> RelayAction {
         let height = try await child.lastBlock(sealedByCouncilOf: last + 1, through: head)
         let (block, council) = try await (child.sealedBlock(at: height), child.council(sealing: .height(height)))
         return RelayAction(
-            duty: .checkpoint, call: .registry(RegistryCall.commit(block, of: id, sealedBy: council)),
+            duty: .checkpoint, position: last, call: .registry(RegistryCall.commit(block, of: id, sealedBy: council)),
             logLine: "submitted a checkpoint for block \(height) of chain \(id)")
     }
 
@@ -96,7 +99,7 @@ struct RelayPlanner<View: ChainView> {
         let subject = "block \(demand.height) of chain \(id)"
         if try await child.height() >= demand.height {
             return RelayAction(
-                duty: .publishBlocks, call: .registry(try await nextPart(of: demand)),
+                duty: .publishBlocks, position: demand.height, call: .registry(try await nextPart(of: demand)),
                 logLine: "\(subject) was reported missing: published data for it on the parent chain")
         }
         let head = try await parent.height()
@@ -131,17 +134,19 @@ struct RelayPlanner<View: ChainView> {
     /// Tells the child about the root's next council. The child accepts no messages under the seals of an unknown one.
     func councilUpdate() async throws(ChainError) -> RelayAction? {
         let root = chains.root
-        guard try await root.eraIdentity(since: genesis.rootIdentity) == genesis.terms.identity else {
-            throw .failed(
-                "messages from chain \(parent.chainID) can no longer be delivered",
-                reason: "chain \(root.chainID) was rolled back, so this chain may have received messages from "
-                    + "discarded blocks. Recreate this chain")
+        if let record = try await root.recoveryRecord(at: .pending),
+            record.continuation.identity(of: genesis.rootIdentity).genesis != genesis.terms.identity
+        {
+            guard genesis.tree != nil else {
+                throw .failed(
+                    "messages from chain \(parent.chainID) can no longer be delivered",
+                    reason: "chain \(root.chainID) was rolled back, and this chain is too old to follow. Recreate it")
+            }
+            if let action = try await rootRecovery(record) { return action }
         }
-        let slots = MailboxCall.councilSlots
-        let stored = try await child.storage(of: SystemAddress.mailbox, [slots.council, slots.height], at: .latest)
-        let known = stored[0].isZero ? genesis.terms.council : stored[0].hash
+        let (known, followed) = try await knownRootCouncil()
         guard try await root.council(sealing: .pending).hash != known else { return nil }
-        let (followed, head) = (stored[1].truncatedToUInt64, try await root.height())
+        let head = try await root.height()
         // After a failover, the root's node may be behind the one whose block the child has seen.
         guard followed < head else { return nil }
         let height = try await root.lastBlock(sealedByCouncilOf: followed + 1, through: head)
@@ -152,9 +157,16 @@ struct RelayPlanner<View: ChainView> {
                 reason: "block \(height) was sealed by a council that it does not know")
         }
         return RelayAction(
-            duty: .updateCouncil,
+            duty: .updateCouncil, position: followed,
             call: .mailbox(MailboxCall.follow(try await root.sealedBlock(at: height), sealedBy: council)),
             logLine: "updated chain \(id) with the council of chain \(root.chainID) after block \(height)")
+    }
+
+    /// The hash of the root's council as the child knows it, and the block after which that council seals.
+    func knownRootCouncil() async throws(ChainError) -> (hash: Hash32, since: Height) {
+        let slots = MailboxCall.councilSlots
+        let stored = try await child.storage(of: SystemAddress.mailbox, [slots.council, slots.height], at: .latest)
+        return (stored[0].isZero ? genesis.terms.council : stored[0].hash, stored[1].truncatedToUInt64)
     }
 
     func deliveryToChild() async throws(ChainError) -> RelayAction? {
@@ -162,6 +174,8 @@ struct RelayPlanner<View: ChainView> {
         guard let batch = try await undelivered(from: parent, through: heights[heights.count - 1], to: child) else {
             return nil
         }
+        // The last block that a rollback has kept is sealed for the old era.
+        guard try await chains.root.latestRecovery()?.height ?? 0 < heights[0] else { return nil }
         let top = try await chains.root.sealedBlock(at: heights[0])
         let sealed = CertifiedHeader(header: top.block.header, certificate: top.certificate)
         let council = try await chains.root.council(sealing: .height(heights[0]))
@@ -219,6 +233,14 @@ private struct MessageBatch {
         let last = first + UInt64(messages.count) - 1
         let what = messages.count == 1 ? "message \(last)" : "messages \(first) to \(last)"
         return RelayAction(
-            duty: duty, call: .mailbox(data), logLine: "relayed \(what) from chain \(source) to chain \(target)")
+            duty: duty, position: first, call: .mailbox(data),
+            logLine: "relayed \(what) from chain \(source) to chain \(target)")
+    }
+}
+
+extension ChainLineage {
+    /// The call that delivers the child's next final messages to its parent. Nil if there are none.
+    package func nextWithdrawals(_ genesis: LineageGenesis) async throws(ChainError) -> ContractCall? {
+        try await RelayPlanner(chains: self, genesis: genesis).deliveryToParent()?.call
     }
 }

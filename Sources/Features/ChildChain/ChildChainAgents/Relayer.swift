@@ -1,30 +1,37 @@
 import Chain
 package import ChainAccess
+import ChildChainContracts
 package import Crypto
 package import Primitives
 
-/// Submits a child chain's checkpoints, fault proofs and missing blocks to its parent, and delivers messages both ways.
+/// Submits a child chain's checkpoints, endorsements, fault proofs and missing blocks to its parent, and delivers
+/// messages both ways.
 ///
 /// It reads all that it has to do from the chains, so it can be killed at any time and several can run at once. It
 /// never waits for a block: each duty has at most one pending transaction, and is planned again when that has a result.
 package struct Relayer: Sendable {
     /// In the order of urgency.
     enum Duty: Int, CaseIterable {
-        case refute, publishBlocks, checkpoint, deliverToParent, updateCouncil, deliverToChild
+        case refute, publishBlocks, endorse, checkpoint, deliverToParent, updateCouncil, deliverToChild
 
         var isOnParent: Bool { self != .updateCouncil && self != .deliverToChild }
+        /// What is in the last good checkpoint of a frozen chain must still become final and be delivered.
+        var outlastsFreeze: Bool { self == .endorse || self == .deliverToParent }
         /// After a failure. A refutation races against the challenge period.
         var retryDelay: Duration { self == .refute ? .milliseconds(200) : .seconds(1) }
     }
 
     private struct DutyState {
-        var pending: (id: PendingTransaction.ID, logLine: String?, since: Duration)?
+        var pending: (id: PendingTransaction.ID, action: RelayAction, since: Duration)?
         var failure: ChainError?
+        /// The position at which the duty's calls revert, and the block since which they do.
+        var reverting: (position: UInt64, since: Height)?
         var retryAt = Duration.zero
     }
 
     private let genesis: LineageGenesis
     private let checkpointInterval: Height
+    private let isRanger: Bool
     private var parentSender: TransactionSender
     private var childSender: TransactionSender
     private var gap = MissingBlockDetector()
@@ -35,12 +42,18 @@ package struct Relayer: Sendable {
     private static let pendingTimeMax = Duration.seconds(60)
     /// The same, if it is known to need more than a block.
     private static let blockedTimeMax = Duration.seconds(5)
+    /// A call also reverts if another relayer was first. That one's transaction is included within this many blocks.
+    private static let raceBlocksMax: Height = 3
 
     /// - Parameters:
     ///   - checkpointInterval: Child blocks between checkpoints while no message is waiting.
     ///   - ownsAccount: Whether only relayers use the key. They may then cancel each other's stuck transactions.
-    package init(key: AccountKey, genesis: LineageGenesis, checkpointInterval: Height, ownsAccount: Bool = false) {
-        (self.genesis, self.checkpointInterval) = (genesis, checkpointInterval)
+    ///   - isRanger: Whether the child is read from a ranger that the key belongs to. Only then does it endorse.
+    package init(
+        key: AccountKey, genesis: LineageGenesis, checkpointInterval: Height, ownsAccount: Bool = false,
+        isRanger: Bool = false
+    ) {
+        (self.genesis, self.checkpointInterval, self.isRanger) = (genesis, checkpointInterval, isRanger)
         parentSender = TransactionSender(key: key, ownsAccount: ownsAccount)
         childSender = TransactionSender(key: key, ownsAccount: ownsAccount)
     }
@@ -59,17 +72,37 @@ package struct Relayer: Sendable {
     /// - Returns: A log line for each transaction that has succeeded.
     package mutating func step(on chains: ChainLineage<some ChainView>, at now: Duration) async -> [String] {
         let lines = await collectResults(on: chains, at: now)
+        let registration: RegistryCall.Standing
+        do throws(ChainError) { registration = try await linkState(of: chains) } catch {
+            for duty in Duty.allCases { self[duty].failure = error }
+            return lines
+        }
         for duty in Duty.allCases where self[duty].pending == nil && now >= self[duty].retryAt {
             do throws(ChainError) {
-                if let action = try await plan(duty, on: chains, at: now) {
+                if let action = try await plan(duty, on: chains, registration, at: now) {
                     try await submit(action, on: chains, at: now)
+                } else {
+                    self[duty] = DutyState()
                 }
-                self[duty].failure = nil
             } catch {
                 fail(duty, with: error, at: now)
             }
         }
         return lines
+    }
+
+    /// - Throws: While nothing may be relayed in either direction.
+    private func linkState(of chains: ChainLineage<some ChainView>) async throws(ChainError) -> RegistryCall.Standing {
+        let id = chains.child.chainID
+        if let rollback = try await chains.requiredRollback(genesis) {
+            throw .failed(
+                "nothing is relayed until chain \(id) has rolled back to block \(rollback.height)",
+                reason: "it has received messages that a rollback of chain \(chains.root.chainID) has discarded")
+        }
+        guard let registration = try await chains.parent.registration(of: id) else {
+            throw .failed("nothing is relayed", reason: "chain \(id) is not registered on its parent chain")
+        }
+        return registration
     }
 
     /// The cheap first half of `step`: follows the pending transactions, and reprices or resends them if necessary.
@@ -101,17 +134,23 @@ package struct Relayer: Sendable {
     }
 
     private mutating func plan(
-        _ duty: Duty, on chains: ChainLineage<some ChainView>, at now: Duration
+        _ duty: Duty, on chains: ChainLineage<some ChainView>, _ registration: RegistryCall.Standing, at now: Duration
     ) async throws(ChainError) -> RelayAction? {
+        guard !registration.isFrozen || duty.outlastsFreeze else { return nil }
         let planner = RelayPlanner(chains: chains, genesis: genesis)
         switch duty {
         case .refute: return try await planner.refutation(by: parentSender.account)
         case .publishBlocks: return try await planner.blockPublication(noticing: &gap, at: now)
-        case .checkpoint: return try await planner.checkpoint(every: checkpointInterval)
+        case .endorse: return isRanger ? try await planner.endorsement(by: parentSender.account) : nil
+        case .checkpoint:
+            if let action = try await planner.resumption(after: registration.era) { return action }
+            return try await planner.checkpoint(every: checkpointInterval)
         case .deliverToParent: return try await planner.deliveryToParent()
         case .updateCouncil: return try await planner.councilUpdate()
         // The child cannot verify the root's latest seals before it knows the new council.
-        case .deliverToChild: return self[.updateCouncil].pending == nil ? try await planner.deliveryToChild() : nil
+        case .deliverToChild:
+            let isCurrent = self[.updateCouncil].pending == nil && self[.updateCouncil].reverting == nil
+            return isCurrent ? try await planner.deliveryToChild() : nil
         }
     }
 
@@ -120,29 +159,49 @@ package struct Relayer: Sendable {
     ) async throws(ChainError) {
         // A refutation may need a checkpoint first, and one may be pending already.
         guard self[action.duty].pending == nil else { return }
-        let id =
-            action.duty.isOnParent
-            ? try await parentSender.submit(action.call, on: chains.parent)
-            : try await childSender.submit(action.call, on: chains.child)
-        self[action.duty].pending = (id, action.logLine, now)
+        let chain = action.duty.isOnParent ? chains.parent : chains.child
+        do throws(ChainError) {
+            let id =
+                action.duty.isOnParent
+                ? try await parentSender.submit(action.call, on: chain)
+                : try await childSender.submit(action.call, on: chain)
+            (self[action.duty].pending, self[action.duty].failure) = ((id, action, now), nil)
+        } catch {
+            guard error.rejection == .reverted else { throw error }
+            noteRevert(of: action, with: error, atBlock: try await chain.height(), at: now)
+        }
     }
 
     /// - Returns: The log line, if the transaction has succeeded.
     private mutating func finish(
         _ duty: Duty, with result: TransactionResult, on chain: UInt64, at now: Duration
     ) -> String? {
-        let line = self[duty].pending?.logLine
-        self[duty] = DutyState()
+        guard let action = self[duty].pending?.action else { return nil }
+        self[duty] = DutyState(reverting: self[duty].reverting)
         switch result {
-        case .included(let receipt) where receipt.succeeded: return line
+        case .included(let receipt) where receipt.succeeded:
+            self[duty].reverting = nil
+            return action.logLine
         case .included(let receipt):
-            let reason = "see transaction \(receipt.transaction.hex)"
-            fail(duty, with: .failed("a transaction failed on chain \(chain)", reason: reason), at: now)
+            let error = ChainError.failed(
+                "a transaction failed on chain \(chain)", reason: "see transaction \(receipt.transaction.hex)")
+            noteRevert(of: action, with: error, atBlock: receipt.height, at: now)
         case .dropped(let rejection): fail(duty, with: .rejected(rejection), at: now)
         // Nothing is wrong with the duty, so it is planned again at once.
         case .replaced, .rolledBack: break
         }
         return nil
+    }
+
+    /// A revert is a problem only if the duty makes no progress by any relayer.
+    private mutating func noteRevert(
+        of action: RelayAction, with error: ChainError, atBlock height: Height, at now: Duration
+    ) {
+        let known = self[action.duty].reverting
+        let since = known.flatMap { $0.position == action.position ? min($0.since, height) : nil } ?? height
+        self[action.duty].reverting = (action.position, since)
+        self[action.duty].failure = nil
+        if height - since >= Self.raceBlocksMax { fail(action.duty, with: error, at: now) }
     }
 
     private mutating func fail(_ duty: Duty, with error: ChainError, at now: Duration) {

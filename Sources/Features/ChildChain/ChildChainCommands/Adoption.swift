@@ -1,3 +1,4 @@
+import ABI
 import Chain
 import ChainAccess
 import ChainClient
@@ -17,8 +18,6 @@ extension LocalNetwork {
     /// What the council of a child has at stake, where the first account has that much.
     private static let bondMax = UInt64(400).klay
     private static let fundingTimeout = Duration.seconds(60)
-    /// For the relayer's gas.
-    private static let relayFunds = UInt64(20).klay
 
     /// Registers this chain with its parent, and sends its accounts a tenth of what they have there. What was done
     /// before is not done again.
@@ -35,7 +34,11 @@ extension LocalNetwork {
         try await requireSameRoot(above: parent)
         let isNew = try await !isKnown(to: parent)
         if isNew { try await register(with: parent, by: first) }
-        try await fundRelayer(on: parent, by: first)
+        // A frozen chain accepts no deposits.
+        guard try await parent.withAncestors().firstFrozenChain() == nil,
+            try await parent.registration(of: id)?.isFrozen != true
+        else { return false }
+        try await RelayerAccounts(of: self, parent: parent, owner: first).enroll()
         let funded = try await together(withoutDeposit(keys, on: parent)) { key throws(TestnetError) in
             try await onChain { () throws(ChainError) in
                 let part = try await parent.balance(of: key.address) / 10
@@ -77,21 +80,14 @@ extension LocalNetwork {
         }
     }
 
-    private func fundRelayer(on parent: ChainClient, by payer: AccountKey) async throws {
-        guard let account = relay?.key.address else { return }
-        let (left, wealth) = (try await parent.balance(of: account), try await parent.balance(of: payer.address))
-        let funds = min(Self.relayFunds, wealth / 10)
-        guard left < funds / 10 else { return }
-        try await parent.send(ContractCall(to: account, value: funds), from: payer)
-        // There are tips on the child where it is busy.
-        try await parent.send(.transfer(funds / 2, to: account, on: record.chainID), from: payer)
-    }
-
     /// Messages from any other root than the one that the genesis names would never be delivered.
     private func requireSameRoot(above parent: ChainClient) async throws {
         let root = try await parent.withAncestors()[0]
-        let identity = try await root.eraIdentity(since: root.genesis().identity)
-        guard let terms = try genesis().rules.parent, terms.identity != identity else { return }
+        let (rules, rootGenesis) = (try genesis().rules, try await root.genesis())
+        let identity = try await root.eraIdentity(since: rootGenesis.identity)
+        guard let terms = rules.parent, terms.identity != identity, rules.tree?.root?.genesis != rootGenesis.hash else {
+            return
+        }
         throw TestnetError.operation(
             "chain \(record.chainID) is no longer a child chain of chain \(parent.chainID)",
             reason: "chain \(root.chainID) was rolled back or recreated after this chain was created. To give up its "
@@ -104,8 +100,15 @@ extension LocalNetwork {
     private func isKnown(to parent: ChainClient) async throws -> Bool {
         guard let standing = try await parent.registration(of: record.chainID) else { return false }
         if standing.identity == record.genesisHash { return true }
-        let first = try await parent.verdict(on: record.chainID, ending: record.genesisHash, through: parent.height())
-        guard first != nil else {
+        let isSame =
+            if try await parent.genesis().rules.hasTreeRules {
+                try await parent.read(RegistryABI.genesisHash, record.chainID, of: SystemAddress.chainRegistry)
+                    == record.genesisHash
+            } else {
+                try await parent.verdict(on: record.chainID, ending: record.genesisHash, through: parent.height())
+                    != nil
+            }
+        guard isSame else {
             throw TestnetError.operation(
                 "chain id \(record.chainID) is already in use",
                 reason: "the parent chain has registered a different chain with this id. Remove this chain with "

@@ -32,9 +32,10 @@ extension ChainClient {
         let known = Set(taken + chains.map(\.chainID)).union(await root.descendantIDs(levels: ParentTerms.lineMax + 1))
         var child = root.chainID + 1
         while try await registration(of: child) != nil || known.contains(child) { child += 1 }
-        let genesis = try await root.genesis()
+        let (genesis, recovery) = try await (root.genesis(), root.latestRecovery())
         var terms = ParentTerms(
-            chainID: genesis.rules.chainID, identity: try await root.eraIdentity(since: genesis.identity),
+            chainID: genesis.rules.chainID,
+            identity: (recovery?.identity(of: genesis.identity) ?? genesis.identity).genesis,
             council: try await root.council(sealing: .pending).hash,
             committeeSizeMax: UInt64(genesis.rules.committeeSizeMax))
         terms.line = chains.dropFirst().map(\.chainID)
@@ -43,7 +44,10 @@ extension ChainClient {
                 "chain \(chainID) cannot have child chains",
                 reason: "it has \(terms.line.count.counted("ancestor")), and the maximum is \(ParentTerms.lineMax)")
         }
-        return Placement(parent: terms, chainID: child)
+        guard try await self.genesis().rules.hasTreeRules else { return Placement(parent: terms, chainID: child) }
+        let treeRoot = ChainTreeRules.Root(
+            genesis: genesis.hash, era: recovery?.era ?? 0, recoveryKey: genesis.rules.tree?.recoveryKey)
+        return Placement(parent: terms, chainID: child, treeRoot: treeRoot)
     }
 
     /// The chain ids of all descendants, as far as their nodes respond: a stopped child must not prevent a new one.

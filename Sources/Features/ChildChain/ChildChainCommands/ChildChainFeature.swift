@@ -15,6 +15,10 @@ extension Feature {
                 let link = try ParentLink(in: node)
                 var result = NodeExtension(methods: { childChainMethods($0, parent: link) })
                 if let link { result.agents = [{ await link.run() }] }
+                if let tree = TreeRollback(in: node) {
+                    result.rollbackObjection = { await tree.objection() }
+                    result.afterRollback = { await tree.waitForDescendants() }
+                }
                 return result
             },
             methodsWithoutNode: { childChainMethods($0, parent: nil) },
@@ -35,6 +39,7 @@ extension Feature {
         feature.beforeCreate = { try await place($0, besides: $1) }
         feature.afterUp = { try await connectToParent($0, isNew: $1) }
         feature.beforeChildReset = { try await withdrawFunds(of: $0) }
+        feature.membership = .childChains
         feature.statusLines = { await FamilySurvey.lines(of: $0) }
         feature.statusFields = { await FamilySurvey.above($0).map { ["parent": $0] } ?? [:] }
         return feature

@@ -43,12 +43,19 @@ package enum FamilySurvey {
     package static func above(_ network: LocalNetwork) async -> JSONTree? {
         let answers = await answers("council_parent", of: network).filter { !$0.isNull }
         let found = answers.first { $0["trouble"]?.text != nil } ?? answers.first
-        guard case .object(var parent) = found, let relay = network.relay?.node else { return found }
-        if !network.isRunning(relay) {
+        let relayers = network.relayers.map(\.node)
+        guard case .object(var parent) = found, let first = relayers.first else { return found }
+        let running = relayers.filter(network.isRunning)
+        var lags: [Height] = []
+        for relayer in running { if let lag = await lag(of: relayer, in: network) { lags.append(lag) } }
+        if running.isEmpty {
+            let subject = relayers.count == 1 ? "the relayer \(first.name) is not" : "none of the relayers is"
+            parent["trouble"] = .string("\(subject) running. Start it: \(network.command("start \(first.name)"))")
+        } else if parent["trouble"]?.text == nil, lags.allSatisfy({ $0 > lagMax }) {
+            let names = running.map(\.name).enumeration
             parent["trouble"] = .string(
-                "the relayer \(relay.name) is not running. Start it: \(network.command("start \(relay.name)"))")
-        } else if parent["trouble"]?.text == nil, let lag = await lag(of: relay, in: network), lag > lagMax {
-            parent["trouble"] = .string("the relayer \(relay.name) is \(lag.counted("block")) behind")
+                lags.min().map { "the relayer \(names) is \($0.counted("block")) behind" }
+                    ?? "the relayer \(names) does not respond")
         }
         return .object(parent)
     }
@@ -92,7 +99,10 @@ package enum FamilySurvey {
         }
         if !era.isZero {
             sentences.append(
-                "It was rolled back \((era.asUInt64 ?? .max).counted("time")) because of an invalid block.")
+                "It was rolled back \((era.asUInt64 ?? .max).counted("time")).")
+        }
+        if !isFrozen, child["rangers"]?.items?.isEmpty == true {
+            sentences.append("No ranger endorses its checkpoints: they become final by the challenge period alone.")
         }
         if let missing = child["missing"]?.unsigned {
             sentences.append(

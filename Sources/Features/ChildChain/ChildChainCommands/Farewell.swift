@@ -6,7 +6,6 @@ import ChildChainContracts
 import ChildChainService
 import Configuration
 import Crypto
-import JSON
 package import Launcher
 import Primitives
 
@@ -19,12 +18,16 @@ extension NetworkFolder {
         for (name, child) in children { try await child.goHome { report("\(name): \($0)") } }
         let network = try LocalNetwork(self)
         guard let farewell = try await Farewell(network) else { return }
-        try await farewell.requireWayHome()
+        try await farewell.requireNoTokens()
+        if try await farewell.hasFrozenAncestor() {
+            report("withdrawing all KLAY from chain \(network.record.chainID), whose ancestor is frozen")
+            return report(try await farewell.leaveWithAncestor())
+        }
         if try await !farewell.held().isZero {
             report("withdrawing all KLAY from chain \(network.record.chainID)")
             try await farewell.bringHome()
         }
-        try await farewell.requireNothingHeld()
+        try Farewell.requireNothingHeld(await farewell.held())
         // It must commit to nothing more.
         _ = try await network.down()
         report(try await farewell.close())
@@ -42,8 +45,6 @@ struct Farewell {
 
     private static let patience = Duration.seconds(60)
     private static let interval = Duration.milliseconds(100)
-    /// More than it takes to send KLAY, also to another chain.
-    private static let gasMax: Gas = 200_000
     /// Accounts that `load` may have used.
     private static let loadAccountsMax: UInt32 = 1_000
 
@@ -64,21 +65,19 @@ struct Farewell {
         let found = try await together(others) { index throws(TestnetError) in
             try Provision.account(index, of: wallet)
         }
-        keys = payers + (network.relay.map { [$0.key] } ?? []) + found
+        keys = payers + network.relayers.map(\.key) + found
         // An earlier try has closed it.
-        if standing.bond.isZero, try await held().isZero { return nil }
+        if standing.bond.isZero, try await held().isZero, try await !hasFrozenAncestor() { return nil }
     }
 
     /// What the parent keeps for people on the chain, in peb.
     func held() async throws -> UInt256 { try await parent.messageCounts(with: child.chainID).held }
 
+    func hasFrozenAncestor() async throws -> Bool { try await parent.withAncestors().firstFrozenChain() != nil }
+
     /// Before anything is moved or stopped.
-    func requireWayHome() async throws {
+    func requireNoTokens() async throws {
         let id = network.record.chainID
-        if let frozen = try await parent.withAncestors().firstFrozenChain() {
-            throw TestnetError.operation(
-                "cannot withdraw KLAY from chain \(id)", reason: "its ancestor, chain \(frozen), is frozen")
-        }
         if let token = try await parent.tokenAway(on: id) {
             throw TestnetError.operation(
                 "tokens of \(token) are still on chain \(id)",
@@ -86,8 +85,7 @@ struct Farewell {
         }
     }
 
-    func requireNothingHeld() async throws {
-        let held = try await held()
+    static func requireNothingHeld(_ held: UInt256) throws {
         guard held.isZero else {
             throw TestnetError.operation(
                 "cannot withdraw the remaining \(held.formattedKLAY)",
@@ -96,11 +94,8 @@ struct Farewell {
     }
 
     /// Accounts whose keys the launcher has, with KLAY on the chain.
-    private func accounts() async throws -> [AccountKey] {
-        // One batch, since there are more than a thousand.
-        let balances = try await child.request(
-            keys.map { RPCRequest("eth_getBalance", .string($0.address.hex), "latest") })
-        return try zip(keys, balances).filter { try !$1.uint256().isZero }.map(\.0)
+    private func accounts(at block: BlockID = .latest) async throws -> [AccountKey] {
+        try await zip(keys, child.balances(of: keys.map(\.address), at: block)).filter { !$1.isZero }.map(\.0)
     }
 
     /// Returns once all of it has arrived.
@@ -113,7 +108,7 @@ struct Farewell {
         let end = ContinuousClock.now + Self.patience
         while true {
             guard try await parent.registration(of: network.record.chainID)?.isFrozen != true else {
-                return try await leave()
+                return try await leave(by: ForcedExit(parent: parent, child: child))
             }
             let rest = try await together(accounts()) {
                 key throws(TestnetError) -> Result<Bool, ChainError> in
@@ -131,28 +126,49 @@ struct Farewell {
             await pause(Self.interval)
         }
         let sent = try await child.messageCounts(with: parent.chainID).sent
+        var isFrozen = false
         try await wait("the withdrawals have not arrived on the parent chain") { () throws(ChainError) in
-            try await parent.messageCounts(with: child.chainID).received >= sent
+            isFrozen = try await parent.registration(of: child.chainID)?.isFrozen == true
+            return try await parent.messageCounts(with: child.chainID).received >= sent || isFrozen
         }
+        if isFrozen { try await leave(by: ForcedExit(parent: parent, child: child)) }
     }
 
     /// - Returns: Whether there was anything to send.
     private func sendHome(_ key: AccountKey) async throws(ChainError) -> Bool {
         // Without a tip, so that a chain without fees leaves nothing behind.
-        let amount = try await TransactionSender(key: key, fees: .minimal).spendable(reserving: Self.gasMax, on: child)
+        let amount = try await TransactionSender(key: key, fees: .minimal)
+            .spendable(reserving: RelayerAccounts.transferGasMax, on: child)
         guard !amount.isZero else { return false }
         try await child.send(.transfer(amount, to: key.address, on: parent.chainID), from: key, fees: .minimal)
         return true
     }
 
     /// Several pay for gas, for the calls of one come one after the other.
-    private func leave() async throws {
-        let (accounts, exit) = try await (accounts(), ForcedExit(parent: parent, child: child))
+    private func leave(by exit: ForcedExit) async throws {
+        let accounts = try await accounts(at: .height(exit.height))
         _ = try await exit.withdraw([], paidBy: payers[0])
         _ = try await together(Array(payers.enumerated())) { (index, payer) throws(TestnetError) in
             let own = accounts.enumerated().filter { $0.offset % payers.count == index }.map(\.element.address)
-            return try await onChain { () throws(ChainError) in try await exit.withdraw(own, paidBy: payer) }
+            return try await onChain { () throws(ChainError) in try await exit.withdrawBalances(of: own, paidBy: payer)
+            }
         }
+    }
+
+    /// Withdraws everything to the parent of the frozen ancestor, and stops the chain's nodes.
+    ///
+    /// - Returns: What has come of it.
+    func leaveWithAncestor() async throws -> String {
+        let exit = try await ForcedExit(parent: parent, child: child)
+        try await leave(by: exit)
+        try Self.requireNothingHeld(await exit.held())
+        _ = try await network.down()
+        // The relayers have accounts on the parent too, and their keys are about to be deleted.
+        let (ancestors, relayers) = (try await parent.withAncestors(), network.relayers.map(\.key))
+        _ = try await ForcedExit(parent: ancestors[ancestors.count - 2], child: parent)
+            .withdraw(relayers.map(\.address), paidBy: payers[0])
+        for key in relayers { try await RelayerAccounts.sweep(key, to: payers[0].address, on: exit.payer) }
+        return "all KLAY was withdrawn to chain \(exit.payer.chainID), including the council's stake"
     }
 
     /// Takes what the council had at stake, and what its relay has left.
@@ -162,6 +178,7 @@ struct Farewell {
         let id = network.record.chainID
         let bond = try await parent.registration(of: id)?.bond ?? 0
         try await wait("its last checkpoint is not finalized") { () throws(ChainError) in
+            try await RelayerAccounts(of: network, parent: parent, owner: payers[0]).waiveEndorsements()
             let last = try await parent.checkpointHeight(of: id, at: .pending)
             guard try await parent.finalizedHeight(of: id) == last else { return false }
             do throws(ChainError) {
@@ -173,10 +190,7 @@ struct Farewell {
                 return false
             }
         }
-        if let key = network.relay?.key {
-            let rest = try await TransactionSender(key: key).spendable(reserving: Self.gasMax, on: parent)
-            if !rest.isZero { try await parent.send(ContractCall(to: payers[0].address, value: rest), from: key) }
-        }
+        for (_, key) in network.relayers { try await RelayerAccounts.sweep(key, to: payers[0].address, on: parent) }
         return bond.isZero
             ? "all KLAY was withdrawn to the parent chain; the council has lost its stake"
             : "all KLAY was withdrawn to the parent chain, including the council's stake of \(bond.formattedKLAY)"

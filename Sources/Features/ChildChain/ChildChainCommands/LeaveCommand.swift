@@ -12,7 +12,9 @@ struct LeaveCommand: AsyncParsableCommand {
         discussion: """
             A child chain is frozen if its whole council has signed an invalid block or withheld blocks. The parent \
             chain then pays out each account's balance as of the last valid checkpoint. Anyone can request this for \
-            any account. Undelivered cross-chain messages are returned to their senders.
+            any account. Withdrawals in that checkpoint are delivered, and other undelivered cross-chain messages are \
+            returned to their senders. For a descendant of a frozen chain, the frozen chain's parent pays, and the \
+            account of --key pays for gas there.
             """, aliases: ["exit"])
 
     @Option(help: ArgumentHelp("The JSON-RPC URL of a parent chain node.", valueName: "url"))

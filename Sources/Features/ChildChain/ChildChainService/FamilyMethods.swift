@@ -1,3 +1,4 @@
+import ABI
 import Calls
 import Chain
 import ChildChainContracts
@@ -12,7 +13,24 @@ import Validation
 /// - Parameter parent: Nil if this server knows no node of a parent chain.
 package func childChainMethods(_ context: RPCContext, parent: (any ParentService)?) -> [RPCMethod] {
     guard case .own = context.profile.rules else { return [] }
-    return familyMethods(context, link: parent) + subbridgeMethods(parent: parent)
+    return familyMethods(context, link: parent) + [followParentMethod(parent)] + subbridgeMethods(parent: parent)
+}
+
+let followParentMethodName = "council_followParent"
+
+private func followParentMethod(_ parent: (any ParentService)?) -> RPCMethod {
+    RPCMethod(
+        followParentMethodName,
+        "Discards the blocks of this node that depend on messages that a rollback of the root chain has discarded, "
+            + "and returns the last block kept. Null if there are none. Nodes also do this by themselves.",
+        result: "quantity or null",
+        .asking { _, writer throws(RPCError) in
+            do {
+                writer.optionalQuantity(try await parent?.followRollback())
+            } catch {
+                throw .server("\(error)")
+            }
+        })
 }
 
 /// council_parent and council_children: the chains above and below this one.
@@ -42,7 +60,8 @@ private func familyMethods(_ context: RPCContext, link: (any ParentService)?) ->
             "council_children",
             "Returns each child chain's last checkpointed and finalized blocks, the number of cross-chain messages "
                 + "sent and received, and its bond and user deposits in peb. If a block has been demanded, also "
-                + "returns the missing block and the deadline for publishing it, as a height of this chain.",
+                + "returns the missing block and the deadline for publishing it, as a height of this chain. `rangers` "
+                + "lists the accounts that endorse checkpoints, and `unendorsed` the blocks that wait for that.",
             result: "array of objects",
             .asking { _, writer throws(RPCError) in
                 guard case .own(let chain) = context.profile.rules, chain.rules.canHaveChildren else {
@@ -53,7 +72,7 @@ private func familyMethods(_ context: RPCContext, link: (any ParentService)?) ->
                 let answer = try context.ask(SystemAddress.chainRegistry, RegistryCall.children, at: height)
                 writer.beginArray()
                 for id in RegistryCall.chainIDs(in: answer) {
-                    let child = try context.child(id, at: height)
+                    let child = try context.child(id, at: height, hasRangers: chain.rules.hasTreeRules)
                     writer.child(child, launched.first { $0.chainID == id })
                     try writer.checkSize()
                 }
@@ -70,6 +89,8 @@ private struct ChildReport {
     let sent, received: UInt64
     let held: UInt256
     let demanded: RegistryCall.Demanded?
+    var rangers: [Address] = []
+    var unendorsed: [Height] = []
 }
 
 extension RPCContext {
@@ -83,7 +104,7 @@ extension RPCContext {
         return counts
     }
 
-    fileprivate func child(_ id: UInt64, at height: Height) throws(RPCError) -> ChildReport {
+    fileprivate func child(_ id: UInt64, at height: Height, hasRangers: Bool) throws(RPCError) -> ChildReport {
         func registry(_ question: Bytes) throws(RPCError) -> Bytes {
             try ask(SystemAddress.chainRegistry, question, at: height)
         }
@@ -91,12 +112,21 @@ extension RPCContext {
         guard let standing = RegistryCall.standing(in: try registry(RegistryCall.child(id))) else {
             throw .server("the registry contract returned no data for chain \(id)")
         }
-        return ChildReport(
+        var report = ChildReport(
             chainID: id, standing: standing,
             committed: RegistryCall.height(in: try registry(RegistryCall.latest(id))) ?? 0,
             final: RegistryCall.height(in: try registry(RegistryCall.finalized(id))) ?? 0,
             sent: counts.sent, received: counts.received, held: counts.held,
             demanded: RegistryCall.demanded(in: try registry(RegistryCall.demanded(id))))
+        guard hasRangers else { return report }
+        let outputs = try (registry(RegistryABI.rangers.data(id)), registry(RegistryABI.unendorsed.data(id)))
+        do throws(ABIError) {
+            report.rangers = try RegistryABI.rangers.decode(outputs.0)
+            report.unendorsed = try RegistryABI.unendorsed.decode(outputs.1).0
+        } catch {
+            throw .server("the registry contract returned invalid data for chain \(id): \(error)")
+        }
+        return report
     }
 }
 
@@ -122,6 +152,10 @@ extension JSONWriter {
             writer.optionalQuantity(child.demanded?.height)
             writer.name("shownUntil")
             writer.optionalQuantity(child.demanded.map { $0.since + RegistryCall.demandBlocks })
+            writer.name("rangers")
+            writer.array(child.rangers) { writer, ranger in writer.hex(ranger) }
+            writer.name("unendorsed")
+            writer.array(child.unendorsed) { writer, height in writer.quantity(height) }
         }
     }
 }

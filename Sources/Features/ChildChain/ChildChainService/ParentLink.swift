@@ -18,7 +18,9 @@ package final class ParentLink: Sendable {
     private let configured: RPCAddress
     private let knownNodes: ParentNodeFile
     private let relayKey: AccountKey?
-    private let status = Mutex<(parent: ChainClient?, problems: [String])>((nil, []))
+    private let status = Mutex<(parent: ChainClient?, link: Link?, problems: [String])>((nil, nil, []))
+
+    private typealias Link = (chains: ChainLineage<ChainClient>, genesis: LineageGenesis)
 
     /// Blocks between checkpoints while no message is waiting.
     package let period: Height = 10
@@ -27,13 +29,15 @@ package final class ParentLink: Sendable {
     private static let failurePause = Duration.seconds(1)
     /// How often the ancestors are asked for nodes that have joined.
     private static let discoveryInterval = Duration.seconds(10)
+    private static let rollbackTimeout = Duration.seconds(5)
+    private static let rollbackPollInterval = Duration.milliseconds(2)
 
     /// What the loop keeps across errors, so that pending transactions stay tracked.
     private struct State {
         let start = ContinuousClock.now
         var follower = ParentFollower()
         var relayer: Relayer?
-        var chains: ChainLineage<ChainClient>?
+        var link: Link?
         var nextDiscovery = ContinuousClock.now
         /// An ancestor had no responding node. It may have moved to other ports.
         var needsReconnect = false
@@ -68,51 +72,78 @@ package final class ParentLink: Sendable {
     }
 
     private func step(_ state: inout State) async throws(ChainError) {
-        let chains = try await connect(&state)
-        switch try await state.follower.step(on: chains, inEra: host.eraIdentity(), at: .now - state.start) {
-        case .waitForRegistration: break
-        case .rollBack(let next):
-            host.log.warning("the parent chain rolls this chain back to block \(next.height)")
-            // Signed if possible, for peers that have not asked the parent yet.
-            let decision = host.settings.decider.map { Decision(next, of: chain, by: [$0]) }
-            await host.rollBack(by: decision ?? Decision(next, seals: []))
-        case .proceed(let published):
-            if let published {
-                host.log.info("block \(published.block.number) was published on the parent chain")
-                await host.offer(published)
-            }
-            guard var relayer = state.relayer else { break }
-            await relayer.stepAndWait(on: chains, since: state.start) { host.log.info("\($0)") }
-            state.relayer = relayer
-            return report(relayer.problems)
+        let (chains, genesis) = try await connect(&state)
+        var problems: [ChainError] = []
+        switch try await state.follower.step(on: chains, genesis, at: .now - state.start) {
+        case .waitForRegistration:
+            let advice = "`firetower up --child NAME` or `firetower register` does that"
+            // Every new chain starts like this, so it is not logged.
+            status.withLock { $0.problems = ["this chain is not registered on its parent chain; \(advice)"] }
+            return await pause(Self.interval)
+        case .rollBack(let next): return try await rollBack(by: next)
+        case .frozen:
+            problems = [
+                .failed(
+                    "this chain is frozen because its whole council sealed an invalid block or withheld blocks",
+                    reason: "users can withdraw their funds with `firetower leave` (forced exit)")
+            ]
+        case .proceed(let published?):
+            host.log.info("block \(published.block.number) was published on the parent chain")
+            await host.offer(published)
+        case .proceed(nil): break
         }
-        report([])
-        await pause(Self.interval)
+        guard var relayer = state.relayer else {
+            report(problems)
+            return await pause(Self.interval)
+        }
+        await relayer.stepAndWait(on: chains, since: state.start) { host.log.info("\($0)") }
+        state.relayer = relayer
+        report(problems + relayer.problems)
     }
 
-    private func connect(_ state: inout State) async throws(ChainError) -> ChainLineage<ChainClient> {
-        if state.chains == nil || state.needsReconnect {
-            let parent = try await ChainClient.ofNetwork(at: state.chains?.parent.addresses ?? knownNodes.read())
+    /// Returns when the node has rolled back, by this record or by a peer's.
+    private func rollBack(by next: Continuation) async throws(ChainError) {
+        host.log.warning("following the parent chain: rolling back to block \(next.height)")
+        // Signed if possible, for the parent's registry and for peers that have not asked the parent yet.
+        let decision = host.settings.decider.map { Decision(next, of: chain, by: [$0]) }
+        await host.rollBack(by: decision ?? Decision(next, seals: []))
+        let end = ContinuousClock.now + Self.rollbackTimeout
+        while await !host.hasEntered(era: next.era) {
+            guard ContinuousClock.now < end, !Task.isCancelled else {
+                throw .failed("this node has not rolled back to block \(next.height)", reason: "see its log")
+            }
+            await pause(Self.rollbackPollInterval)
+        }
+    }
+
+    private func connect(_ state: inout State) async throws(ChainError) -> Link {
+        if state.link == nil || state.needsReconnect {
+            let known = state.link?.chains
+            let parent = try await ChainClient.ofNetwork(at: known?.parent.addresses ?? knownNodes.read())
             status.withLock { $0.parent = parent }
             remember(parent)
             // Only this node: other nodes of the chain may have sealed an invalid block, or withhold one.
             let own = ChainClient([RPCAddress(host.settings.rpc)], chainID: chain.chainID)
             let chains = ChainLineage(
-                ancestors: try await parent.withAncestors(known: state.chains?.ancestors ?? []), child: own)
+                ancestors: try await parent.withAncestors(known: known?.ancestors ?? []), child: own)
             let genesis = try await LineageGenesis(of: chains)
             if let relayKey, state.relayer == nil {
                 // Without cancelling, a transaction that an earlier process left behind could block all later ones.
-                state.relayer = Relayer(key: relayKey, genesis: genesis, checkpointInterval: period, ownsAccount: true)
+                state.relayer = Relayer(
+                    key: relayKey, genesis: genesis, checkpointInterval: period, ownsAccount: true,
+                    isRanger: host.settings.role == .ranger)
             }
-            (state.chains, state.needsReconnect, state.nextDiscovery) = (chains, false, .now + Self.discoveryInterval)
+            status.withLock { $0.link = (chains, genesis) }
+            (state.link, state.needsReconnect) = ((chains, genesis), false)
+            state.nextDiscovery = .now + Self.discoveryInterval
         }
-        guard let chains = state.chains else { preconditionFailure("the chains were connected above") }
+        guard let link = state.link else { preconditionFailure("the chains were connected above") }
         if ContinuousClock.now >= state.nextDiscovery {
             state.nextDiscovery = .now + Self.discoveryInterval
-            for ancestor in chains.ancestors { try await ancestor.discoverNodes() }
-            remember(chains.parent)
+            for ancestor in link.chains.ancestors { try await ancestor.discoverNodes() }
+            remember(link.chains.parent)
         }
-        return chains
+        return link
     }
 
     private func remember(_ parent: ChainClient) {
@@ -139,6 +170,15 @@ extension ParentLink: ParentService {
     package var node: String { (status.withLock { $0.parent?.address } ?? configured).description }
     package var trouble: String? { status.withLock { $0.problems.isEmpty ? nil : $0.problems.joined(separator: "; ") } }
     package var relayAccount: Address? { relayKey?.address }
+
+    package func followRollback() async throws -> Height? {
+        guard let (chains, genesis) = status.withLock({ $0.link }) else {
+            throw ChainError.failed("cannot follow the parent chain", reason: "this node is not connected to it yet")
+        }
+        guard let next = try await ParentFollower.rollbackWithRoot(on: chains, genesis) else { return nil }
+        try await rollBack(by: next)
+        return next.height
+    }
 
     package func committedHeight() async throws -> Height {
         let known = status.withLock { $0.parent }

@@ -11,6 +11,11 @@ public protocol ParentService: Sendable {
     /// Blocks of this chain from one commitment to the next, at most.
     var period: Height { get }
 
+    /// Follows a rollback of the root chain now, instead of at the next poll.
+    ///
+    /// - Returns: The block that this node has rolled back to. Nil if it has nothing to discard.
+    func followRollback() async throws -> Height?
+
     /// The last block that this chain has committed to there.
     ///
     /// - Throws: Where the parent does not answer, or does not know this chain.

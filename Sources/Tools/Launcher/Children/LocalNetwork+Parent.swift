@@ -8,11 +8,11 @@ extension LocalNetwork {
         record.nodes.lazy.compactMap { try? NodeConfiguration(file: folder.configPath(of: $0.name)).parentNode }.first
     }
 
-    /// The node that relays messages and checkpoints, and the key of the account that pays for that.
-    package var relay: (node: NodeRecord, key: AccountKey)? {
-        record.nodes.lazy.compactMap { node in
+    /// The nodes that relay messages and checkpoints, each with the key of the account that pays for that.
+    package var relayers: [(node: NodeRecord, key: AccountKey)] {
+        record.nodes.compactMap { node in
             let secret = try? NodeConfiguration(file: folder.configPath(of: node.name)).relayKey
             return secret.flatMap { try? AccountKey($0) }.map { (node, $0) }
-        }.first
+        }
     }
 }

@@ -2,7 +2,7 @@ internal import Configuration
 
 // Chains below this one have folders in `children`, each a network's own.
 extension NetworkFolder {
-    private static let childrenName = "children"
+    package static let childrenName = "children"
 
     /// Where the chain of that name is, or would be: "shop" of this network, "shop/till" below that one.
     public func child(_ names: String) throws(TestnetError) -> NetworkFolder {
@@ -39,6 +39,11 @@ extension NetworkFolder {
             .map { (name: $0, folder: NetworkFolder("\(place)/\($0)")) }
             .filter { (try? $0.folder.holdsNetwork()) == true }
     }
+
+    /// All networks below this one, each before its own children, by names such as "shop/till".
+    public var descendants: [(name: String, folder: NetworkFolder)] {
+        children.flatMap { child in [child] + child.folder.descendants.map { ("\(child.name)/\($0.name)", $0.folder) } }
+    }
 }
 
 extension NetworkFolder {
@@ -55,13 +60,7 @@ extension NetworkFolder {
         try place.make()
         let lock = try await FolderLock.waiting(for: place, within: Self.placingPatience)
         defer { _ = lock }
-        return try await make(top.descendantIDs)
-    }
-
-    private var descendantIDs: [UInt64] {
-        children.flatMap { child in
-            ((try? child.folder.record().chainID).map { [$0] } ?? []) + child.folder.descendantIDs
-        }
+        return try await make(top.descendants.compactMap { try? $0.folder.record().chainID })
     }
 }
 

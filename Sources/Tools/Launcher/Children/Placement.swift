@@ -1,13 +1,19 @@
 public import Chain
 public import Configuration
+internal import Crypto
+internal import JSON
 internal import Primitives
 
 /// Where a new chain is to stand: below which one, and by which chain id nobody is known there yet.
 public struct Placement: Sendable, Hashable {
     public let parent: ParentTerms
     public let chainID: UInt64
+    /// Nil if the parent does not have the `chainTree` amendment, and so accepts no child with it.
+    public let treeRoot: ChainTreeRules.Root?
 
-    package init(parent: ParentTerms, chainID: UInt64) { (self.parent, self.chainID) = (parent, chainID) }
+    package init(parent: ParentTerms, chainID: UInt64, treeRoot: ChainTreeRules.Root? = nil) {
+        (self.parent, self.chainID, self.treeRoot) = (parent, chainID, treeRoot)
+    }
 }
 
 extension TestnetManifest {
@@ -25,12 +31,20 @@ extension TestnetManifest {
         if alloc.contains(where: { !$0.balance.isZero }) { throw refuse("alloc") }
     }
 
+    /// The `chainTree` amendment of a new chain. Nil if the chain stands alone, or cannot or shall not have it.
+    func treeRules(recoveryKey: NodePublicKey?) -> ChainTreeRules? {
+        guard parent == nil ? children : treeRoot != nil, document["features"]?[ChainTreeRules.featureName] != false
+        else { return nil }
+        return ChainTreeRules(recoveryKey: recoveryKey, root: treeRoot)
+    }
+
     /// Makes it that of a child. What the file names itself stays as it is.
     ///
     /// All KLAY of a child comes from above. So nothing is made in its genesis or its blocks, and there are no fees, for
     /// nobody could pay them at the beginning.
     mutating func stand(below placement: Placement) {
         parent = parent ?? placement.parent
+        if parent == placement.parent { treeRoot = placement.treeRoot }
         if document["chainId"] == nil { chainID = placement.chainID }
         if document["accountBalance"] == nil { accountBalance = 0 }
         (baseFeePerGas, blockReward) = (baseFeePerGas ?? 0, blockReward ?? 0)

@@ -104,11 +104,11 @@ public struct Membership: Sendable {
         }
         let node = try network.record.node(name)
         try network.requireOwnProcesses(to: "remove \(name)")
-        guard network.relay?.node != node else {
+        guard network.relayers.map(\.node) != [node] else {
             throw .operation(
                 "cannot remove \(name)",
                 reason:
-                    "it is this chain's relayer and has the relayer key. To test the chain without it, run "
+                    "it is this chain's only relayer. To test the chain without it, run "
                     + network.command("kill \(name)"))
         }
         // Members may also have voted a ranger in, by JSON-RPC.
@@ -117,6 +117,7 @@ public struct Membership: Sendable {
             try await voteOut(node.address, named: name, through: voice)
         }
         report(try await network.process(node).stop().text(name))
+        for hook in hooks { try await hook.beforeRemoval?(node, network) }
         try forget(node)
         report("removed \(network.folder.directory(of: name))")
     }
@@ -226,6 +227,7 @@ public struct Membership: Sendable {
         manifest.economy = try network.genesis().rules.economy
         var provision = Provision(manifest, in: folder)
         provision.decisionKey = settings.decisionKey
+        if role == .ranger, settings.parentNode != nil { provision.relayKeys[node.name] = NodeKey().secret }
         if manifest.economy != nil { provision.accountSecrets[node.name] = try network.accountKey(for: node)?.secret }
         let configuration = provision.configuration(of: node, among: record.nodes)
         // What an interrupted command left of a node with this name.

@@ -1,17 +1,19 @@
 package import ChainClient
 
-/// What a feature does for a node that joins a running network.
+/// What a feature does for a node that joins or leaves a running network.
 package struct MembershipHooks: Sendable {
-    package typealias AfterStart = @Sendable (NodeRecord, LocalNetwork) async throws(TestnetError) -> Void
+    package typealias Hook = @Sendable (NodeRecord, LocalNetwork) async throws(TestnetError) -> Void
     package typealias BeforeVote =
         @Sendable (NodeRecord, LocalNetwork, ChainClient) async throws(TestnetError) -> String?
 
     /// Runs when a new node responds.
-    let afterStart: AfterStart?
+    let afterStart: Hook?
     /// Runs before the council votes a node in, and may return a line for the user.
     let beforeVote: BeforeVote?
+    /// Runs when a node that is being removed has stopped. If it throws, the node's files are kept.
+    let beforeRemoval: Hook?
 
-    package init(afterStart: AfterStart? = nil, beforeVote: BeforeVote? = nil) {
-        (self.afterStart, self.beforeVote) = (afterStart, beforeVote)
+    package init(afterStart: Hook? = nil, beforeVote: BeforeVote? = nil, beforeRemoval: Hook? = nil) {
+        (self.afterStart, self.beforeVote, self.beforeRemoval) = (afterStart, beforeVote, beforeRemoval)
     }
 }

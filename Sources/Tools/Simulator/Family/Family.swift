@@ -1,3 +1,4 @@
+import ABI
 import Chain
 import ChainAccess
 import ChildChainAgents
@@ -17,9 +18,14 @@ struct Family: Sendable {
     private(set) var parent: World
     private(set) var child: World
     private var generator: SeededGenerator
-    /// Empty until the child is registered. The first reads honest nodes. The second reads any node of the child, and
-    /// so also submits checkpoints for invalid blocks.
+    /// Empty until the child is registered. The first reads honest nodes, and endorses. The second reads any node of
+    /// the child, and so also submits checkpoints for invalid blocks.
     private var relayers: [Relayer] = []
+    private var lineage: LineageGenesis?
+    /// When the parent rolls back, the latest first.
+    private var rollbacks: [Duration]
+    /// How often it has.
+    private(set) var rollbackCount: UInt64 = 0
     /// One for each machine of the child.
     private var followers: [ParentFollower]
     private var clients: [Traveller]
@@ -39,6 +45,9 @@ struct Family: Sendable {
     /// Sends corrupted copies of the relayers' transactions ahead of them.
     private static let forger = SimulatedNetwork.rangerAccount(103)
     private static let bond = SimulatedNetwork.klay(400)
+
+    private static let rollbacksMax: UInt64 = 2
+    private static let rollbackBlocksMax: Height = 20
 
     /// Between two looks at the chains.
     private static let interval = Duration.milliseconds(100)
@@ -65,6 +74,11 @@ struct Family: Sendable {
         (parent.keepsNotes, child.keepsNotes) = (false, false)
         followers = child.machines.map { _ in ParentFollower() }
         clients = (0..<SimulatedNetwork.walletCount).map { Traveller(wallet: $0) }
+        rollbacks = []
+        for _ in 0..<generator.pick(0...Self.rollbacksMax) {
+            rollbacks.append(.milliseconds(generator.pick(3_000...12_000)))
+        }
+        rollbacks.sort(by: >)
     }
 
     /// Runs until all that was sent has come, and everybody's money was counted.
@@ -91,9 +105,12 @@ struct Family: Sendable {
         violation = violation ?? parent.oracle.violation ?? child.oracle.violation
         guard violation == nil else { return }
         let (above, below) = (parent.sight(), child.sight())
-        guard isKnown(to: above) else { return found(above) }
-        for index in followers.indices where generator.chance(40) { await follow(at: index) }
-        if relayers.isEmpty { await startRelayers() }
+        if isBusy, let next = rollbacks.last, next <= now { rollBackParent() }
+        // A rollback can discard the registration too.
+        if !isKnown(to: above) { found(above) }
+        if lineage == nil, isKnown(to: above) { await startRelayers() }
+        guard let lineage else { return }
+        for index in followers.indices where generator.chance(40) { await follow(at: index, lineage) }
         for index in relayers.indices where generator.chance(50) { await relay(by: index) }
         for index in clients.indices {
             // What waits may need all the money that there is.
@@ -105,29 +122,42 @@ struct Family: Sendable {
         count(above, below)
     }
 
-    private func isKnown(to parent: Sight) -> Bool { parent.registration(of: Self.childID) != nil }
+    private func isKnown(to parent: Sight) -> Bool { !parent.rangers(of: Self.childID).isEmpty }
 
-    /// Makes the child known to its parent.
+    /// Waits for the previous rollback, because two records for the same era would compete.
+    private mutating func rollBackParent() {
+        guard let view = parent.view(), view.recoveryRecord(at: .latest)?.continuation.era ?? 0 == rollbackCount else {
+            return
+        }
+        let blocks = generator.pick(1...Self.rollbackBlocksMax)
+        guard parent.decide(at: view.machine, back: blocks) else { return }
+        rollbacks.removeLast()
+        rollbackCount += 1
+    }
+
+    /// Registers the child and its ranger on the parent.
     private mutating func found(_ sight: Sight) {
         // Faulty proposers can leave a refutation out of as many blocks in a row, and network failures keep it from one
         // or two more. The announcement before it can be delayed in the same way.
         let window = 2 * (UInt64(parent.genesis.council.whole.faultTolerance) + 3)
-        let call = ContractCall.registry(RegistryCall.register(child.genesis, window: window), value: Self.bond)
+        let call: ContractCall =
+            sight.registration(of: Self.childID) == nil
+            ? .registry(RegistryCall.register(child.genesis, window: window), value: Self.bond)
+            : .registry(RegistryABI.setRangers.data((Self.childID, [Self.relayKeys[0].address])))
         let nonce = sight.account(Self.founder.address).nonce
         parent.offerToSome(
             SimulatedNetwork.call(call, nonce: nonce, gas: 4_000_000, of: Self.founder, on: sight.chainID))
     }
 
     /// A node of the child reads the registry, and does what that says.
-    private mutating func follow(at index: Int) async {
+    private mutating func follow(at index: Int, _ lineage: LineageGenesis) async {
         guard let above = parent.view(), let own = child.view(of: index) else { return }
-        let identity = child.machines[index].disk.eras.identity.genesis
         do throws(ChainError) {
             let chains = ChainLineage(ancestors: [above], child: own)
-            switch try await followers[index].step(on: chains, inEra: identity, at: now) {
+            switch try await followers[index].step(on: chains, lineage, at: now) {
             case .rollBack(let continuation): child.followVerdict(continuation, at: index)
             case .proceed(let block?): child.plan(.found(block), for: index, at: child.now)
-            case .proceed(nil), .waitForRegistration: break
+            case .proceed(nil), .waitForRegistration, .frozen: break
             }
         } catch {
             let name = child.name(index)
@@ -140,8 +170,9 @@ struct Family: Sendable {
         do throws(ChainError) {
             let genesis = try await LineageGenesis(of: ChainLineage(ancestors: [above], child: below))
             relayers = zip(Self.relayKeys, [Height(10), 1]).map {
-                Relayer(key: $0, genesis: genesis, checkpointInterval: $1, ownsAccount: true)
+                Relayer(key: $0, genesis: genesis, checkpointInterval: $1, ownsAccount: true, isRanger: $1 > 1)
             }
+            lineage = genesis
         } catch {
             preconditionFailure("the child's genesis names its parent: \(error)")
         }
@@ -203,10 +234,22 @@ struct Family: Sendable {
 
     // MARK: Laws
 
-    /// Nobody has more than he had, at any time.
+    /// Whether the child has followed the parent's last rollback, and has no discarded message.
+    private func hasFollowed(_ above: Sight, _ below: Sight) -> Bool {
+        let received = Lane(to: SimulatedNetwork.chainID)
+        let count = below.mailboxWord(received.receivedSlot).truncatedToUInt64
+        let era = parent.machines.map { $0.disk.eras.latest?.era ?? 0 }.max() ?? 0
+        return below.mailboxWord(RootRecoverySlots.era) == UInt256(era)
+            && above.mailboxWord(Lane(to: Self.childID).slot(ofLetter: count))
+                == below.mailboxWord(received.receivedHashSlot)
+    }
+
+    /// Nobody has more than he had, at any time. A discarded deposit may be on the child until that has followed.
     private mutating func count(_ above: Sight, _ below: Sight) {
+        let countsChild = hasFollowed(above, below)
         for client in clients {
-            let sum = above.account(client.key.address).balance + below.account(client.key.address).balance
+            let address = client.key.address
+            let sum = above.account(address).balance + (countsChild ? below.account(address).balance : 0)
             if sum > Self.fortune { violation = .moneyMade(wallet: client.wallet, peb: sum - Self.fortune) }
         }
     }
@@ -215,7 +258,7 @@ struct Family: Sendable {
     private var isSettled: Bool {
         let (above, below) = (parent.sight(), child.sight())
         let (down, up) = (above.letters(to: Self.childID), below.letters(to: SimulatedNetwork.chainID))
-        return isKnown(to: above) && down.sent == up.received && up.sent == down.received
+        return isKnown(to: above) && hasFollowed(above, below) && down.sent == up.received && up.sent == down.received
             && clients.allSatisfy { $0.hasSentAll(on: above) && $0.hasSentAll(on: below) }
     }
 

@@ -11,6 +11,7 @@ extension SimulatedNetwork {
     static func parentGenesis(council count: Int, accounts: [Address: UInt256], fortune: UInt256) -> Genesis {
         var rules = ChainRules(chainID: chainID, pocFund: address("poc"), kirFund: address("kir"))
         (rules.canHaveChildren, rules.hasFixedBaseFee) = (true, true)
+        rules.features = [ChainTreeRules(recoveryKey: World.decider, root: nil).entry]
         let wallets = (0..<walletCount).map { GenesisAccount(address: wallet($0).address, balance: fortune) }
         return genesis(
             council: count, rules, wallets + accounts.map { GenesisAccount(address: $0.key, balance: $0.value) })
@@ -23,6 +24,8 @@ extension SimulatedNetwork {
         rules.parent = ParentTerms(
             chainID: parent.rules.chainID, identity: parent.hash, council: parent.council.hash,
             committeeSizeMax: UInt64(parent.rules.committeeSizeMax))
+        let root = ChainTreeRules.Root(genesis: parent.hash, era: 0, recoveryKey: World.decider)
+        rules.features = [ChainTreeRules(recoveryKey: World.decider, root: root).entry]
         return genesis(council: count, rules, [])
     }
 
@@ -37,7 +40,7 @@ extension SimulatedNetwork {
 }
 
 extension SimulatedScenario {
-    /// One of two chains that know of each other. The parent never goes back, and a child only where its parent says so.
+    /// One of two chains that know of each other. Neither rolls back by itself: `Family` decides that for both.
     static func drawnRelative(from seed: UInt64, isParent: Bool) -> SimulatedScenario {
         var scenario = drawnSteady(from: Seed(seed))
         (scenario.transfers, scenario.transferTime, scenario.frames) = (0, .zero, .values)
@@ -77,7 +80,7 @@ extension World {
         return view(ofFurthest: stopped) ?? view()
     }
 
-    /// A node has seen what the chain above has decided about its own.
+    /// A node follows a verdict of the parent chain, or its rollback.
     mutating func followVerdict(_ continuation: Continuation, at index: Int) {
         let digest = continuation.identity(of: genesis.identity).genesis
         let seal = Seal(

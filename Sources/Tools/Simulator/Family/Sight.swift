@@ -1,3 +1,4 @@
+import ABI
 import Chain
 import ChainAccess
 import ChildChainAgents
@@ -26,6 +27,15 @@ struct Sight {
     /// The messages sent to and received from a neighbor, and the peb held for its users.
     func letters(to neighbour: UInt64) -> (sent: UInt64, received: UInt64, held: UInt256) {
         output(of: .mailbox(MailboxCall.lane(to: neighbour))).flatMap(MailboxCall.counts(in:)) ?? (0, 0, 0)
+    }
+
+    /// The accounts that endorse the checkpoints of a child.
+    func rangers(of child: UInt64) -> [Address] {
+        output(of: .registry(RegistryABI.rangers.data(child))).flatMap { try? RegistryABI.rangers.decode($0) } ?? []
+    }
+
+    func mailboxWord(_ slot: UInt256) -> UInt256 {
+        readingWholeLedger { () throws(StateGap) in try state.ledger.storage(SystemAddress.mailbox, slot) }
     }
 
     /// Nil if the call reverts.

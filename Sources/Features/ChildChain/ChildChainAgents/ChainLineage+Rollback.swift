@@ -1,0 +1,97 @@
+package import Chain
+package import ChainAccess
+import ChildChainContracts
+import Primitives
+
+/// The messages that a child chain has received from its parent, by their number and the hash of all of them.
+struct Inbox {
+    let count: UInt64
+    let hash: Hash32
+
+    init(count: UInt256, hash: UInt256) { (self.count, self.hash) = (count.truncatedToUInt64, hash.hash) }
+
+    init(of child: some ChainView, from parent: UInt64, at height: Height) async throws(ChainError) {
+        let lane = Lane(to: parent)
+        let words = try await child.storage(
+            of: SystemAddress.mailbox, [lane.receivedSlot, lane.receivedHashSlot], at: .height(height))
+        self.init(count: words[0], hash: words[1])
+    }
+}
+
+// What a rollback of the root means for a descendant.
+extension ChainLineage {
+    /// The recovery record with which the child discards every block that depends on a discarded message. Nil if it
+    /// has no such block.
+    ///
+    /// It depends only on the chains, so all nodes of the child arrive at the same record.
+    package func requiredRollback(_ genesis: LineageGenesis) async throws(ChainError) -> Continuation? {
+        guard let recovery = try await root.latestRecovery() else { return nil }
+        // Read first: if the node rolls back during the search, it rejects a record that follows this era.
+        let own = try await child.latestRecovery()
+        let head = try await child.height()
+        let suspect = try await inbox(before: recovery, at: head, genesis)
+        guard suspect.count > 0, let reference = try await referenceHeight(after: recovery),
+            try await !hasSent(suspect, by: reference)
+        else { return nil }
+        var (good, bad) = (Height(0), head)
+        while good + 1 < bad {
+            let middle = good + (bad - good) / 2
+            let inbox = try await Inbox(of: child, from: parent.chainID, at: middle)
+            if try await hasSent(inbox, by: reference) { good = middle } else { bad = middle }
+        }
+        // Kept transactions would include the delivery of the discarded messages.
+        return try await recoveryRecord(
+            after: own, era: (own?.era ?? 0) + 1, keeping: good, council: child.council(sealing: .height(good + 1)),
+            decidedAt: recovery.decidedAt, keepsTransactions: false, genesis)
+    }
+
+    /// A record that ends the era of `own`.
+    func recoveryRecord(
+        after own: Continuation?, era: UInt64, keeping height: Height, council: Council, decidedAt: UInt64,
+        keepsTransactions: Bool, _ genesis: LineageGenesis
+    ) async throws(ChainError) -> Continuation {
+        guard let block = try await child.summary(of: .height(height)) else {
+            throw .failed("cannot roll back to block \(height)", reason: "this node does not have it yet")
+        }
+        return Continuation(
+            era: era, height: height, block: block.hash, council: council, decidedAt: decidedAt,
+            keepsTransactions: keepsTransactions, previous: genesis.childIdentity(in: own))
+    }
+
+    /// The root's era that the child's mailbox knows.
+    func knownRootEra(_ genesis: LineageGenesis) async throws(ChainError) -> UInt64 {
+        let stored = try await child.storage(of: SystemAddress.mailbox, [RootRecoverySlots.era], at: .latest)
+        return max(genesis.tree?.root?.era ?? 0, stored[0].truncatedToUInt64)
+    }
+
+    /// The messages that were proven with headers from before `recovery`. Later ones cannot have been discarded, and a
+    /// lagging node of the parent may not know them yet.
+    private func inbox(
+        before recovery: Continuation, at head: Height, _ genesis: LineageGenesis
+    ) async throws(ChainError) -> Inbox {
+        guard recovery.identity(of: genesis.rootIdentity).genesis != genesis.terms.identity else {
+            return Inbox(count: 0, hash: 0)
+        }
+        let slots = [RootRecoverySlots.era, RootRecoverySlots.received, RootRecoverySlots.receivedHash]
+        let stored = try await child.storage(of: SystemAddress.mailbox, slots, at: .height(head))
+        let known = max(genesis.tree?.root?.era ?? 0, stored[0].truncatedToUInt64)
+        guard known < recovery.era else {
+            // A node of the root that has not seen the latest rollback says nothing about it.
+            return known == recovery.era ? Inbox(count: stored[1], hash: stored[2]) : Inbox(count: 0, hash: 0)
+        }
+        return try await Inbox(of: child, from: parent.chainID, at: head)
+    }
+
+    /// The block of the parent that has all messages that survived `recovery`. Nil while the parent's node is syncing.
+    private func referenceHeight(after recovery: Continuation) async throws(ChainError) -> Height? {
+        guard ancestors.count > 1 else { return recovery.height }
+        let final = try await finalHeights()[ancestors.count - 1]
+        let head = try await parent.height()
+        return head >= final ? head : nil
+    }
+
+    private func hasSent(_ inbox: Inbox, by height: Height) async throws(ChainError) -> Bool {
+        let slot = Lane(to: child.chainID).slot(ofLetter: inbox.count)
+        return try await parent.storage(of: SystemAddress.mailbox, [slot], at: .height(height))[0].hash == inbox.hash
+    }
+}
