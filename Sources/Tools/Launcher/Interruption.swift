@@ -7,37 +7,25 @@ internal import Synchronization
     internal import Darwin
 #endif
 
-/// The signal that came before Dispatch listened; 0: none.
-private let earlySignal = Atomic<Int32>(0)
-
-/// Ctrl-C (SIGINT) and SIGTERM as something to wait for. Before and afterwards they end the process.
+/// Ctrl-C (SIGINT) and SIGTERM as something to wait for. While nobody listens, they end the process.
+///
+/// The handler writes to a pipe. Dispatch's signal sources install their handler later, and only once in a process, so
+/// with them a second listener can miss the signal.
 public final class StopSignals: Sendable {
-    private typealias Action = @convention(c) (Int32) -> Void
-
     private static let names = [SIGINT: "interrupted", SIGTERM: "terminated"]
-    /// What Dispatch does on each signal. It arranges that only for the first source in a process.
-    private static let actions = Mutex<[Int32: Action]>([:])
+    private static let listeners = Mutex<[StopSignals]>([])
 
     private let heard: AsyncStream<String>
     private let end: AsyncStream<String>.Continuation
-    private let sources: [any DispatchSourceSignal]
 
+    /// Every signal after this returns is heard.
     public init() {
-        let (heard, end) = AsyncStream.makeStream(of: String.self, bufferingPolicy: .bufferingOldest(1))
-        (self.heard, self.end) = (heard, end)
-        sources = Self.names.map { number, name in
-            // The default action would end the process before it can put the terminal right, or end what it started.
-            // Dispatch takes a moment until it listens; what comes before that must not be lost.
-            signal(number) { earlySignal.store($0, ordering: .relaxed) }
-            let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
-            source.setEventHandler { end.yield(name) }
-            source.setRegistrationHandler {
-                if let action = Self.actions.withLock({ $0[number] }) { signal(number, action) }
-                let isEarly = earlySignal.compareExchange(expected: number, desired: 0, ordering: .relaxed).exchanged
-                if isEarly { end.yield(name) }
-            }
-            source.resume()
-            return source
+        (heard, end) = AsyncStream.makeStream(of: String.self, bufferingPolicy: .bufferingOldest(1))
+        // The handler must not be the one that creates the pipe.
+        _ = Self.pipe
+        Self.listeners.withLock { listeners in
+            listeners.append(self)
+            for number in Self.names.keys { signal(number) { StopSignals.forward($0) } }
         }
     }
 
@@ -49,12 +37,39 @@ public final class StopSignals: Sendable {
 
     /// Listens no longer.
     func stop() {
-        for source in sources { source.cancel() }
-        for number in Self.names.keys {
-            let action = signal(number, SIG_DFL)
-            Self.actions.withLock { $0[number] = action }
+        Self.listeners.withLock { listeners in
+            listeners.removeAll { $0 === self }
+            for number in Self.names.keys where listeners.isEmpty { signal(number, SIG_DFL) }
         }
         end.finish()
+    }
+
+    private static let pipe: (input: Int32, reader: any DispatchSourceRead) = {
+        var ends: [Int32] = [0, 0]
+        #if canImport(Glibc)
+            let result = unsafe Glibc.pipe(&ends)
+        #else
+            let result = unsafe Darwin.pipe(&ends)
+        #endif
+        precondition(result == 0, "a process can open a pipe for its signals")
+        for file in ends { _ = (fcntl(file, F_SETFD, FD_CLOEXEC), fcntl(file, F_SETFL, O_NONBLOCK)) }
+        let output = ends[0]
+        let reader = DispatchSource.makeReadSource(fileDescriptor: output, queue: .global())
+        reader.setEventHandler {
+            var number: UInt8 = 0
+            guard unsafe read(output, &number, 1) == 1, let name = names[Int32(number)] else { return }
+            for listener in listeners.withLock({ $0 }) { listener.end.yield(name) }
+        }
+        reader.resume()
+        return (ends[1], reader)
+    }()
+
+    /// Runs in the signal handler. If the pipe is full, it already has a signal that was not read.
+    private static func forward(_ number: Int32) {
+        let code = errno
+        var byte = UInt8(truncatingIfNeeded: number)
+        _ = unsafe write(pipe.input, &byte, 1)
+        errno = code
     }
 }
 
