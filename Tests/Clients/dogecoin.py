@@ -52,7 +52,9 @@ def working(m, role, account):
             expect(process.poll() is None, f"the {role} has ended with {process.returncode}")
         except Exception:
             log.seek(0)
-            print(f"The {role} said:\n", *log.readlines()[-10:], file=sys.stderr)
+            lines = log.readlines()
+            trouble = [line for line in lines[:-10] if re.search("skipped|postponed|could not", line)]
+            print(f"The {role} said:\n", *trouble[-20:], *lines[-10:], file=sys.stderr)
             raise
         finally:
             process.terminate()

@@ -5,6 +5,7 @@ import CourtAgents
 import CourtContracts
 import Crypto
 import Primitives
+import Synchronization
 import Testing
 import Validation
 
@@ -66,6 +67,25 @@ private struct FalseClaim {
     func verdicts() async throws -> [MoveVerdict] { try await network.moves(on: view()).map(\.verdict) }
 }
 
+/// Reports that its first jobs took a minute, as on a machine that was suspended.
+private final class StallingRunner: JobRunner {
+    private struct Job<Value: Sendable>: BackgroundJob {
+        let value: Value
+        let duration: Duration
+
+        func poll() -> (value: Value, duration: Duration)? { (value, duration) }
+        func cancel() {}
+    }
+
+    private let slowRuns: Atomic<Int>
+
+    init(slowRuns: Int) { self.slowRuns = Atomic(slowRuns) }
+
+    func start<Value: Sendable>(_ kind: JobKind, _ work: @escaping @Sendable () -> Value) -> any BackgroundJob<Value> {
+        Job(value: work(), duration: slowRuns.subtract(1, ordering: .relaxed).oldValue > 0 ? .seconds(60) : .zero)
+    }
+}
+
 /// The loop of the solver and the challenger, in situations that are too rare to leave to a seed.
 @Suite struct CourtAgentTests {
     @Test func `a challenger that restarts while its move is pending does not make the move again`() async throws {
@@ -104,7 +124,7 @@ private struct FalseClaim {
         claim.network.world.decide(at: 0, back: try await claim.view().height() - before)
         try await claim.run(&agent, until: "was rolled back")
         for _ in 0..<40 { try await claim.step(&agent) }
-        #expect(try claim.view().latestRecovery()?.height == before)
+        #expect(try await claim.view().latestRecovery()?.height == before)
         #expect(try await claim.verdicts() == [.fallen])
     }
 
@@ -126,6 +146,16 @@ private struct FalseClaim {
         let second = try await claim.nextTransaction(of: &agent)
         #expect(second.nonce == first.nonce && second.data == first.data && second.maxFeePerGas > baseFee)
         try await claim.run(&agent, until: "refuted claim 1 by replaying")
+    }
+
+    @Test(arguments: [(slowRuns: 2, line: "submitted a result for task 1"), (slowRuns: 3, line: "skipped task 1")])
+    func `a solver skips a task only if three runs in a row are too slow`(slowRuns: Int, line: String) async throws {
+        var claim = try await FalseClaim()
+        var challenger = claim.network.startAgent(FalseClaim.challenger)
+        try await claim.run(&challenger, until: "refuted claim 1 by replaying")
+        let settings = CourtAgentSettings(key: CourtNetwork.account(4), solving: CourtAgentSettings.Solving())
+        var solver = CourtAgent(settings, market: claim.network.market, jobs: StallingRunner(slowRuns: slowRuns))
+        try await claim.run(&solver, until: line)
     }
 
     @Test func `an action that keeps failing is logged at failures 1, 2, 4 and 8`() async throws {

@@ -33,6 +33,8 @@ struct CourtActionSender: Sendable {
     private struct Failures {
         private(set) var count = 0
         private(set) var lastHeight: Height?
+        /// The failures that the action itself caused, unlike a full pool or a rollback.
+        var rejections = 0
 
         mutating func add(
             _ reason: String, to action: CourtAction, at height: Height, _ events: inout [CourtAgentEvent]
@@ -69,7 +71,7 @@ struct CourtActionSender: Sendable {
     var isIdle: Bool { submissions.isEmpty }
 
     func isPending(_ subject: CourtAction.Subject) -> Bool { submissions.contains { $0.action.subject == subject } }
-    func failureCount(of subject: CourtAction.Subject) -> Int { failures[subject]?.count ?? 0 }
+    func rejectionCount(of subject: CourtAction.Subject) -> Int { failures[subject]?.rejections ?? 0 }
 
     // MARK: Results
 
@@ -96,7 +98,7 @@ struct CourtActionSender: Sendable {
             submissions.removeAll { $0.id == submission.id }
             let action = submission.action
             guard case .included(let receipt) = result else {
-                fail(action, result.failure ?? "", at: height, &events)
+                fail(action, result.failure ?? "", isRejection: false, at: height, &events)
                 continue
             }
             if receipt.succeeded {
@@ -105,7 +107,7 @@ struct CourtActionSender: Sendable {
                 return action
             }
             let reason = "transaction \(receipt.transaction) reverted, possibly because another account acted first"
-            fail(action, reason, at: height, &events)
+            fail(action, reason, isRejection: true, at: height, &events)
         }
         return nil
     }
@@ -122,8 +124,9 @@ struct CourtActionSender: Sendable {
     }
 
     private mutating func fail(
-        _ action: CourtAction, _ reason: String, at height: Height, _ events: inout [CourtAgentEvent]
+        _ action: CourtAction, _ reason: String, isRejection: Bool, at height: Height, _ events: inout [CourtAgentEvent]
     ) {
+        if isRejection { failures[action.subject, default: Failures()].rejections += 1 }
         failures[action.subject, default: Failures()].add(reason, to: action, at: height, &events)
     }
 
@@ -171,7 +174,7 @@ struct CourtActionSender: Sendable {
             } catch {
                 // An action that is rejected must not hold up the others.
                 guard !error.isUnavailable else { throw error }
-                fail(action, error.description, at: head.height, &events)
+                fail(action, error.description, isRejection: !error.isTemporary, at: head.height, &events)
             }
         }
         for (action, gas) in estimated {
@@ -181,8 +184,13 @@ struct CourtActionSender: Sendable {
                 hasSent = true
             } catch {
                 guard !error.isUnavailable else { throw error }
-                fail(action, error.description, at: head.height, &events)
+                fail(action, error.description, isRejection: !error.isTemporary, at: head.height, &events)
             }
         }
     }
+}
+
+extension ChainError {
+    /// Whether the node may accept the same request later.
+    fileprivate var isTemporary: Bool { [.poolFull, .syncing, .stopped].contains(rejection) }
 }

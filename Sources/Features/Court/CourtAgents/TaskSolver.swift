@@ -20,6 +20,8 @@ struct TaskSolver: Sendable {
         var skipReason: String?
         /// The task is postponed until the account has this much.
         var balanceNeeded: UInt256 = 0
+        /// Runs that took too long for the task's challenge period.
+        var slowRuns = 0
 
         mutating func dropJob() {
             job?.cancel()
@@ -48,6 +50,8 @@ struct TaskSolver: Sendable {
     /// Tasks being solved, and solutions that are not in the chain yet.
     private static let jobsMax = 64
     private static let failuresMax = 8
+    /// One slow run may only mean that the machine was busy for a moment.
+    private static let slowRunsMax = 3
     /// Blocks and seconds that it takes to see a challenge and have the answer included.
     private static let windowMin: UInt64 = 3
 
@@ -181,10 +185,15 @@ struct TaskSolver: Sendable {
         switch attempt {
         case .exceeded(let stepsMax): reason = "the program did not finish within \(stepsMax.counted("step"))"
         case .solved where task.window < window:
+            open[index].slowRuns += 1
+            if task.window >= Self.windowMin, open[index].slowRuns < Self.slowRunsMax {
+                open[index].dropJob()
+                return nil
+            }
             reason =
                 "defending a claim needs a challenge period of at least \(window.grouped), but the task's is "
                 + task.window.grouped
-        case .solved where sender.failureCount(of: .task(task.id)) >= Self.failuresMax:
+        case .solved where sender.rejectionCount(of: .task(task.id)) >= Self.failuresMax:
             reason = "the solution was rejected \(Self.failuresMax.counted("time"))"
         case .solved(let action, let reserve): return (action, reserve)
         }
