@@ -83,6 +83,9 @@ ERC20_GAS: constant(uint64) = 1_500_000
 ERC721_GAS: constant(uint64) = 3_000_000
 # Of the 200,000 that the mailbox gives when it returns a letter.
 GIVING_GAS: constant(uint256) = 130_000
+# A token may lack what it is asked for. A fallback that writes, like a wrapped coin's, then burns all gas of the call.
+ERC165_GAS: constant(uint256) = 30_000
+METADATA_GAS: constant(uint256) = 500_000
 NAME_MAX: constant(uint256) = 64
 URI_MAX: constant(uint256) = 1024
 # What shows the state of the other chain: a header, and nodes of tries.
@@ -194,7 +197,7 @@ def requestERC20Transfer(token: address, to: address, amount: uint256, feeLimit:
         self.locked[token] += sent
         named = self._text(token, method_id("name()", output_type=Bytes[4]), NAME_MAX)
         symbol = self._text(token, method_id("symbol()", output_type=Bytes[4]), NAME_MAX)
-        decimals = self._number(token, method_id("decimals()", output_type=Bytes[4]))
+        decimals = self._number(token, method_id("decimals()", output_type=Bytes[4]), METADATA_GAS)
         if decimals > 255:
             decimals = 0
     assert sent > 0, "there is nothing to transfer"
@@ -263,7 +266,8 @@ def _request(
 def _text(token: address, question: Bytes[36], most: uint256) -> String[ANSWER_MAX]:
     succeeded: bool = False
     answer: Bytes[ANSWER_MAX] = b""
-    succeeded, answer = raw_call(token, question, max_outsize=ANSWER_MAX, is_static_call=True, revert_on_failure=False)
+    succeeded, answer = raw_call(
+        token, question, max_outsize=ANSWER_MAX, gas=METADATA_GAS, is_static_call=True, revert_on_failure=False)
     if not succeeded or len(answer) < 64 or convert(slice(answer, 0, 32), uint256) != 32:
         return ""
     size: uint256 = convert(slice(answer, 32, 32), uint256)
@@ -274,10 +278,10 @@ def _text(token: address, question: Bytes[36], most: uint256) -> String[ANSWER_M
 
 @internal
 @view
-def _number(token: address, question: Bytes[36]) -> uint256:
+def _number(token: address, question: Bytes[36], limit: uint256) -> uint256:
     succeeded: bool = False
     answer: Bytes[32] = b""
-    succeeded, answer = raw_call(token, question, max_outsize=32, is_static_call=True, revert_on_failure=False)
+    succeeded, answer = raw_call(token, question, max_outsize=32, gas=limit, is_static_call=True, revert_on_failure=False)
     return convert(answer, uint256) if succeeded and len(answer) == 32 else 0
 
 
@@ -285,7 +289,8 @@ def _number(token: address, question: Bytes[36]) -> uint256:
 @view
 def _isCollectible(token: address) -> bool:
     """By ERC-165. Both kinds have the same `transferFrom`, and one taken for the other could not leave again."""
-    return self._number(token, abi_encode(0x80ac58cd, method_id=method_id("supportsInterface(bytes4)"))) == 1
+    question: Bytes[36] = abi_encode(0x80ac58cd, method_id=method_id("supportsInterface(bytes4)"))
+    return self._number(token, question, ERC165_GAS) == 1
 
 
 # In
