@@ -142,6 +142,19 @@ class Transfers(Networks):
         self.assertEqual(self.balance(self.parent, sent["destinationToken"]), 1000 * UNIT)
         self.assertEqual(self.listing(token, "child")["locked"], str(1000 * UNIT))
 
+    def test_a_token_whose_fallback_writes_costs_ordinary_gas(self):
+        # Like a wrapped coin, it takes every call that it does not know for a deposit.
+        source = TOKEN + "\n\ndeposits: uint256\n\n@external\n@payable\ndef __default__():\n    self.deposits += 1\n"
+        token = self.deploy(self.parent, source, "Wrapped KLAY", "WKLAY", 6, 1000 * UNIT)
+        self.transact(self.parent, token.functions.approve(self.address, UNIT))
+        abi = compiled((CONTRACTS / "TokenBridge.vy").read_text(encoding="utf-8"))["abi"]
+        request = self.parent.eth.contract(self.address, abi=abi).functions.requestERC20Transfer(
+            token.address, self.owner, UNIT, 0, b"")
+        receipt = self.parent.receipt(request.transact({"from": self.owner, "gas": 2**24}))
+        self.assertEqual(receipt["status"], 1)
+        self.assertLess(receipt["gasUsed"], 600_000)
+        self.settled()
+
     def test_an_allowance_is_used_or_raised(self):
         token = self.token()
         self.transact(self.parent, token.functions.approve(self.address, 3 * UNIT))
@@ -306,19 +319,26 @@ class InvalidBlocks(Networks):
 
 class Rollbacks(Networks):
     def setUp(self):
-        self.add_child()
+        self.child = self.add_child()
         self.addCleanup(self.firetower, "reset", "--now", "--child", "game")
         self.order = ("send", self.token().address, 1, "--to", "child")
 
-    def test_nothing_is_sent_after_evm_revert(self):
-        before = self.parent.ask("evm_snapshot")
+    def test_evm_revert_takes_back_tokens_on_both_chains(self):
         self.bridge("deploy")
-        # Reverting to this one keeps the contract on both chains, but its messages can never be delivered.
-        for snapshot in (self.parent.ask("evm_snapshot"), before):
-            self.assertTrue(self.parent.ask("evm_revert", snapshot))
-            self.refused("rolled back", *self.order)
-            self.refused("rolled back", "deploy")
-            self.assertIn("rolled back", self.bridge("status")["problem"])
+        snapshot = self.parent.ask("evm_snapshot")
+        wrapped = self.bridge(*self.order)["destinationToken"]
+        self.assertTrue(self.parent.ask("evm_revert", snapshot))
+        self.assertEqual((self.child.eth.get_code(wrapped), self.balance(self.parent, self.order[1])), (b"", 1000 * UNIT))
+        self.assertEqual(self.bridge(*self.order)["state"], "delivered")
+        self.assertEqual(self.balance(self.child, wrapped), UNIT)
+
+    def test_a_bridge_that_evm_revert_has_removed_can_be_deployed_again(self):
+        snapshot = self.parent.ask("evm_snapshot")
+        self.bridge("deploy")
+        self.assertTrue(self.parent.ask("evm_revert", snapshot))
+        self.refused("bridge deploy", *self.order)
+        self.bridge("deploy")
+        self.assertEqual(self.bridge(*self.order)["state"], "delivered")
 
     def test_a_new_child_of_the_same_name_has_no_bridge(self):
         self.bridge("deploy")
@@ -332,9 +352,8 @@ class Rollbacks(Networks):
         self.firetower("snapshot", "save", "early")
         self.bridge("deploy")
         self.firetower("snapshot", "restore", "early")
-        self.firetower("up", "--child", "game")
-        self.assertEqual(self.bridge("status")["state"], "incomplete")
-        self.refused("rolled back", *self.order)
+        self.assertEqual(self.bridge("status")["state"], "notDeployed")
+        self.refused("no bridge", *self.order)
 
 
 if __name__ == "__main__":

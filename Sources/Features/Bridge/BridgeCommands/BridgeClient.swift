@@ -81,8 +81,9 @@ struct BridgeClient: Sendable {
             "Tokens that were sent to the child chain cannot be withdrawn any more. To give them up and create the "
             + "chain again: \(child.network.command("reset --force")), then \(child.network.command("up"))"
         let root = ancestors[0]
-        let identity = try await root.eraIdentity(since: root.genesis().identity)
-        guard try await child.chain.genesis().rules.parent?.identity == identity else {
+        let (rules, rootGenesis) = try await (child.chain.genesis().rules, root.genesis())
+        let canFollow = rules.tree?.root?.genesis == rootGenesis.hash && rules.tree?.recoveryKey != nil
+        guard try await root.eraIdentity(since: rootGenesis.identity) == rules.parent?.identity || canFollow else {
             return
                 "chain \(root.chainID) was rolled back or replaced after \(child.name) was created, so no message can be "
                 + "delivered between them. \(recreate)"
@@ -95,6 +96,9 @@ struct BridgeClient: Sendable {
             let received = try await target.chain.messageCounts(with: source.chainID).received
             let sent = try await source.messagesSent(to: target.chainID, expected: received)
             guard received > sent else { continue }
+            if canFollow, source.role == .parent {
+                return "\(child.name) has not followed the rollback of \(parent.name) yet. Try again in a moment"
+            }
             return "\(target.name) has received \(received.counted("message")), but \(source.name) has sent only "
                 + "\(sent.grouped): it was restored to an earlier state. \(recreate)"
         }
