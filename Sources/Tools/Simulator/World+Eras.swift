@@ -61,7 +61,9 @@ extension World {
         let height = machines[index].disk.eras.lastShared(with: eras, head: Height(blocks.count)) {
             $0 == 0 ? genesis.hash : blocks[Int($0) - 1].block.hash
         }
-        let left = machines[index].disk.blocks[Int(height)...].flatMap(\.block.transactions)
+        let keepsTransactions = eras.latest?.keepsTransactions ?? true
+        let left = keepsTransactions ? blocks[Int(height)...].flatMap(\.block.transactions) : []
+        if !keepsTransactions { machines[index].disk.journal = [] }
         machines[index].disk.goBack(to: state(after: height, at: index), by: eras, at: now)
         machines[index].unsynced = []
         milestones += 1

@@ -29,8 +29,8 @@ extension ChainLineage {
         // Read first: if the node rolls back during the search, it rejects a record that follows this era.
         let own = try await child.latestRecovery()
         let head = try await child.height()
-        let suspect = try await inbox(before: recovery, at: head, genesis)
-        guard suspect.count > 0, let reference = try await referenceHeight(after: recovery),
+        guard let (suspect, hasFollowed) = try await inbox(before: recovery, at: head, genesis), suspect.count > 0,
+            let reference = try await referenceHeight(after: recovery, hasFollowed: hasFollowed),
             try await !hasSent(suspect, by: reference)
         else { return nil }
         var (good, bad) = (Height(0), head)
@@ -66,28 +66,27 @@ extension ChainLineage {
 
     /// The messages that were proven with headers from before `recovery`. Later ones cannot have been discarded, and a
     /// lagging node of the parent may not know them yet.
+    ///
+    /// - Returns: Also whether the mailbox has followed `recovery`. Nil if the child knows no earlier era.
     private func inbox(
         before recovery: Continuation, at head: Height, _ genesis: LineageGenesis
-    ) async throws(ChainError) -> Inbox {
-        guard recovery.identity(of: genesis.rootIdentity).genesis != genesis.terms.identity else {
-            return Inbox(count: 0, hash: 0)
-        }
+    ) async throws(ChainError) -> (Inbox, hasFollowed: Bool)? {
+        guard recovery.identity(of: genesis.rootIdentity).genesis != genesis.terms.identity else { return nil }
         let slots = [RootRecoverySlots.era, RootRecoverySlots.received, RootRecoverySlots.receivedHash]
         let stored = try await child.storage(of: SystemAddress.mailbox, slots, at: .height(head))
         let known = max(genesis.tree?.root?.era ?? 0, stored[0].truncatedToUInt64)
-        guard known < recovery.era else {
-            // A node of the root that has not seen the latest rollback says nothing about it.
-            return known == recovery.era ? Inbox(count: stored[1], hash: stored[2]) : Inbox(count: 0, hash: 0)
-        }
-        return try await Inbox(of: child, from: parent.chainID, at: head)
+        if known < recovery.era { return (try await Inbox(of: child, from: parent.chainID, at: head), false) }
+        // A node of the root that has not seen the latest rollback says nothing about it.
+        return known == recovery.era ? (Inbox(count: stored[1], hash: stored[2]), true) : nil
     }
 
-    /// The block of the parent that has all messages that survived `recovery`. Nil while the parent's node is syncing.
-    private func referenceHeight(after recovery: Continuation) async throws(ChainError) -> Height? {
-        guard ancestors.count > 1 else { return recovery.height }
-        let final = try await finalHeights()[ancestors.count - 1]
+    /// A block of the parent that has all messages that survived `recovery`. Nil while the parent's node is syncing.
+    private func referenceHeight(after recovery: Continuation, hasFollowed: Bool) async throws(ChainError) -> Height? {
+        // The root may send the same messages again, which some nodes would see and others not.
+        if ancestors.count == 1, !hasFollowed { return recovery.height }
+        let needed = ancestors.count == 1 ? recovery.height : try await finalHeights()[ancestors.count - 1]
         let head = try await parent.height()
-        return head >= final ? head : nil
+        return head >= needed ? head : nil
     }
 
     private func hasSent(_ inbox: Inbox, by height: Height) async throws(ChainError) -> Bool {

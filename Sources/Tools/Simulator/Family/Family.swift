@@ -199,7 +199,8 @@ struct Family: Sendable {
 
     /// Submits a copy of `original` in which one byte of the arguments is changed.
     private mutating func forge(_ original: Transaction, at machine: Int, in world: WritableKeyPath<Family, World>) {
-        guard let view = self[keyPath: world].view(of: machine) else { return }
+        // A relayer cancels a stuck transaction with an empty transfer.
+        guard original.data.count > 4, let view = self[keyPath: world].view(of: machine) else { return }
         var call = ContractCall(to: original.to, data: original.data)
         call.data[Int(generator.pick(4...UInt64(call.data.count - 1)))] ^= UInt8(generator.pick(1...255))
         do throws(ChainError) {
