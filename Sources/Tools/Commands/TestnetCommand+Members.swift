@@ -58,7 +58,8 @@ struct RemoveCommand: AsyncParsableCommand {
     @OptionGroup var options: FolderOptions
 
     func run() async throws {
-        let membership = Membership(try options.network(), executable: try program.path()) { say($0) }
+        let hooks = Feature.installed.compactMap(\.membership)
+        let membership = Membership(try options.network(), executable: try program.path(), hooks: hooks) { say($0) }
         try await interruptible { () throws(TestnetError) in
             var membership = membership
             // Before the first is gone.

@@ -18,6 +18,7 @@ struct RelayerAccounts {
 
     /// For each relayer's gas.
     private static let funds = UInt64(20).klay
+    private static let pollInterval = Duration.milliseconds(100)
     /// More than it takes to send KLAY, also to another chain.
     static let transferGasMax: Gas = 200_000
 
@@ -47,12 +48,27 @@ struct RelayerAccounts {
     func retire(_ key: AccountKey) async throws(ChainError) {
         try await updateRangers { $0.filter { $0 != key.address } }
         let child = network.chainClient()
+        try await waitForDeposits(on: child)
         let rest = try await TransactionSender(key: key, fees: .minimal)
             .spendable(reserving: Self.transferGasMax, on: child)
         if !rest.isZero {
             try await child.send(ContractCall(to: owner.address, value: rest), from: key, fees: .minimal)
         }
         try await Self.sweep(key, to: owner.address, on: parent)
+    }
+
+    /// The funds of a ranger that was just added may still be in transit.
+    private func waitForDeposits(on child: ChainClient) async throws(ChainError) {
+        let sent = try await parent.messageCounts(with: child.chainID).sent
+        let end = ContinuousClock.now + ChainClient.inclusionTimeout
+        while try await child.messageCounts(with: parent.chainID).received < sent {
+            guard !Task.isCancelled else { throw .cancelled }
+            guard ContinuousClock.now < end else {
+                throw .failed(
+                    "deposits from the parent chain are still in transit", reason: "is another relayer running?")
+            }
+            await pause(Self.pollInterval)
+        }
     }
 
     /// Transfers what is left in a relayer's account.
