@@ -4,7 +4,6 @@ import ContractCases
 import Crypto
 import EVM
 import FaultProofs
-import Misconduct
 import Primitives
 import SampleChain
 import Testing
@@ -18,16 +17,6 @@ struct `The registry of chains below a chain` {
         let (parent, child) = (try ParentChain(), try SampleChain(members: members))
         #expect(try parent.register(child, window: window).status == .success)
         return (parent, child)
-    }
-
-    /// A block after which somebody has more than is his, sealed by `seats`, and the proof of that.
-    private func forgery(on child: SampleChain, seats: [Int]? = nil) throws -> (Block, CommitCertificate, FaultProof) {
-        let wrong = try Sabotage.wrongStateRoot.build(child.request(), reading: child.ledger, on: child.spec).block
-        let certificate = try child.certificate(of: wrong, seats: seats)
-        let proof = try #require(
-            proveInvalid(
-                wrong, by: .sealed(certificate), after: child.ancestry, reading: child.ledger, on: child.spec))
-        return (wrong, certificate, proof)
     }
 
     @Test
@@ -54,7 +43,7 @@ struct `The registry of chains below a chain` {
         var (parent, child) = try family()
         try child.grow()
         #expect(try parent.commit(child).status == .success)
-        let (wrong, certificate, proof) = try forgery(on: child)
+        let (wrong, certificate, proof) = try child.forgery()
         #expect(try parent.commit(to: wrong, certificate, by: child.genesis.council).status == .success)
         #expect(try parent.height(of: "latest") == 2)
 
@@ -103,7 +92,7 @@ struct `The registry of chains below a chain` {
     @Test
     func `what is final stays`() throws {
         let (parent, child) = try family()
-        let (wrong, certificate, proof) = try forgery(on: child)
+        let (wrong, certificate, proof) = try child.forgery()
         try parent.announce(proof)
         #expect(try parent.commit(to: wrong, certificate, by: child.genesis.council).status == .success)
         parent.height += 3
@@ -132,7 +121,7 @@ struct `The registry of chains below a chain` {
     @Test
     func `a child whose whole council has lied freezes`() throws {
         var (parent, child) = try family()
-        let (_, _, proof) = try forgery(on: child, seats: [0, 1, 2, 3])
+        let (_, _, proof) = try child.forgery(seats: [0, 1, 2, 3])
         try parent.announce(proof)
         parent.height += 1
         #expect(try parent.refute(child, proof).status == .success)

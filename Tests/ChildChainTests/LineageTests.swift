@@ -9,19 +9,19 @@ import Validation
 
 extension SampleChain {
     /// A block with one call of a contract.
-    fileprivate mutating func call(_ contract: Address, _ data: Bytes, value: UInt256 = 0) throws -> Bool {
+    mutating func call(_ contract: Address, _ data: Bytes, value: UInt256 = 0) throws -> Bool {
         var content = try content(from: 0, to: contract, value: value)
         (content.data, content.gasLimit, content.chainID) = (data, 12_000_000, rules.chainID)
         let sealed = try grow([candidate(content, from: 0)])
         return try #require(sealed.validated.receipts.first).succeeded
     }
 
-    fileprivate var sealedHead: CertifiedHeader {
+    var sealedHead: CertifiedHeader {
         get throws { CertifiedHeader(header: head.header, certificate: try #require(certificates.last ?? nil)) }
     }
 
     /// Nodes of the state that show these words.
-    fileprivate func witness(of contract: Address, _ slots: [UInt256]) throws -> [Bytes] {
+    func witness(of contract: Address, _ slots: [UInt256]) throws -> [Bytes] {
         let recording = RecordingLedger(ledger)
         for slot in slots { _ = try recording.storage(contract, slot) }
         return recording.witness

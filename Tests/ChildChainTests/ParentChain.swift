@@ -1,9 +1,11 @@
 import ABI
 import Chain
+import ChildChainContracts
 import ContractCases
 import Crypto
 import EVM
 import FaultProofs
+import Misconduct
 import NativeCalls
 import Primitives
 import SampleChain
@@ -22,8 +24,9 @@ final class ParentChain {
     private(set) var logs: [LogRecord] = []
     var height: Height = 10
 
-    init() throws {
-        let rules = ChainRules(chainID: 1, pocFund: .zero, kirFund: .zero, canHaveChildren: true)
+    init(hasTreeRules: Bool = false) throws {
+        var rules = ChainRules(chainID: 1, pocFund: .zero, kirFund: .zero, canHaveChildren: true)
+        if hasTreeRules { rules.features = [ChainTreeRules(recoveryKey: nil, root: nil).entry] }
         natives = try SampleChain(changingRules: { $0 = rules }).genesis.spec.natives
         var state = PlainState()
         state.put(SystemAddress.chainRegistry, code: SystemAddress.nativeCode)
@@ -84,6 +87,14 @@ final class ParentChain {
         return UInt256(try Hash32(checking: Bytes(output.prefix(32))))
     }
 
+    /// The blocks in all places of the child's ring of checkpoints.
+    func checkpointBlocks() throws -> [Hash32] {
+        let registry = SystemAddress.chainRegistry
+        let terms = try journal.storage(registry, RegistryCall.termsSlot(of: SampleChain.chainID))
+        return try RegistryCall.commitmentSlots(of: SampleChain.chainID, by: terms)
+            .map { try journal.storage(registry, $0.block).hash }
+    }
+
     func balance(of account: Address) throws -> UInt256 { try journal.peek(account)?.balance ?? 0 }
 
     /// What the last call has told the nodes of a child that went back.
@@ -96,4 +107,15 @@ final class ParentChain {
     }
 
     struct Missing: Error {}
+}
+
+extension SampleChain {
+    /// A next block after which somebody has more than is his, sealed by `seats`, and the proof of that.
+    func forgery(seats: [Int]? = nil) throws -> (block: Block, certificate: CommitCertificate, proof: FaultProof) {
+        let wrong = try Sabotage.wrongStateRoot.build(request(), reading: ledger, on: spec).block
+        let certificate = try certificate(of: wrong, seats: seats)
+        let proof = try #require(
+            proveInvalid(wrong, by: .sealed(certificate), after: ancestry, reading: ledger, on: spec))
+        return (wrong, certificate, proof)
+    }
 }

@@ -40,12 +40,14 @@ struct `The features of a manifest` {
     func `reach the genesis file with their accounts`(setting: JSONTree) throws {
         let manifest = try manifest(["ledger": setting])
         let genesis = try genesis(manifest)
-        #expect(genesis.rules.version == 11 && genesis.rules.features == manifest.features)
+        #expect(genesis.rules.version == 11 && genesis.rules.features.withoutAmendments == manifest.features)
         #expect(genesis.accounts.contains(Self.account))
     }
 
     @Test func `leave the rules at version 10 if none is enabled`() throws {
-        #expect(try genesis(manifest(["ledger": false])).rules.version == 10)
+        var settings: [String: JSONTree] = ["ledger": false]
+        for amendment in ChainFeature.amendments { settings[amendment.name] = false }
+        #expect(try genesis(manifest(.object(settings))).rules.version == 10)
     }
 
     @Test func `have named parameters`() throws {

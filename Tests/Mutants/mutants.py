@@ -98,7 +98,8 @@ def write(path, text):
 def copy_sources(bugs):
     changed = {REPOSITORY / file: "\n".join(lines).encode() for file, lines in planted(bugs).items()}
     for path in changed.copy():
-        module = path.relative_to(REPOSITORY).parts[:3]
+        parts = path.relative_to(REPOSITORY).parts
+        module = parts[:4 if parts[1] == "Features" else 3]
         changed[REPOSITORY.joinpath(*module, "PlantedBug.swift")] = SWITCH.encode()
     wanted = set()
     for name in COPIED:

@@ -92,6 +92,8 @@ extension Processes {
                     try await network.advance(2, network.record.nodes)
                     try await network.nobodyIsPenalised()
                 }
+                let rewind = try await NodeProgram.run("rewind", "1", "--dir", parent.path)
+                #expect(!rewind.succeeded, "its child holds funds, and has no rules by which it could follow")
             } catch {
                 for place in [child, parent] { await TestNetwork.remove(place) }
                 throw error

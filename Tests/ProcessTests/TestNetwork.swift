@@ -64,8 +64,10 @@ struct TestNetwork: Sendable {
         await Task.detached {
             guard (try? place.holdsNetwork()) == true else { return }
             do {
-                for node in try LocalNetwork(place).runningNodes {
-                    _ = try await NodeProcess(node.name, in: place).kill()
+                for folder in [place] + place.descendants.map(\.folder) {
+                    for node in try LocalNetwork(folder).runningNodes {
+                        _ = try await NodeProcess(node.name, in: folder).kill()
+                    }
                 }
             } catch {
                 Issue.record("a node was left behind in \(place.path): \(error)")

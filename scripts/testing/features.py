@@ -8,6 +8,7 @@ FEATURES = {
     "child-chains": [
         "ChildChainTests", "ProcessTests.Processes/`A chain below another one`", "child-chain-clients",
     ],
+    "chain-trees": ["ProcessTests.Processes/`A chain tree`"],
     "consensus": [
         "ConsensusTests", "NodeTests", "SimulatorTests.ChangingCouncilTests", "SimulatorTests.HealingTests",
         "ProcessTests.Processes/`A council that votes`", "ProcessTests.Processes/`A network that goes back`",
