@@ -48,6 +48,22 @@ import Validation
         #expect(time.unixMilliseconds == 3_000)
     }
 
+    @Test(arguments: [nil, "disk full"]) func `a storage failure during a rollback halts the node`(failure: String?) {
+        let settings = NodeSettings(
+            name: "cn1", chain: chain.spec, publicKey: chain.nodeKeys[0].publicKey, listen: "", bootstrap: [],
+            blockTime: .seconds(1), wallClockStart: 2_000)
+        let tail = ChainHead(chain.head, certificate: nil)
+        var node = Node(settings: settings, scheme: P256(), memory: NodeMemory(tail: tail))
+        let record = node.eras.next(from: 0, tail.hash, chain.genesis.council, decidedAt: 0, keepsTransactions: false)
+        _ = node.handle(.started, at: .zero)
+        _ = node.handle(.decided(Decision(record, seals: [])), at: .zero)
+        if let failure { _ = node.handle(.storageFailed(failure), at: .zero) }
+        _ = node.handle(.continued(tail, node.councils), at: .zero)
+        #expect(node.eras.latest == record)
+        #expect(node.halted == failure)
+        #expect(node.takesPart == (failure == nil))
+    }
+
     @Test func `a node halts once and keeps the first reason`() {
         var state = RunState()
         let stops = [state.stopAtFault(), state.stopAtFault()]
@@ -86,7 +102,7 @@ import Validation
         #expect(second?.all == nil)
     }
 
-    @Test func `an embargo ends after its number of blocks, and only published proofs survive a rollback`() throws {
+    @Test func `an embargo ends after its number of blocks, and verified proofs survive a rollback`() throws {
         let votes = [UInt8(1), 2].map {
             SignedVote(
                 .commit(height: 1, round: 0, block: keccak256([$0])), by: chain.nodeKeys[0],
@@ -104,7 +120,7 @@ import Validation
         queue.publish(proof, showing: fault)
         queue.rolledBack()
         let afterRollback = queue.countBlock()
-        #expect(afterRollback.isEmpty)
+        #expect(afterRollback.map(\.proof) == [proof])
         #expect(queue.early.isEmpty)
         #expect(queue.published.proofs == [proof])
     }

@@ -107,10 +107,12 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         return actions
     }
 
-    /// Starts over from `memory` after a rollback. Only the clocks, the peers and the known faults carry over.
+    /// Starts over from `memory` after a rollback. Only the clocks, the peers, the known faults and a halt carry over.
     mutating func reset(to memory: NodeMemory, in eras: Eras) {
         var next = Node(settings: settings.continued(by: eras), scheme: scheme, memory: memory)
         (next.time, next.proofQueue, next.table, next.actions) = (time, proofQueue, table, actions)
+        // The disk may have failed during the rollback.
+        if let reason = runState.haltReason { _ = next.runState.halt(because: reason) }
         next.time.rolledBack()
         next.proofQueue.rolledBack()
         let council = next.councils.council(at: memory.tail.height + 1)

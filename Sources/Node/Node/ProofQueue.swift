@@ -47,9 +47,6 @@ struct ProofQueue: Sendable {
         published.keep(proof, showing: fault)
     }
 
-    /// Only published proofs survive a rollback.
-    mutating func rolledBack() {
-        early = []
-        embargoed = []
-    }
+    /// Drops the unverified proofs, which are about discarded heights. Embargoed ones stay: no peer has them yet.
+    mutating func rolledBack() { early = [] }
 }

@@ -2,7 +2,7 @@ import Chain
 
 /// Whether a node runs, is halted, or waits for its host to roll the chain back.
 ///
-/// No transition can be undone: a completed rollback replaces the whole value.
+/// No transition can be undone: a completed rollback replaces the whole value, and keeps only a halt.
 struct RunState: Sendable {
     /// Set if the disk fails or the chain uses unknown rules. The first reason is kept.
     private(set) var haltReason: String?
