@@ -28,14 +28,14 @@ struct `A member that holds a drill` {
         let archive = Archive(council: chain.genesis.council)
         let account = chain.accountKeys[0]
         var agent = StakingAgent(account, of: chain.nodeKeys[1], in: try #require(chain.rules.economy))
-        agent.planDrill(by: keccak256([1]))
+        agent.planDrill()
         var heights: [Height] = []
         // The chain takes the second announcement once 24 blocks have passed.
         for _ in 0..<60 {
             let head = ChainHead(chain.head, certificate: chain.certificates.last ?? nil)
             let transaction = try agent.act(after: head, reading: chain.ledger, archive, on: chain.spec)
             try chain.grow(transaction.map { [SentTransaction($0, from: account.address)] } ?? [])
-            if let height = agent.drill?.height, heights.last != height { heights.append(height) }
+            if let height = agent.drill?.secret?.height, heights.last != height { heights.append(height) }
         }
         #expect(heights.count == 2)
     }

@@ -5,6 +5,7 @@ import Crypto
 import EVM
 import FaultProofs
 import Governance
+import NativeCalls
 import Primitives
 import Testing
 
@@ -73,6 +74,50 @@ struct `The economy of a chain` {
         for (proof, ranger) in [(proofs[0], Self.ranger), (proofs[1], Self.ranger), (proofs[1], Self.other)] {
             #expect(try market.claim(proof, by: ranger).reason?.contains("nothing left to lose") == true)
         }
+    }
+
+    /// A market with the `safeSlashing` amendment, in which the ranger can claim these proofs.
+    private func amendedMarket(committingTo make: (Market) throws -> [FaultProof]) throws -> (Market, [Bytes]) {
+        let market = try Market(accounts: [Self.ranger], balance: 5_000 * Self.klay, features: [.safeSlashing])
+        try register(Self.ranger, on: market)
+        let proofs = try make(market).map(\.rlp)
+        for proof in proofs { #expect(try market.commit(to: proof, by: Self.ranger).status == .success) }
+        for _ in 0..<6 { try market.endBlock() }
+        return (market, proofs)
+    }
+
+    @Test
+    func `a fault cannot be claimed below its height, where a new stake could be slashed for it again`() throws {
+        let (market, proofs) = try amendedMarket { [try $0.doubleCommit(by: 0, at: 8)] }
+        #expect(try market.claim(proofs[0], by: Self.ranger).status == .reverted)
+        try market.endBlock()
+        #expect(try market.claim(proofs[0], by: Self.ranger).status == .success)
+    }
+
+    @Test
+    func `a validator that was slashed and joined again stays when a second proof convicts others`() throws {
+        let (market, proofs) = try amendedMarket { [try $0.doubleCommit(by: 0, at: 1), try $0.fork(at: 1)] }
+        let members = market.council.members
+        #expect(try market.claim(proofs[0], by: Self.ranger).status == .success)
+        let (first, key) = (members[0], members[0].publicKey)
+        // Block rewards pay for the new stake.
+        while try market.balance(of: first.rewardAddress) < 1_000 * Self.klay {
+            try market.endBlock(by: first.rewardAddress)
+        }
+        try market.send(
+            "delegate(address)", [first.address.abiValue], to: SystemAddress.staking, from: first.rewardAddress,
+            value: 1_000 * Self.klay)
+        for voter in members[1...2] {
+            try market.send(
+                "voteToAdd(bytes32,bytes32,address,bool)",
+                [key.x.abiValue, key.y.abiValue, first.rewardAddress.abiValue, true.abiValue],
+                to: SystemAddress.council,
+                from: voter.rewardAddress)
+        }
+        #expect(try market.claim(proofs[1], by: Self.ranger).status == .success)
+        #expect(try market.endBlock()?.members.map(\.address) == [first.address, members[3].address])
+        let stake = [first.address.abiValue, first.rewardAddress.abiValue]
+        #expect(try market.number("staking(address,address)", stake, of: SystemAddress.staking) == 1_000 * Self.klay)
     }
 
     @Test

@@ -33,7 +33,7 @@ final class Market {
     var council: Council { genesis.council }
 
     init(
-        members: Int = 4, accounts: [Address], balance: UInt256,
+        members: Int = 4, accounts: [Address], balance: UInt256, features: [FeatureEntry] = [],
         changing change: (inout EconomyRules) -> Void = { _ in }
     ) throws {
         keys = (0..<members).map { _ in NodeKey() }.sorted { $0.publicKey.address < $1.publicKey.address }
@@ -44,9 +44,10 @@ final class Market {
         var economy = EconomyRules()
         (economy.epochLength, economy.withdrawalDelay) = (20, 30)
         change(&economy)
-        let rules = ChainRules(
+        var rules = ChainRules(
             chainID: 1, pocFund: SystemAddress.contributions, kirFund: Address(Bytes(repeating: 0xee, count: 20)),
             hasCouncilVotes: true, hasParameterVotes: true, economy: economy)
+        rules.features = features
         let known = accounts.map { GenesisAccount(address: $0, balance: balance) }
         genesis = try Genesis(rules: rules, council: try Council(seats), timestampMilliseconds: 0, accounts: known)
         natives = genesis.spec.natives
@@ -132,6 +133,20 @@ final class Market {
                 .commit(height: height, round: 0, block: keccak256([seed])), by: keys[member], chain: genesis.identity)
         }
         return try #require(proveContradiction(votes[0], votes[1]))
+    }
+
+    /// A proof that the first three members have sealed two blocks at one height.
+    func fork(at height: Height) throws -> FaultProof {
+        let sealed = [1, 2].map { (seed: UInt8) in
+            var header = genesis.block().header
+            (header.number, header.stateRoot) = (height, keccak256([seed]))
+            let vote = Vote.commit(height: height, round: 0, block: header.hash)
+            let commits = keys.prefix(3).map { SignedVote(vote, by: $0, chain: genesis.identity) }
+            return CertifiedHeader(
+                header: header,
+                certificate: CommitCertificate(height: height, round: 0, block: header.hash, commits: commits))
+        }
+        return try #require(proveFork(sealed[0], sealed[1], votes: []))
     }
 
     func commit(to proof: Bytes, by ranger: Address) throws -> Ending {

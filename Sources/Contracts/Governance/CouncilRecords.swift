@@ -27,12 +27,25 @@ extension CouncilVotes {
                 return (node, SystemAddress.staking, seat.rewardAddress)
             },
             SystemFunction(CouncilABI.beginEra, body: beginEra),
-        ]
+        ] + (rules.hasSafeSlashing ? [SystemFunction(CouncilABI.beginRecovery, body: beginRecovery)] : [])
     }
 
     /// Tells the contract that the chain goes on by a decision.
-    static func newEra(_ continuation: Continuation, _ identity: ChainIdentity) -> CallMessage {
-        .bySystem(to: address, CouncilABI.beginEra.data((continuation.council.rlp, continuation.era, identity.genesis)))
+    static func newEra(_ continuation: Continuation, _ identity: ChainIdentity, under rules: ChainRules) -> CallMessage
+    {
+        let method =
+            rules.hasSafeSlashing && continuation.keepsTransactions ? CouncilABI.beginRecovery : CouncilABI.beginEra
+        return .bySystem(to: address, method.data((continuation.council.rlp, continuation.era, identity.genesis)))
+    }
+
+    /// Nonzero if `era` began with a rollback that kept the transactions, as a recovery does.
+    fileprivate static func recoverySlot(ofEra era: UInt64) -> UInt256 { UInt256(1) << 65 + UInt256(era) }
+
+    private func beginRecovery<State: StateReader>(
+        _ call: inout SystemCall<State>, council encoded: Bytes, era: UInt64, identity: Hash32
+    ) throws(NativeFailure<State.Failure>) {
+        try beginEra(&call, council: encoded, era: era, identity: identity)
+        try call.setStorage(Self.recoverySlot(ofEra: era), to: 1)
     }
 
     private func beginEra<State: StateReader>(
@@ -111,6 +124,23 @@ extension SystemCall {
     package mutating func voted(_ parameter: ChainParameter, else usual: Hundredths) throws(Failure) -> Hundredths {
         let word = try voted(parameter)
         return word.flatMap { Hundredths(word: $0, count: usual.shares.count) } ?? usual
+    }
+
+    /// The earliest era after `era` that has blocks in this chain, with its first height. Nil if there is none.
+    package mutating func firstEra(after era: UInt64) throws(Failure) -> (era: UInt64, first: Height, isRecovery: Bool)?
+    {
+        var index = try storage(CouncilTerms.countSlot, of: SystemAddress.council).asUInt64 ?? 0
+        var earliest: UInt256?
+        while index > 0 {
+            index -= 1
+            let start = try storage(CouncilTerms.startSlot(ofTerm: index), of: SystemAddress.council)
+            guard CouncilTerms.era(in: start) > era else { break }
+            earliest = start
+        }
+        guard let earliest else { return nil }
+        let next = CouncilTerms.era(in: earliest)
+        let mark = try storage(CouncilVotes.recoverySlot(ofEra: next), of: SystemAddress.council)
+        return (next, CouncilTerms.height(in: earliest), !mark.isZero)
     }
 
     /// Who was in the council that sealed a height, if `encoded` says it rightly.

@@ -32,7 +32,7 @@ package struct CouncilVotes: SystemContract {
     static func succession(under rules: ChainRules) -> ChainSpec.Succession {
         let keepsHistory = rules.economy != nil
         return ChainSpec.Succession(question, outcome: outcome) { continuation, identity in
-            keepsHistory ? newEra(continuation, identity) : replacement(by: continuation.council)
+            keepsHistory ? newEra(continuation, identity, under: rules) : replacement(by: continuation.council)
         }
     }
 

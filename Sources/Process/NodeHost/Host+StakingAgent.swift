@@ -48,8 +48,8 @@ extension Host {
         staking?.finishStep(agent)
         // The chain has gone back meanwhile: what it had in mind is about blocks that are gone.
         guard node.eras.identity == era else { return staking?.goBack() ?? () }
-        if let plan = agent.drill, plan.isAnnounced, let height = plan.height, height > node.tail.height {
-            hold(DrillOrder(height: height, stateRoot: plan.stateRoot))
+        if let (height, stateRoot) = agent.drill?.dueBlock, height > node.tail.height {
+            hold(DrillOrder(height: height, stateRoot: stateRoot))
         }
         guard let entry else { return }
         for case .failure(let refusal) in take([entry]) {
@@ -69,12 +69,12 @@ extension Host {
         guard node.councils.council(at: node.tail.height + 1).member(publicKey.address) != nil else {
             return "this node is not in the council"
         }
-        return staking?.requestDrill(secret: NodeKey().secret) == true ? nil : "this node is already running a drill"
+        return staking?.requestDrill() == true ? nil : "this node is already running a drill"
     }
 
     /// Keeps a fault for the staking agent.
     func claim(_ proof: FaultProof, showing fault: ProvenFault, isOwn: Bool) {
-        guard staking?.isRanger == true else { return }
+        guard staking != nil else { return }
         let council = node.councils.inEra(of: proof.continuation).council(at: proof.height)
         staking?.add(StakingDriver.Fault(proof: proof, fault: fault, council: council, isOwn: isOwn))
     }

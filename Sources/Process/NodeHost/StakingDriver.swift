@@ -1,7 +1,6 @@
 import Chain
 import EconomyAgents
 import FaultProofs
-import Primitives
 
 /// Holds a node's `StakingAgent`, and the inputs that wait for its next step.
 ///
@@ -19,8 +18,8 @@ struct StakingDriver {
     private var agent: StakingAgent
     private var isStepRunning = false
     private var faults: [Fault] = []
-    /// The secret of a drill that was requested since the last step.
-    private var drillSecret: Hash32?
+    /// Whether a drill was requested since the last step.
+    private var isDrillRequested = false
 
     init(_ agent: StakingAgent) { self.agent = agent }
 
@@ -32,9 +31,9 @@ struct StakingDriver {
     }
 
     /// - Returns: False if a drill is running or requested already.
-    mutating func requestDrill(secret: Hash32) -> Bool {
-        guard agent.drill == nil, drillSecret == nil else { return false }
-        drillSecret = secret
+    mutating func requestDrill() -> Bool {
+        guard agent.drill == nil, !isDrillRequested else { return false }
+        isDrillRequested = true
         return true
     }
 
@@ -45,9 +44,9 @@ struct StakingDriver {
         guard !isStepRunning else { return nil }
         var next = agent
         for new in faults { next.note(new.proof, showing: new.fault, judgedBy: new.council, isOwn: new.isOwn) }
-        if let drillSecret { next.planDrill(by: drillSecret) }
+        if isDrillRequested { next.planDrill() }
         if let circulated { next.noteDrill(circulated) }
-        (isStepRunning, faults, drillSecret) = (true, [], nil)
+        (isStepRunning, faults, isDrillRequested) = (true, [], false)
         return next
     }
 

@@ -237,9 +237,13 @@ public struct FaultLab: Sendable {
         /// Whether the block was wrong on purpose, and its author has said so.
         public var isDrill: Bool { fault["drill"] == true }
 
+        /// Whether a rollback has undone the fault, so that nobody is slashed for it. False without an economy.
+        private var isUndone: Bool { fault["undone"] == true }
+
         /// One line for people: who did what. A node of an earlier version has no words for it.
         var summary: String {
-            (isDrill ? "A drill: " : "") + (fault["summary"]?.text ?? "\(kind) \(rule) at height \(height)")
+            (isDrill ? "A drill: " : isUndone ? "Undone by a rollback: " : "")
+                + (fault["summary"]?.text ?? "\(kind) \(rule) at height \(height)")
         }
     }
 

@@ -201,6 +201,7 @@ public struct Provision: Sendable {
         rules.features = manifest.features
         let recoveryKey = decisionKey.flatMap { try? NodeKey($0) }?.publicKey
         if let tree = manifest.treeRules(recoveryKey: recoveryKey) { rules.features.append(tree.entry) }
+        if rules.economy != nil, !rules.hasSafeSlashing { rules.features.append(.safeSlashing) }
         (rules.canHaveChildren, rules.parent) = (manifest.children, manifest.parent)
         rules.isForDevelopment = manifest.isForDevelopment
         rules.codeBytesMax = manifest.codeBytesMax ?? rules.codeBytesMax

@@ -1,5 +1,6 @@
 import Chain
 import Crypto
+import EconomyAgents
 import Misconduct
 import Node
 import Primitives
@@ -77,6 +78,7 @@ extension World {
     /// The disk has gone back: the node begins anew, and what stood in blocks waits again.
     mutating func beginEra(at index: Int, leaving transactions: [Transaction]) {
         let waiting = transactions + (machines[index].node?.transactionsToKeep ?? [])
+        machines[index].stakingAgent?.goBack()
         let known = Set(machines[index].disk.journal)
         machines[index].disk.journal += waiting.map(\.envelope).filter { !known.contains($0) }
         deliver(.continued(machines[index].disk.store.tail, machines[index].disk.councils(since: genesis)), to: index)

@@ -10,8 +10,7 @@ struct ClaimableFind {
     let accused: [CouncilMember]
     /// Whose hashes they have signed.
     let blocks: [Hash32]
-    let height: Height
-    private let kind: FaultProof.Kind
+    let fault: ProvenFault
     /// The block from which on it can be claimed; nil until the chain has its hash.
     var claimableFrom: Height?
     /// Blocks in which nothing came of it.
@@ -30,7 +29,7 @@ struct ClaimableFind {
         self.patience = patience
         mayBeDrill = isOwn && !fault.isSealed && fault.kind == .execution
         (self.proof, self.council) = (proof.rlp, council.rlp)
-        (height, kind, blocks) = (proof.height, proof.kind, proof.accusedBlocks)
+        (self.fault, blocks) = (fault, proof.accusedBlocks)
         accused = fault.guilty.compactMap { council.member($0) }
     }
 
@@ -38,6 +37,8 @@ struct ClaimableFind {
     mutating func beginAgain() { (claimableFrom, attempts, isSent, isOver) = (nil, 0, false, false) }
 
     func isLike(_ other: ClaimableFind) -> Bool {
-        height == other.height && kind == other.kind && Set(accused).isSuperset(of: other.accused)
+        let (own, new) = (fault, other.fault)
+        return (own.era, own.height, own.kind, own.isSealed) == (new.era, new.height, new.kind, new.isSealed)
+            && Set(accused).isSuperset(of: other.accused)
     }
 }

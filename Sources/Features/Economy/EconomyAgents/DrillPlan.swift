@@ -1,41 +1,52 @@
 import Chain
+import Crypto
 import EconomyContracts
 public import Primitives
 
-/// A drill that a member of the council holds, from the idea to the day on which everybody hears of it.
+/// A drill that a validator was asked to run, from the request until it is revealed.
 public struct DrillPlan: Sendable {
-    /// Known to nobody else until it is over.
-    let secret: Hash32
-    /// The block in which it was first thought of.
+    /// The head when the agent first worked on the request.
     var since: Height?
-    /// Of the wrong block; nil until it is chosen.
-    public internal(set) var height: Height?
+    /// Nil until an announcement is sent.
+    var secret: DrillSecret?
     /// Whether the chain has the commitment: before that nothing may be circulated.
-    public internal(set) var isAnnounced = false
-    /// What was circulated.
-    var header: Header?
+    var isAnnounced = false
+    var isCirculated = false
 
-    /// What is wrong with the block.
-    public var stateRoot: Hash32 { Drill.stateRoot(secret) }
-
-    /// The same before a height was chosen. Nobody has seen the secret.
-    var anew: DrillPlan {
-        var plan = DrillPlan(secret: secret)
-        plan.since = since
-        return plan
+    /// The invalid block that the node must send to the rangers; nil unless the drill is announced and not yet sent.
+    public var dueBlock: (height: Height, stateRoot: Hash32)? {
+        guard let secret, isAnnounced, !isCirculated else { return nil }
+        return (secret.height, secret.stateRoot)
     }
 
-    /// One of the next two heights at which the node `member` proposes first, late enough to be announced; nil where lots
-    /// are drawn for that.
-    static func height(
-        for member: Address, after head: Height, in council: Council, _ rules: ChainRules, by secret: Hash32
-    ) -> Height? {
-        guard council.isItsOwnCommittee(sizeMax: rules.committeeSizeMax) else { return nil }
-        let count = Height(council.members.count)
+    /// One of the next two heights at which the validator proposes in round 0, late enough to be announced and early
+    /// enough to be revealed in time. Nil if its turn is further away.
+    static func height(for key: NodeKey, after head: Height, in council: Council, _ economy: EconomyRules) -> Height? {
         // Two blocks may pass until the announcement is in one.
-        let turns = (head + 4..<head + 4 + 2 * count).filter {
-            council.whole.proposer(height: $0, round: 0).address == member
+        let last = min(head + 3 + 2 * Height(council.members.count), head + 3 * economy.claimDelay)
+        let turns = (head + 4...last).filter {
+            council.whole.proposer(height: $0, round: 0).address == key.publicKey.address
         }
-        return turns.isEmpty ? nil : turns[Int(secret.word3 % UInt64(turns.count))]
+        let draw = keccak256(Bytes("firetower/drill-height".utf8) + key.secret.bytes + UInt256(head).bigEndianBytes)
+        return turns.isEmpty ? nil : turns[Int(draw.word3 % UInt64(turns.count))]
     }
+}
+
+/// The secret of a drill. It is derived from the node's key, so it survives a restart and the loss of the data directory.
+struct DrillSecret: Hashable, Sendable {
+    /// Of the invalid block.
+    let height: Height
+    let value: Hash32
+    let commitment: Hash32
+
+    /// - Parameter era: The recovery record in force at `height`. A rollback repeats heights, but must not repeat a
+    ///   secret that is public.
+    init(of key: NodeKey, at height: Height, in era: Continuation?) {
+        self.height = height
+        value = keccak256(
+            Bytes("firetower/drill-secret".utf8) + key.secret.bytes + UInt256(height).bigEndianBytes + (era?.rlp ?? []))
+        commitment = Drill.commitment(to: height, value, by: key.publicKey.address)
+    }
+
+    var stateRoot: Hash32 { Drill.stateRoot(value) }
 }

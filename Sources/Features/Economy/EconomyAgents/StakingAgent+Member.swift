@@ -1,58 +1,68 @@
 import Calls
 import Chain
 import Crypto
+import EVM
 import EconomyContracts
 import FaultProofs
+import NativeCalls
 import Primitives
 import Validation
 
 // What a member does for the chain beside consensus: drills, and seals that are called up.
 extension StakingAgent {
-    /// It waits where the member has held one lately.
+    /// Brings the plan up to date with the chain.
+    mutating func followDrill<Ledger: LedgerReader>(after head: Height, in sandbox: Sandbox<Ledger>) throws(Ledger
+        .Failure)
+    {
+        guard let plan = drill, let secret = plan.secret else { return }
+        let announced = try sandbox.announcement(of: secret)
+        if plan.isCirculated {
+            if announced == nil || head >= secret.height + Drill.safety(economy) { drill = nil }
+        } else if head >= secret.height + 2 {
+            // The announcement came too late, or it was not this validator's turn after all: it tries again.
+            drill = DrillPlan(since: plan.since)
+        } else {
+            drill?.isAnnounced = announced.map { $0 < secret.height } ?? false
+        }
+    }
+
+    /// Waits if the validator has run a drill lately, or if its turn to propose is too far away.
     mutating func announceDrill<Ledger: LedgerReader>(
         by key: NodeKey, after head: Height, in sandbox: Sandbox<Ledger>, _ archive: some BlockArchive
     ) throws(Ledger.Failure) -> (AgentCall, Gas)? {
-        guard let plan = drill else { return nil }
-        let node = key.publicKey.address
-        let since = plan.since ?? head
-        guard head <= since + Drill.pauseMax(economy), let council = archive.council(sealing: head + 1),
-            let height = DrillPlan.height(
-                for: node, after: head, in: council, sandbox.chain.rules, by: plan.secret)
+        guard let plan = drill, plan.secret == nil else { return nil }
+        let (since, chain) = (plan.since ?? head, sandbox.chain)
+        // If the committee is drawn by lot, nobody knows in advance who proposes.
+        guard let council = archive.council(sealing: head + 1),
+            council.isItsOwnCommittee(sizeMax: chain.rules.committeeSizeMax),
+            head <= since + Drill.pauseMax(economy) + Height(council.members.count)
         else {
             drill = nil
             return nil
         }
         drill?.since = since
-        let commitment = Drill.commitment(to: height, plan.secret, by: node)
-        let order = AgentCall.announceDrill(commitment, by: key, on: sandbox.chain.genesis.identity)
+        guard let height = DrillPlan.height(for: key, after: head, in: council, economy) else { return nil }
+        let secret = DrillSecret(of: key, at: height, in: chain.eras.continuation(at: height))
+        let order = AgentCall.announceDrill(secret.commitment, by: key, on: chain.genesis.identity)
         guard let order = try ifPossible(order, in: sandbox) else { return nil }
-        drill?.height = height
+        drill?.secret = secret
         return order
     }
 
-    mutating func openDrill<Ledger: LedgerReader>(
+    /// Reveals a drill block that the chain has not seen revealed, also after a restart or a rollback.
+    func revealDrill<Ledger: LedgerReader>(
         of key: NodeKey, after head: Height, in sandbox: Sandbox<Ledger>
     ) throws(Ledger.Failure) -> (AgentCall, Gas)? {
-        guard let plan = drill, let height = plan.height else { return nil }
-        // What was sent is in a block by now.
-        drill?.isAnnounced = true
-        guard head < height + 4 * economy.claimDelay else {
-            drill = nil
-            return nil
+        // Rangers get some blocks to commit to their proofs.
+        for (header, secret) in drillBlocks where head >= secret.height + economy.claimDelay / 2 {
+            // Without the amendment, revealing an expired drill would end the protection of a later one.
+            guard let announced = try sandbox.announcement(of: secret),
+                sandbox.chain.rules.hasSafeSlashing || head < announced + Drill.safety(economy)
+            else { continue }
+            let order = AgentCall.openDrill(header, secret.value, by: key.publicKey.address)
+            if let order = try ifPossible(order, in: sandbox) { return order }
         }
-        // The announcement came too late, or it was not this member's turn after all: there is another chance.
-        guard plan.header != nil || head < height + 2 else {
-            drill = plan.anew
-            return nil
-        }
-        // Rangers have had time to say what they have seen, and the block after the next one is early enough.
-        guard head >= height + economy.claimDelay / 2, let header = plan.header else { return nil }
-        // It stays until the chain has it: then it cannot be opened again.
-        guard let order = try ifPossible(.openDrill(header, plan.secret, by: key.publicKey.address), in: sandbox) else {
-            drill = nil
-            return nil
-        }
-        return order
+        return nil
     }
 
     /// Members share the work: each begins with places of its own. In the second half of the epoch they take turns, one a
@@ -73,5 +83,13 @@ extension StakingAgent {
             if let order = try ifPossible(order, in: sandbox) { return order }
         }
         return nil
+    }
+}
+
+extension Sandbox {
+    /// The block in which a drill was announced; nil if it was not, or has been revealed.
+    fileprivate func announcement(of secret: DrillSecret) throws(Ledger.Failure) -> Height? {
+        let word = try ledger.storage(SystemAddress.rangers, Drill.announcementSlot(secret.commitment))
+        return word.isZero ? nil : word.asUInt64
     }
 }

@@ -22,9 +22,10 @@ extension StakingAgent {
     mutating func claim<Ledger: LedgerReader>(
         after head: Height, in sandbox: Sandbox<Ledger>
     ) throws(Ledger.Failure) -> (AgentCall, Gas)? {
-        for index in finds.indices {
+        for index in finds.indices where finds[index].attempts <= Self.attemptsMax {
             let find = finds[index]
             finds[index].attempts += 1
+            guard !sandbox.chain.eras.hasUndone(find.fault, among: finds.lazy.map(\.fault)) else { continue }
             guard let first = find.claimableFrom else {
                 let hash = RangerCommitment.hash(of: keccak256(find.proof), by: address)
                 // It may have committed to it before this process was started.
@@ -48,7 +49,6 @@ extension StakingAgent {
             let isWorthIt = try isWorthIt(find, in: sandbox)
             finds[index].isOver = find.isSent || !isWorthIt
         }
-        finds.removeAll { $0.attempts > Self.attemptsMax }
         return nil
     }
 
@@ -66,7 +66,8 @@ extension StakingAgent {
         for block in find.blocks where try sandbox.isDrill(block) { return false }
         if find.mayBeDrill { return true }
         for member in find.accused {
-            let question = StakingCall.seizable(from: member.address, member.rewardAddress, forOffenceAt: find.height)
+            let question = StakingCall.seizable(
+                from: member.address, member.rewardAddress, forOffenceAt: find.fault.height)
             let answer = try sandbox.call(SystemAddress.staking, question)
             if let stake = answer?.output.word, !stake.isZero { return true }
         }

@@ -28,7 +28,10 @@ public struct StakingAgent: Sendable {
     private let nodeKey: NodeKey?
     public var isRanger: Bool { nodeKey == nil }
     let economy: EconomyRules
+    /// Settled ones stay, because a rollback can discard a claim and keep its fault.
     var finds: [ClaimableFind] = []
+    /// The latest drill blocks that this validator has sent. Revealed ones stay, because a rollback can discard a reveal.
+    private(set) var drillBlocks: [(header: Header, secret: DrillSecret)] = []
     /// The drill that this member holds.
     public internal(set) var drill: DrillPlan?
     /// What is on its way into a block.
@@ -36,8 +39,9 @@ public struct StakingAgent: Sendable {
     /// The last offer that was too low to replace the pool's transaction with the same nonce.
     private var outbid: (nonce: UInt64, fees: FeeOffer)?
 
-    /// Proofs that wait to be claimed.
+    /// Proofs that are kept.
     public static let findsMax = 64
+    static let drillBlocksMax = 16
     /// Blocks after which a transaction that is in none is replaced by one that pays more.
     static let patience: Height = 8
 
@@ -53,7 +57,8 @@ public struct StakingAgent: Sendable {
 
     public var address: Address { key.address }
 
-    /// Takes up a fault that the ranger knows of.
+    /// Takes up a fault that the node knows of. A ranger claims it. A validator looks for its own drill block in the
+    /// proof, which is how it finds that block again after a restart.
     ///
     /// - Parameters:
     ///   - council: The one that sealed, or was to seal, the height that the proof is about.
@@ -62,7 +67,12 @@ public struct StakingAgent: Sendable {
     public mutating func note(
         _ proof: FaultProof, showing fault: ProvenFault, judgedBy council: Council, isOwn: Bool
     ) {
-        guard isRanger, proof.rlp.count <= Self.claimBytesMax else { return }
+        if let nodeKey {
+            guard case .execution(let evidence) = proof.evidence else { return }
+            let header = evidence.block.header
+            return keep(header, ifMadeWith: DrillSecret(of: nodeKey, at: header.number, in: proof.continuation))
+        }
+        guard proof.rlp.count <= Self.claimBytesMax else { return }
         let isFirst = isOwn || fault.isSealed
         let find = ClaimableFind(
             proof, showing: fault, judgedBy: council, isOwn: isOwn, patience: isFirst ? 0 : 4 * economy.claimDelay)
@@ -73,15 +83,22 @@ public struct StakingAgent: Sendable {
     }
 
     /// Has this member hold a drill soon, unless it is at one.
-    ///
-    /// - Parameter secret: Drawn for this drill alone.
-    public mutating func planDrill(by secret: Hash32) {
-        if !isRanger, drill == nil { drill = DrillPlan(secret: secret) }
+    public mutating func planDrill() {
+        if !isRanger, drill == nil { drill = DrillPlan() }
     }
 
     /// The block of the drill was sent to rangers.
     public mutating func noteDrill(_ header: Header) {
-        if drill?.height == header.number { drill?.header = header }
+        if let secret = drill?.secret { keep(header, ifMadeWith: secret) }
+    }
+
+    private mutating func keep(_ header: Header, ifMadeWith secret: DrillSecret) {
+        guard header.stateRoot == secret.stateRoot, !drillBlocks.contains(where: { $0.secret == secret }) else {
+            return
+        }
+        if drill?.secret == secret { drill?.isCirculated = true }
+        if drillBlocks.count >= Self.drillBlocksMax { drillBlocks.removeFirst() }
+        drillBlocks.append((header, secret))
     }
 
     /// A longer proof costs more gas than one transaction may have, by its bytes alone (EIP-7623).
@@ -127,11 +144,11 @@ public struct StakingAgent: Sendable {
         after head: Height, in sandbox: Sandbox<Ledger>, _ archive: some BlockArchive
     ) throws(Ledger.Failure) -> (AgentCall, Gas)? {
         if let nodeKey {
-            if drill?.height == nil, let order = try announceDrill(by: nodeKey, after: head, in: sandbox, archive) {
-                return order
-            }
+            try followDrill(after: head, in: sandbox)
+            if let order = try revealDrill(of: nodeKey, after: head, in: sandbox) { return order }
+            if let order = try announceDrill(by: nodeKey, after: head, in: sandbox, archive) { return order }
             // Nothing may be in the way of the transaction that opens it.
-            guard drill?.height == nil else { return try openDrill(of: nodeKey, after: head, in: sandbox) }
+            guard drill?.secret == nil else { return nil }
             return try rollCall(by: nodeKey.publicKey.address, after: head, in: sandbox, archive)
         }
         if let order = try registration(in: sandbox) { return order }

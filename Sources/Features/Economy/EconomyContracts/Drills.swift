@@ -27,7 +27,7 @@ public enum Drill {
 
     /// For so many blocks after its announcement nobody can claim that the block of a drill is an offence: its author may
     /// take some to open it. Then as many pass until it can announce the next one.
-    static func safety(_ economy: EconomyRules) -> UInt64 { 4 * economy.claimDelay }
+    public static func safety(_ economy: EconomyRules) -> UInt64 { 4 * economy.claimDelay }
 
     /// The most blocks between two announcements of a member that it has to wait for.
     public static func pauseMax(_ economy: EconomyRules) -> UInt64 { 2 * safety(economy) + 1 }
@@ -68,7 +68,8 @@ extension Rangers {
         let next = last == 0 ? now : last + Drill.safety(economy) + 1
         try call.require(now >= next, "\(node) can announce its next drill in block \(next)")
         try call.setStorage(Self.safetySlot(node), to: UInt256(now + Drill.safety(economy)))
-        try call.setStorage(announcementSlot(commitment), to: UInt256(now))
+        try call.setStorage(Drill.announcementSlot(commitment), to: UInt256(now))
+        if rules.hasSafeSlashing { try call.setStorage(unrevealedSlot(of: node, announcedAt: now), to: UInt256(now)) }
         try call.emit(Self.drillAnnounced, node, commitment)
     }
 
@@ -92,8 +93,6 @@ extension Rangers {
         }
     }
 
-    private func announcementSlot(_ commitment: Hash32) -> UInt256 { UInt256(keccak256([6] + commitment.bytes)) }
-
     private func openDrill<State: StateReader>(
         _ call: inout SystemCall<State>, by node: Address, secret: Hash32, header encoded: Bytes
     ) throws(NativeFailure<State.Failure>) {
@@ -101,12 +100,16 @@ extension Rangers {
         guard let header = try? Header(rlp: encoded), header.stateRoot == Drill.stateRoot(secret) else {
             throw call.reverted("this is not the block of the drill")
         }
-        let slot = announcementSlot(Drill.commitment(to: header.number, secret, by: node))
+        let slot = Drill.announcementSlot(Drill.commitment(to: header.number, secret, by: node))
         let announced = try call.storage(slot)
         try call.require(!announced.isZero, "\(node) has not announced this drill")
         try call.require(announced < UInt256(header.number), "a drill is announced before its height")
-        let last = try lastSafeBlock(of: node, &call)
-        try call.require(call.block.number <= last, "this drill had to be opened by block \(last)")
+        if rules.hasSafeSlashing {
+            try call.setStorage(unrevealedSlot(of: node, announcedAt: announced.asUInt64 ?? 0), to: 0)
+        } else {
+            let last = try lastSafeBlock(of: node, &call)
+            try call.require(call.block.number <= last, "this drill had to be opened by block \(last)")
+        }
         try call.setStorage(slot, to: 0)
         try call.setStorage(Self.safetySlot(node), to: UInt256(call.block.number))
         try DrillBook(economy).open(header.hash, &call)
@@ -140,6 +143,9 @@ extension Rangers {
 extension Drill {
     /// Where the rangers' contract keeps since when a block is known to be that of a drill; zero: it is none.
     public static func slot(of block: Hash32) -> UInt256 { DrillBook.openedSlot(block) }
+
+    /// Where the contract keeps the block in which a commitment was announced; zero if it was not, or is revealed.
+    public static func announcementSlot(_ commitment: Hash32) -> UInt256 { UInt256(keccak256([6] + commitment.bytes)) }
 }
 
 extension FaultProof {

@@ -142,6 +142,12 @@ struct Rangers: SystemContract {
             return try flag(drill, by: ranger, committedAt: committed, with: proof, &call)
         }
         try requireNoDrill(of: fault, &call)
+        var leaving = fault.guilty
+        if rules.hasSafeSlashing {
+            try requireInForce(fault, &call)
+            try requireNoUnrevealedDrill(in: proof, showing: fault, &call)
+            leaving = try unpunished(for: fault, in: judged, &call)
+        }
         let staking = Staking(rules, economy)
         let lost = try call.inside(Staking.self) { (call) throws(NativeFailure<State.Failure>) -> UInt256 in
             var sum = UInt256.zero
@@ -165,7 +171,7 @@ struct Rangers: SystemContract {
         }
         let votes = CouncilVotes(rules)
         try call.inside(CouncilVotes.self) { (call) throws(NativeFailure<State.Failure>) in
-            try votes.expel(fault.guilty, &call)
+            try votes.expel(leaving, &call)
         }
         try call.emit(Self.convicted, ranger, fault.rule, fault.height, fault.guilty, lost, toFinder)
     }

@@ -19,9 +19,10 @@ func rangerMethods(_ context: RPCContext) -> [RPCMethod] {
             .asking { arguments, writer throws(RPCError) in
                 let (start, limit) = try context.listed(arguments)
                 let faults = await context.node.faults(from: start, limit: limit)
+                let isUndone = await context.undoneFaults()
                 writer.beginArray()
                 for fault in faults {
-                    writer.fault(fault, isDrill: context.isDrill(fault))
+                    writer.fault(fault, isDrill: context.isDrill(fault), isUndone: isUndone?(fault.fault))
                     try writer.checkSize()
                 }
                 writer.endArray()
@@ -33,7 +34,10 @@ func rangerMethods(_ context: RPCContext) -> [RPCMethod] {
             [.required("id", .hash)], result: "fault or null",
             .asking { arguments, writer throws(RPCError) in
                 guard let found = await context.node.fault(try arguments.hash(0)) else { return writer.null() }
-                writer.fault(found, isDrill: context.isDrill(found), evidence: await context.node.evidence(of: found))
+                let isUndone = await context.undoneFaults()?(found.fault)
+                writer.fault(
+                    found, isDrill: context.isDrill(found), isUndone: isUndone,
+                    evidence: await context.node.evidence(of: found))
             }),
         RPCMethod(
             "ranger_findings",
@@ -82,6 +86,14 @@ extension RPCContext {
         }
     }
 
+    /// Tests whether a rollback has undone a fault; nil on a chain without an economy.
+    fileprivate func undoneFaults() async -> ((ProvenFault) -> Bool)? {
+        guard case .own(let chain) = profile.rules, chain.rules.economy != nil, let eras = await node.watchReport().eras
+        else { return nil }
+        let sealed = await node.faults(from: 0, limit: limits.faultsListedMax).map(\.fault).filter(\.isSealed)
+        return { eras.hasUndone($0, among: sealed + [$0]) }
+    }
+
     /// Which part of a list two arguments mean: where it begins, and how many at most.
     fileprivate func listed(_ arguments: Arguments) throws(RPCError) -> (start: Int, limit: Int) {
         let start = try arguments.readOptional(0, quantityArgument) ?? 0
@@ -91,12 +103,16 @@ extension RPCContext {
 }
 
 extension JSONWriter {
-    /// - Parameter isDrill: nil where there are no drills.
-    mutating func fault(_ record: FaultRecord, isDrill: Bool? = nil, evidence: Bytes? = nil) {
+    /// `isDrill` and `isUndone` are nil on a chain without an economy.
+    mutating func fault(_ record: FaultRecord, isDrill: Bool? = nil, isUndone: Bool? = nil, evidence: Bytes? = nil) {
         beginObject()
         if let isDrill {
             name("drill")
             bool(isDrill)
+        }
+        if let isUndone {
+            name("undone")
+            bool(isUndone)
         }
         name("id")
         hex(record.id)

@@ -1,0 +1,178 @@
+import Chain
+import EVM
+import EconomyContracts
+import Primitives
+import Testing
+import Validation
+
+@testable import EconomyAgents
+
+struct `Slashing across restarts and rollbacks` {
+    typealias Claimant = StakingNetwork.Claimant
+
+    /// Enough for an announcement to expire, and for a claim after that.
+    private static let settling = 34
+
+    private func started(_ claimant: Claimant, members: Int = 4) throws -> StakingNetwork {
+        var network = try StakingNetwork(claimant, members: members)
+        try network.grow(3)
+        return network
+    }
+
+    private func isRevealed(_ network: StakingNetwork) throws -> Bool {
+        try !network.ledger.storage(SystemAddress.rangers, Drill.slot(of: #require(network.drills.last).hash)).isZero
+    }
+
+    @Test(arguments: Claimant.allCases)
+    func `a validator reveals its drill after a restart`(claimant: Claimant) throws {
+        var network = try started(claimant)
+        try network.growUntilDrillIsSent()
+        network.startValidator()
+        try network.grow(Self.settling)
+        #expect(try isRevealed(network))
+        #expect(try network.stakeLeft() == StakingNetwork.stake)
+    }
+
+    @Test(arguments: Claimant.allCases)
+    func `a validator that stays down during its drill is slashed only on an old chain`(claimant: Claimant) throws {
+        var network = try started(claimant)
+        try network.growUntilDrillIsSent()
+        network.stopValidator()
+        try network.grow(Self.settling)
+        network.startValidator()
+        try network.grow(2)
+        let isNew = claimant == .greedyOnNewChain
+        #expect(try network.stakeLeft() == (isNew ? StakingNetwork.stake : 0))
+        #expect(try isRevealed(network) == isNew)
+    }
+
+    @Test
+    func `an unrevealed drill excuses no double commit`() throws {
+        var network = try started(.greedyOnNewChain)
+        try network.growUntilDrillIsSent()
+        network.stopValidator()
+        try network.doubleCommit()
+        try network.grow(Self.settling)
+        #expect(try network.stakeLeft() == 0)
+    }
+
+    /// The rollback discards the announcement, the drill block, or only the reveal.
+    @Test(arguments: Claimant.allCases, [nil, -1, 1] as [Int?])
+    func `a rollback into a finished drill costs no stake`(claimant: Claimant, offset: Int?) throws {
+        var network = try started(claimant)
+        try network.growUntilDrillIsSent()
+        let sent = Int(network.height)
+        try network.grow(8)
+        try #require(try isRevealed(network))
+        network.rollBack(to: offset.map { Height(sent + $0) } ?? 3)
+        try network.grow(Self.settling)
+        #expect(try network.stakeLeft() == StakingNetwork.stake)
+        #expect(try isRevealed(network) == (offset != nil))
+    }
+
+    @Test
+    func `a drill at the same height after a rollback has another secret`() throws {
+        var network = try started(.rangerOnOldChain)
+        for _ in 0..<2 {
+            network.rollBack(to: 3)
+            try network.growUntilDrillIsSent()
+        }
+        #expect(network.drills[0].number == network.drills[1].number)
+        #expect(network.drills[0].stateRoot != network.drills[1].stateRoot)
+    }
+
+    /// With 22 validators, the second turn to propose is after the deadline of the reveal.
+    @Test(arguments: [0, 7, 14])
+    func `a drill in a large council is revealed in time`(delay: Int) throws {
+        var network = try started(.rangerOnOldChain, members: 22)
+        try network.grow(delay)
+        try network.growUntilDrillIsSent()
+        try network.grow(5)
+        #expect(try isRevealed(network))
+    }
+
+    /// The fault is in block 4.
+    @Test(arguments: Claimant.allCases, [(2, false), (2, true), (3, false)] as [(Height, Bool)])
+    func `a rollback undoes a fault together with its penalty`(claimant: Claimant, to: (Height, keeps: Bool)) throws {
+        var network = try started(claimant)
+        try network.doubleCommit()
+        try network.grow(10)
+        try #require(try network.stakeLeft() == 0)
+        network.rollBack(to: to.0, keepsTransactions: to.keeps)
+        try network.grow(10)
+        network.startRanger()
+        try network.grow(10)
+        #expect(try network.stakeLeft() == StakingNetwork.stake)
+    }
+
+    @Test(arguments: [false, true])
+    func `a ranger claims an unsealed fault of the first discarded height only after a recovery`(isRecovery: Bool)
+        throws
+    {
+        var network = try started(.rangerOnOldChain)
+        try network.doubleCommit()
+        if isRecovery { try network.sealInvalidBlock(by: [0, 2, 3]) }
+        network.rollBack(to: 3, keepsTransactions: true)
+        try network.grow(14)
+        #expect(try network.stakeLeft() == (isRecovery ? 0 : StakingNetwork.stake))
+    }
+
+    @Test
+    func `a ranger claims again if a rollback keeps the fault and discards the claim`() throws {
+        var network = try started(.rangerOnOldChain)
+        try network.doubleCommit()
+        try network.grow(StakingAgent.attemptsMax + 12)
+        network.rollBack(to: 4)
+        try #require(try network.stakeLeft() == StakingNetwork.stake)
+        try network.grow(10)
+        #expect(try network.stakeLeft() == 0)
+    }
+
+    @Test(arguments: Claimant.allCases)
+    func `a fault that is repeated after a rollback is slashed`(claimant: Claimant) throws {
+        var network = try started(claimant)
+        for _ in 0..<2 {
+            network.rollBack(to: 2)
+            try network.grow()
+            try network.doubleCommit()
+            try network.grow(12)
+            #expect(try network.stakeLeft() == 0)
+        }
+    }
+
+    @Test(arguments: Claimant.allCases, [(3, true), (3, false), (2, true)] as [(Height, Bool)])
+    func `only a recovery keeps the sealed fault`(claimant: Claimant, to: (Height, keeps: Bool)) throws {
+        var network = try started(claimant)
+        network.stopRanger()
+        try network.sealInvalidBlock(by: [0, 1, 2])
+        network.rollBack(to: to.0, keepsTransactions: to.keeps)
+        try network.grow(2)
+        network.startRanger()
+        try network.grow(12)
+        #expect(try network.stakeLeft() == (to.0 == 3 && to.keeps ? 0 : StakingNetwork.stake))
+    }
+
+    @Test(arguments: 0..<24 as Range<UInt64>)
+    func `no mix of drills, restarts and rollbacks costs an honest validator its stake`(seed: UInt64) throws {
+        var (network, random) = (try started(.greedyOnNewChain), SeededGenerator(seed: seed))
+        for _ in 0..<3 {
+            network.startValidator()
+            try network.growUntilDrillIsSent()
+            for _ in 0..<5 {
+                switch random.pick(0...4) {
+                case 0: network.stopValidator()
+                case 1: network.startValidator()
+                case 2: network.stopRanger()
+                case 3: network.startRanger()
+                default:
+                    let back = random.pick(0...min(network.height - 1, 16))
+                    network.rollBack(to: network.height - back, keepsTransactions: random.chance(50))
+                }
+                try network.grow(Int(random.pick(0...5)))
+            }
+        }
+        network.startRanger()
+        try network.grow(Self.settling)
+        #expect(try network.stakeLeft() == StakingNetwork.stake)
+    }
+}
