@@ -1,5 +1,10 @@
+import ABI
 import Chain
+import ChainAccess
+import ChainClient
 import Configuration
+import EconomyContracts
+import JSON
 import Primitives
 import Testing
 
@@ -26,6 +31,29 @@ extension Processes {
             ]
             for part in parts {
                 #expect(story.output.contains(part), "\(part): \(story.output)")
+            }
+        }
+
+        @Test
+        func `readmits a validator directly after a recovery, and slashes it once`() async throws {
+            try await TestNetwork.run(EconomyDemo.manifest) { network in
+                let place = ["--dir", network.folder.path]
+                for command in [["inject", "wrong-state-root", "--wait", "60s"], ["recover"]] {
+                    let result = try await run(command + place)
+                    try #require(result.succeeded, "\(result.testDescription)")
+                }
+                let flags = try await FaultLab(network.network).flags()
+                let guilty = flags.flatMap { $0.fault["guilty"]?.items ?? [] }.compactMap(\.text)
+                let node = try #require(network.network.record.nodes.first { guilty.contains($0.address.hex) })
+                let added = try await run(["add", "council", node.name] + place)
+                try #require(added.succeeded, "\(added.testDescription)")
+                let (chain, owner) = (network.network.chainClient(), try #require(node.rewardAddress))
+                let staking = SystemAddress.staking
+                let exposed = try await chain.read(
+                    StakingABI.seizable, (node.address, owner, flags[0].height), of: staking)
+                #expect(exposed == 0)
+                #expect(try await chain.read(StakingABI.staking, (node.address, owner), of: staking) > 0)
+                #expect(try await chain.council(sealing: .pending).member(node.address) != nil)
             }
         }
 

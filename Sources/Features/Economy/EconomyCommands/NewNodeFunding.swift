@@ -20,15 +20,17 @@ private func fundAccount(of node: NodeRecord, in network: LocalNetwork) async th
     _ = try await network.fund(key.address, with: (bond + Provision.purse).klay)
 }
 
-/// Raises the node's stake to the minimum for a validator.
+/// Raises the node's stake to the minimum for a validator, after any slashing that is due.
 private func stake(
     for node: NodeRecord, in network: LocalNetwork, on chain: ChainClient
 ) async throws(TestnetError) -> String? {
-    guard try network.genesis().rules.economy != nil, let owner = node.rewardAddress else { return nil }
+    guard let economy = try network.genesis().rules.economy, let owner = node.rewardAddress else { return nil }
     guard let key = try network.rewardKey(of: owner) else {
         throw .operation(
             "cannot stake for \(node.name)", reason: "this network does not have the private key of \(owner)")
     }
+    let unclaimed = try await PendingSlashing(node: node, network: network, chain: chain, economy: economy)
+        .settle(sendingFrom: key)
     let contract = SystemAddress.staking
     let (minimum, staked) = try await onChain { () throws(ChainError) in
         (
@@ -38,14 +40,25 @@ private func stake(
     }
     if staked < minimum {
         let deposit = ContractCall(StakingABI.delegate, node.address, to: contract, value: minimum - staked)
-        let funded = try await network.fund(owner, with: deposit.value + Provision.purse.klay)
+        try await network.fundForStaking(owner, with: deposit.value, for: node, on: chain)
+        _ = try await onChain { () throws(ChainError) in try await chain.send(deposit, from: key) }
+    }
+    return "\(node.name) has staked \(max(staked, minimum).formattedKLAY)"
+        + (unclaimed.map { ". No ranger has claimed its fault at height \($0); a later claim would remove it again" }
+            ?? "")
+}
+
+extension LocalNetwork {
+    /// Gives the owner of a node's stake `amount` peb and some more for gas, and waits until `chain` shows them.
+    func fundForStaking(
+        _ owner: Address, with amount: UInt256, for node: NodeRecord, on chain: ChainClient
+    ) async throws(TestnetError) {
+        let funded = try await fund(owner, with: amount + Provision.purse.klay)
         // The funds may have arrived through another node, which is a block ahead of this client's.
-        try await network.wait(
+        try await wait(
             within: ChainClient.inclusionTimeout, orSay: "cannot stake for \(node.name)", "the funds did not arrive"
         ) { () async throws(TestnetError) in
             try await onChain { () throws(ChainError) in try await chain.balance(of: owner) >= funded }
         }
-        _ = try await onChain { () throws(ChainError) in try await chain.send(deposit, from: key) }
     }
-    return "\(node.name) has staked \(max(staked, minimum).formattedKLAY)"
 }
