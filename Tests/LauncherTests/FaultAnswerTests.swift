@@ -20,18 +20,17 @@ struct `The answer to a fault` {
     /// cn1 commits to two blocks at height 9, `noticed` by some.
     private func answer(
         noticed: [(by: String, after: Int, guilty: String)], applied: Bool = true, isStuck: Bool = false,
+        require requirement: DetectionRequirement = .any, running: [String] = names,
         _ change: (inout Observations) -> Void = { _ in }
     ) -> FaultAnswer {
-        let flagging = Expectation.Flagging(kinds: ["PAIR"], rules: ["E1"], guilty: .atLeast(1))
-        let scenario = Scenario(
-            name: "double-commit", summary: "", fault: "double-commit", level: .conduct,
-            steps: [
-                Scenario.Step(
-                    .height(9), .inject(fault: "double-commit", level: .conduct, by: .proposer),
-                    expecting: [Expectation(.flagged(flagging), within: .seconds(1))])
-            ])
+        let flagged = Expectation.What.flagged(.init(kinds: ["PAIR"], rules: ["E1"], guilty: .atLeast(1)))
+        let groups = ["rn", "cn"].map { role in running.filter { $0.hasPrefix(role) } }.filter { !$0.isEmpty }
+        let trial = FaultTrial(
+            FaultOrder(fault: "double-commit", level: nil, node: nil, height: .absolute(9), seed: 0),
+            observers: groups.map { FaultTrial.Observers($0, signs: [flagged]) }, requirement: requirement,
+            patience: .seconds(1))
         var seen = Observations(
-            nodes: Self.names.map {
+            nodes: running.map {
                 Observations.Node(name: $0, isRanger: $0.hasPrefix("rn"), address: Self.address($0))
             })
         var act = Observations.Act(
@@ -39,6 +38,7 @@ struct `The answer to a fault` {
             isConfirmed: applied)
         (act.fault, act.missed) = ("double-commit", applied ? nil : "cn1: it was called off")
         seen.tell(act)
+        seen.tell(Observations.Part(node: "cn2", fault: "double-commit", height: 9, outcome: .bystander))
         for (index, notice) in noticed.enumerated() {
             seen.now = .milliseconds(notice.after)
             let id = Hash32(Bytes(repeating: UInt8(index), count: 32))
@@ -52,7 +52,28 @@ struct `The answer to a fault` {
         change(&seen)
         let scheduled = FaultLab.Scheduled(
             height: 9, round: 0, level: "C", isAtOnce: false, actor: nil, nodes: Self.names)
-        return FaultAnswer(scenario, scheduled, seen, isStuck: isStuck, isInterrupted: false)
+        return FaultAnswer(trial, scheduled, seen, rangers: ["rn1", "rn2"], isStuck: isStuck, isInterrupted: false)
+    }
+
+    @Test(arguments: [
+        (["cn1"], [DetectionRequirement]()), (["cn2"], [.any]), (["cn2", "rn2"], [.any, .ranger]),
+        (["cn2", "rn1", "rn2"], [.any, .ranger, .everyRanger]),
+    ])
+    func `is the same whether a ranger is stopped or sees nothing`(detectors: [String], met: [DetectionRequirement]) {
+        let silent = ["rn1", "rn2"].filter { !detectors.contains($0) }
+        for running in [Self.names, Self.names.filter { !silent.contains($0) }] {
+            for requirement in DetectionRequirement.allCases {
+                let answer = answer(noticed: detectors.map { ($0, 5, "cn1") }, require: requirement, running: running)
+                #expect(answer.isNoticed == met.contains(requirement), "\(requirement), running: \(running)")
+                #expect(answer.missing == silent && answer.json["require"]?.text == requirement.rawValue)
+            }
+        }
+    }
+
+    @Test
+    func `counts a ranger that is in time although another is too late`() {
+        let answer = answer(noticed: [("rn2", 7, "cn1"), ("rn1", 1_500, "cn1")], require: .ranger)
+        #expect(answer.isNoticed && answer.missing == ["rn1"])
     }
 
     @Test

@@ -62,6 +62,24 @@ extension Processes {
         }
 
         @Test
+        func `counts validators whether the rangers are partitioned or dead, unless a ranger is required`() async throws
+        {
+            try await TestNetwork.run { network in
+                try #require(try await run(network, "partition", "cn1,cn2,cn3,cn4", "/", "rn1,rn2").succeeded)
+                for killed in [[], ["rn1", "rn2"]] {
+                    for ranger in killed { try #require(try await run(network, "kill", ranger).succeeded) }
+                    for (requirement, status) in [("any", Int32(0)), ("ranger", 1)] {
+                        let run = try await run(
+                            network, "inject", "double-commit", "--wait", "3s", "--require", requirement, "--json")
+                        let answer = try run.json()
+                        #expect(run.status == status, "\(run.testDescription)")
+                        #expect(answer["missing"]?.items == ["rn1", "rn2"] && answer["convicted"]?.items?.count == 1)
+                    }
+                }
+            }
+        }
+
+        @Test
         func `is no where the fault is called off, or the network ends first`() async throws {
             try await TestNetwork.run { network in
                 let far = ["testnet", "inject", "double-commit", "--height", "+200", "--wait", "10s"]
@@ -117,6 +135,7 @@ extension Processes {
                     (["inject", "double-commit", "--node", "cn9", "--wait", "5s"], 2, "no node cn9"),
                     (["inject", "double-commit", "--node", "cn9"], 1, "no node cn9"),
                     (["inject", "double-commit", "--wait", "0"], 64, "--wait: expected more than 0"),
+                    (["inject", "double-commit", "--require", "ranger"], 64, "--require needs --wait"),
                     (["faults", "--expect", "nothing"], 64, "--expect: expected `none` or fault names"),
                     (["faults", "--expect", "silent-validator"], 64, "produces no fault proof"),
                     (["faults", "--expect", "none", "--wait", "1s"], 64, "--wait requires"),
@@ -147,6 +166,8 @@ extension Processes {
                 let nobody = try await run(network, "inject", "too-few-seals", "--wait", "5s")
                 #expect(
                     nobody.status == 2 && nobody.errors.contains("no node would detect"), "\(nobody.testDescription)")
+                let required = try await run(network, "inject", "double-commit", "--wait", "5s", "--require", "ranger")
+                #expect(required.status == 2, "\(required.testDescription)")
                 let unknown = try await run(network, "faults", "--expect", "none")
                 #expect(
                     unknown.status == 2 && unknown.errors.contains("no ranger is running"), "\(unknown.testDescription)"

@@ -1,5 +1,6 @@
 import FaultProofs
 import Lab
+import LabRunner
 import Launcher
 import Misconduct
 
@@ -8,20 +9,17 @@ struct FaultLookout {
     private let fault: Injection.Fault
     private let level: String
     private let network: LocalNetwork
-    private let hasRangers: Bool
-    /// By name, those who can notice it.
-    let observers: [String]
+    /// By name, the running rangers that can detect it.
+    private let rangers: [String]
     /// Who will not notice the fault; nil where every ranger can.
     let caution: String?
 
     /// - Throws: Where there are rangers and none of them looks at such faults any more.
     init(for fault: Injection.Fault, at level: String, in network: LocalNetwork) async throws(TestnetError) {
         (self.fault, self.level, self.network) = (fault, level, network)
-        let lab = FaultLab(network)
-        let watchmen = try await lab.watchmen()
-        hasRangers = !(watchmen.watching.isEmpty && watchmen.standing.isEmpty)
-        guard hasRangers else {
-            observers = lab.observers.map(\.name)
+        let watchmen = try await FaultLab(network).watchmen()
+        guard !(watchmen.watching.isEmpty && watchmen.standing.isEmpty) else {
+            rangers = []
             caution =
                 "no ranger is running, so only validators can detect the fault; \(network.command("logs")) shows "
                 + "what they reject"
@@ -30,7 +28,7 @@ struct FaultLookout {
         // Whoever has stopped executes no block any more, but still sees who votes twice.
         let isInBlock = [Injection.Level.sealed, .proposal].map(\.rawValue).contains(level)
         guard let first = watchmen.standing.first, isInBlock || watchmen.isForked else {
-            (observers, caution) = (watchmen.watching + watchmen.standing.map(\.name), nil)
+            (rangers, caution) = (watchmen.watching + watchmen.standing.map(\.name), nil)
             return
         }
         let names = watchmen.standing.map(\.name).joined(separator: ", ")
@@ -41,32 +39,39 @@ struct FaultLookout {
                     "\(names) stopped validating new blocks because \(first.reason). To roll back to the last good "
                     + "block, run \(network.command("recover --keep"))")
         }
-        observers = watchmen.watching
+        rangers = watchmen.watching
         caution = "\(names) stopped validating new blocks and will not detect the fault, because \(first.reason)"
     }
 
-    /// What can be seen where it is noticed; any of these is enough.
+    /// The rangers that can detect the fault, followed by the validators.
     ///
-    /// - Throws: Where nobody who runs can see any of it.
-    var signs: [Expectation.What] {
+    /// - Throws: If no running node can detect it.
+    var observers: [FaultTrial.Observers] {
         get throws(TestnetError) {
-            switch fault {
-            case .tooFewSeals:
-                guard hasRangers else {
-                    throw .operation(
-                        "no node would detect \(fault.rawValue)",
-                        reason:
-                            "such a block is sent only to rangers, and none is running; start them with "
-                            + network.command("up"))
-                }
-                return [.notice(.tooFewSeals, by: .everyRanger, about: .anybody)]
-            case .silentValidator: return [.score(.unheard, of: .culprits, atLeast: 1)]
-            case .silentProposer: return [.score(.missedProposals, of: .culprits, atLeast: 1)]
-            case .lyingRanger: return [.reportRejected(by: .everyHonestNode)]
-            default:
-                let refusal = Expectation.What.notice(.proposalRefused, by: .someone, about: .culprits)
-                return hasRangers ? [.flagged(flagging)] : [.flagged(flagging), refusal]
+            let ofRangers = rangers.isEmpty ? [] : [FaultTrial.Observers(rangers, signs: [sign])]
+            guard fault != .tooFewSeals else {
+                guard ofRangers.isEmpty else { return ofRangers }
+                throw .operation(
+                    "no node would detect \(fault.rawValue)",
+                    reason:
+                        "such a block is sent only to rangers, and none is running; start them with "
+                        + network.command("up"))
             }
+            let validators = network.record.council.filter { network.isRunning($0) }.map(\.name)
+            // Validators reject an invalid proposal, but leave its proof to the rangers.
+            let refusal = Expectation.What.notice(.proposalRefused, by: .someone, about: .culprits)
+            return ofRangers + [FaultTrial.Observers(validators, signs: fault.isProvable ? [sign, refusal] : [sign])]
+        }
+    }
+
+    /// What a node shows when it has detected the fault.
+    private var sign: Expectation.What {
+        switch fault {
+        case .tooFewSeals: .notice(.tooFewSeals, by: .everyRanger, about: .anybody)
+        case .silentValidator: .score(.unheard, of: .culprits, atLeast: 1)
+        case .silentProposer: .score(.missedProposals, of: .culprits, atLeast: 1)
+        case .lyingRanger: .reportRejected(by: .everyHonestNode)
+        default: .flagged(flagging)
         }
     }
 

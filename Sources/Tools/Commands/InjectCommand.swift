@@ -14,8 +14,8 @@ struct InjectCommand: AsyncParsableCommand {
             Fault levels:
             \(Reports.levels.joined(separator: "\n"))
 
-            With --wait, the exit code reports the result: 0 if the fault was detected; 1 if it was not detected, did \
-            not occur, or an honest node was accused; 2 if it could not be injected.
+            With --wait, the exit code reports the result: 0 if the fault was detected as --require specifies; 1 if it \
+            was not, did not occur, or an honest node was accused; 2 if it could not be injected.
 
             To reach a round above 0, the proposers of the earlier rounds stay silent.
 
@@ -39,6 +39,11 @@ struct InjectCommand: AsyncParsableCommand {
             "Wait up to this long after the fault occurs, such as 10s, and report which nodes detected it.",
             valueName: "time"))
     var wait: DurationArgument?
+    @Option(
+        help: ArgumentHelp(
+            "With --wait: which honest nodes must detect the fault (default: any, which includes validators).",
+            valueName: "nodes"))
+    var require: RequirementArgument?
     @Flag(help: "With --wait: print the result as a JSON object.")
     var json = false
     @Flag(help: "List the faults that can be injected.")
@@ -55,6 +60,7 @@ struct InjectCommand: AsyncParsableCommand {
             throw ValidationError("--wait: expected more than 0")
         }
         guard !json || wait != nil else { throw ValidationError("--json requires --wait") }
+        guard require == nil || wait != nil else { throw ValidationError("--require needs --wait") }
         guard fault != nil || wait == nil else { throw ValidationError("--wait requires a fault name") }
     }
 
@@ -116,9 +122,15 @@ struct InjectCommand: AsyncParsableCommand {
             let fault = try known(name)
             let network = try options.network()
             let lookout = try await FaultLookout(for: fault, at: level(of: fault), in: network)
+            let requirement = require?.requirement ?? .any
+            guard requirement == .any || !network.record.rangers.isEmpty else {
+                throw TestnetError.operation(
+                    "cannot satisfy --require \(requirement.rawValue)",
+                    reason: "the network has no ranger; add one with \(network.command("add ranger"))")
+            }
             try await lookout.checkThatChainGoesOn()
             let trial = FaultTrial(
-                order(of: fault), observers: lookout.observers, signs: try lookout.signs, patience: patience)
+                order(of: fault), observers: try lookout.observers, requirement: requirement, patience: patience)
             let isQuiet = json
             let result = await untilInterrupted { () async -> Result<FaultAnswer, TestnetError> in
                 do throws(TestnetError) {
@@ -138,6 +150,17 @@ struct InjectCommand: AsyncParsableCommand {
         // 128 and the number of SIGINT.
         if answer.isInterrupted { throw ExitCode(130) }
         guard answer.isNoticed else { throw ExitCode.failure }
+    }
+}
+
+struct RequirementArgument: ExpressibleByArgument {
+    let requirement: DetectionRequirement
+
+    static let allValueStrings = DetectionRequirement.allCases.map(\.rawValue)
+
+    init?(argument: String) {
+        guard let requirement = DetectionRequirement(rawValue: argument) else { return nil }
+        self.requirement = requirement
     }
 }
 

@@ -5,8 +5,10 @@ import Primitives
 /// Fails closed: a disruption that was not done, an expectation without an observation and an oracle that was not asked
 /// are red. Whatever a scenario expects, nobody who did not misbehave is accused, every proof holds, and the chain forks
 /// only where a fork is expected.
-public func assess(_ scenario: Scenario, _ observations: Observations) -> Assessment {
-    let comparison = Comparison(scenario, observations)
+///
+/// - Parameter observers: The nodes that must meet what is expected of every ranger. Nil for the rangers.
+public func assess(_ scenario: Scenario, _ observations: Observations, observers: [String]? = nil) -> Assessment {
+    let comparison = Comparison(scenario, observations, observers: observers)
     let findings = scenario.steps.indices.flatMap(comparison.findings)
     var reasons = observations.troubles
     if let problem = scenario.problem { reasons.append(problem.description) }
@@ -36,8 +38,10 @@ public func assess(_ scenario: Scenario, _ observations: Observations) -> Assess
 }
 
 /// What came of the expectations of one step so far: a runner goes on to the next step once none is open.
-public func findings(ofStep step: Int, of scenario: Scenario, _ observations: Observations) -> [Finding] {
-    Comparison(scenario, observations).findings(ofStep: step)
+public func findings(
+    ofStep step: Int, of scenario: Scenario, _ observations: Observations, observers: [String]? = nil
+) -> [Finding] {
+    Comparison(scenario, observations, observers: observers).findings(ofStep: step)
 }
 
 /// The scenario and the observations while they are compared.
@@ -46,8 +50,11 @@ struct Comparison {
     let seen: Observations
     /// By name, all who misbehave in any step.
     let culprits: [String]
+    /// By name, the nodes that must meet what is expected of every ranger.
+    let observers: [String]
 
-    init(_ scenario: Scenario, _ observations: Observations) {
+    init(_ scenario: Scenario, _ observations: Observations, observers: [String]? = nil) {
+        self.observers = observers ?? observations.nodes.filter(\.isRanger).map(\.name)
         (self.scenario, seen) = (scenario, observations)
         culprits = observations.acts.flatMap(\.culprits)
     }

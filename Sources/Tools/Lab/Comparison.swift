@@ -86,7 +86,7 @@ extension Comparison {
         switch scope {
         case .everyNode, .someone: seen.nodes.map(\.name)
         case .everyHonestNode: seen.nodes.map(\.name).filter { !culprits.contains($0) }
-        case .everyRanger: seen.nodes.filter { $0.isRanger && !culprits.contains($0.name) }.map(\.name)
+        case .everyRanger: observers.filter { !culprits.contains($0) }
         case .everyCouncilNode: seen.nodes.filter { !$0.isRanger }.map(\.name)
         case .nodes(let names): names
         }
@@ -114,16 +114,18 @@ extension Comparison {
         let names = names(in: scope)
         guard !names.isEmpty else { return Answer(.failed("there are no nodes to observe")) }
         var (detections, missing) = ([Finding.Detection](), [String]())
+        var tooLate: String?
         for name in names {
             switch look(name) {
             case .at(let time) where time > effect + span:
                 missing.append("\(name) was too late, after \((time - effect).lab)")
-                if scope != .someone { return Answer(.failed(missing[missing.count - 1]), detections) }
+                tooLate = tooLate ?? missing.last
             case .at(let time): detections.append(Finding.Detection(by: name, after: max(.zero, time - effect)))
             case .notYet(let why): missing.append(why)
             case .wrong(let why): return Answer(.failed(why))
             }
         }
+        if let tooLate, scope != .someone { return Answer(.failed(tooLate), detections) }
         let isMet = scope == .someone ? !detections.isEmpty : missing.isEmpty
         var answer = isMet ? Answer(.met) : late(missing[0], from: effect, within: span)
         answer.detections = detections

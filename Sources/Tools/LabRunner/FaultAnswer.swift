@@ -9,9 +9,10 @@ public struct FaultAnswer: Sendable {
     public let fault: String
     public let scheduled: FaultLab.Scheduled
     public let assessment: Assessment
-    /// Everybody who noticed, the first one first, each with the time since the fault.
+    public let requirement: DetectionRequirement
+    /// The nodes that detected the fault, the fastest first. Validators are listed if no ranger detected it.
     public let detections: [Finding.Detection]
-    /// Who could have noticed and has not.
+    /// The honest rangers that did not detect the fault. On a network without rangers, the validators.
     public let missing: [String]
     /// Why the fault did not happen; nil where it did.
     public let absence: String?
@@ -22,14 +23,24 @@ public struct FaultAnswer: Sendable {
     private let signs: [Expectation.What]
     /// By name, who say that they committed it.
     private let culprits: [String]
+    /// Those of `missing` that were not running.
+    private let stopped: [String]
+    private let isRequirementMet: Bool
     private let patience: Duration
 
+    /// - Parameter rangers: All rangers of the network, whether or not they are running.
     init(
-        _ scenario: Scenario, _ scheduled: FaultLab.Scheduled, _ seen: Observations, isStuck: Bool,
-        isInterrupted: Bool
+        _ trial: FaultTrial, _ scheduled: FaultLab.Scheduled, _ observations: Observations, rangers: [String],
+        isStuck: Bool, isInterrupted: Bool
     ) {
-        (fault, self.scheduled, self.isInterrupted) = (scenario.fault, scheduled, isInterrupted)
-        assessment = assess(scenario, seen)
+        (fault, self.scheduled, self.isInterrupted) = (trial.order.fault, scheduled, isInterrupted)
+        (requirement, patience) = (trial.requirement, trial.patience)
+        var seen = observations
+        seen.presumeParts()
+        let assessments = trial.observers.map {
+            assess(trial.scenario(scheduled, seenBy: $0), seen, observers: $0.names)
+        }
+        assessment = assessments.first { $0.findings.contains { !$0.detections.isEmpty } } ?? assessments[0]
         let act = seen.act(of: 0)
         missed = act?.missed
         var firsts: [Finding.Detection] = []
@@ -40,10 +51,12 @@ public struct FaultAnswer: Sendable {
         detections = firsts
         let culprits = act?.culprits ?? []
         self.culprits = culprits
-        let observers = seen.nodes.filter { $0.isRanger && !culprits.contains($0.name) }.map(\.name)
-        missing = observers.filter { name in !firsts.contains { $0.by == name } }
+        let detectors = firsts.map(\.by)
+        let expected = rangers.isEmpty ? trial.observers[0].names : rangers
+        missing = expected.filter { !culprits.contains($0) && !detectors.contains($0) }
+        stopped = missing.filter { seen.address(of: $0) == nil }
+        isRequirementMet = trial.requirement.isMet(by: detectors, rangers: rangers.filter { !culprits.contains($0) })
         signs = assessment.findings.filter { !$0.detections.isEmpty }.map(\.expectation.what)
-        patience = scenario.steps[0].expectations.first?.span ?? .zero
         if !firsts.isEmpty {
             absence = nil
         } else if isStuck {
@@ -53,8 +66,8 @@ public struct FaultAnswer: Sendable {
         }
     }
 
-    /// Whether somebody noticed, and nobody was accused wrongly.
-    public var isNoticed: Bool { !detections.isEmpty && assessment.wrongAccusations.isEmpty }
+    /// Whether the required nodes detected the fault, and no honest node was accused.
+    public var isNoticed: Bool { isRequirementMet && assessment.wrongAccusations.isEmpty }
 
     // MARK: For people
 
@@ -66,9 +79,10 @@ public struct FaultAnswer: Sendable {
         } else {
             let times = detections.map { "\($0.by) after \($0.after.milliseconds.grouped) ms" }
             lines.append("Detected by \(times.enumeration).")
-            if !missing.isEmpty {
-                lines.append("Not detected by \(missing.enumeration) within \(patience.text).")
-            }
+            let running = missing.filter { !stopped.contains($0) }
+            if !running.isEmpty { lines.append("Not detected by \(running.enumeration) within \(patience.text).") }
+            if !stopped.isEmpty { lines.append("Not detected by \(stopped.enumeration) (not running).") }
+            if !isRequirementMet { lines.append("This does not satisfy --require \(requirement.rawValue).") }
         }
         for proof in assessment.proofs {
             let check = proof.verifying.map { ", verified in \(Duration.decimal($0.inMilliseconds, digits: 1)) ms" }
@@ -109,6 +123,7 @@ public struct FaultAnswer: Sendable {
             "fault": .string(fault), "level": .string(scheduled.level),
             "height": .integer(Int64(clamping: scheduled.height)), "round": .integer(Int64(clamping: scheduled.round)),
             "noticed": .bool(isNoticed), "interrupted": .bool(isInterrupted),
+            "require": .string(requirement.rawValue),
             "detectedBy": .array(
                 detections.map { ["node": .string($0.by), "after": .integer($0.after.milliseconds)] }),
             "missing": .array(missing.map { .string($0) }),
@@ -128,7 +143,7 @@ extension Expectation.What {
             "There is no fault proof, because a block without enough seals is not evidence: the rangers rejected it "
                 + "and disconnected its sender, \(culprits)."
         case .notice(.proposalRefused, _, _):
-            "There is no fault proof, because no ranger is running: the validators rejected the proposal."
+            "There is no fault proof, because no ranger detected the fault: the validators rejected the proposal."
         case .score:
             "There is no fault proof, because silence cannot be proven: it counts against the score of \(culprits)."
         case .reportRejected:

@@ -7,16 +7,26 @@ internal import Primitives
 /// A fault that is committed in a network that runs already, and who notices it: what `inject --wait` does, with the
 /// lab's own watch and judgement.
 public struct FaultTrial: Sendable {
-    public let order: FaultOrder
-    /// By name, those who can notice it.
-    public let observers: [String]
-    /// What can be seen then; any of these is enough.
-    public let signs: [Expectation.What]
-    /// How long after the fault somebody may notice it.
-    public let patience: Duration
+    /// Nodes that can detect the fault in the same way.
+    public struct Observers: Sendable {
+        let names: [String]
+        /// What they show when they have detected it. Any one of these is enough.
+        let signs: [Expectation.What]
 
-    public init(_ order: FaultOrder, observers: [String], signs: [Expectation.What], patience: Duration) {
-        (self.order, self.observers, self.signs, self.patience) = (order, observers, signs, patience)
+        public init(_ names: [String], signs: [Expectation.What]) { (self.names, self.signs) = (names, signs) }
+    }
+
+    let order: FaultOrder
+    /// The trial waits for the first group. A later group counts only if no earlier one has detected the fault.
+    let observers: [Observers]
+    let requirement: DetectionRequirement
+    /// How long after the fault somebody may notice it.
+    let patience: Duration
+
+    /// - Precondition: `observers` is not empty.
+    public init(_ order: FaultOrder, observers: [Observers], requirement: DetectionRequirement, patience: Duration) {
+        precondition(!observers.isEmpty, "a trial needs observers")
+        (self.order, self.observers, self.requirement, self.patience) = (order, observers, requirement, patience)
     }
 
     /// Without a new block for so long the fault is not going to happen. The last round that can be ordered begins
@@ -37,7 +47,7 @@ public struct FaultTrial: Sendable {
         let nodes = network.record.nodes.filter { network.isRunning($0) }
         let notebook = LabNotebook(
             nodes: nodes.map {
-                Observations.Node(name: $0.name, isRanger: observers.contains($0.name), address: $0.address)
+                Observations.Node(name: $0.name, isRanger: $0.role == .ranger, address: $0.address)
             })
         let result = await withTaskGroup(of: Void.self, returning: Result<FaultAnswer, TestnetError>.self) { group in
             group.addTask { await LabWatch(network, notebook, nodes: nodes, skipsPast: true).run() }
@@ -45,12 +55,13 @@ public struct FaultTrial: Sendable {
             do throws(TestnetError) {
                 let scheduled = try await commit(in: network, notebook)
                 ordered(scheduled)
-                let scenario = scenario(in: network, scheduled)
-                let isStuck = await watch(scenario, network, notebook)
+                let isStuck = await watch(scenario(scheduled, seenBy: observers[0]), network, notebook)
                 let isInterrupted = Task.isCancelled
                 let seen = await ProofReader(network: network, notebook: notebook, check: check).run()
                 return .success(
-                    FaultAnswer(scenario, scheduled, seen, isStuck: isStuck, isInterrupted: isInterrupted))
+                    FaultAnswer(
+                        self, scheduled, seen, rangers: network.record.rangers.map(\.name), isStuck: isStuck,
+                        isInterrupted: isInterrupted))
             } catch {
                 return .failure(error)
             }
@@ -81,16 +92,16 @@ public struct FaultTrial: Sendable {
         return scheduled
     }
 
-    private func scenario(in network: LocalNetwork, _ scheduled: FaultLab.Scheduled) -> Scenario {
+    /// The trial as a scenario of one step, which expects the signs of `group`.
+    func scenario(_ scheduled: FaultLab.Scheduled, seenBy group: Observers) -> Scenario {
         let level = Level(rawValue: scheduled.level) ?? .conduct
         return Scenario(
-            name: order.fault, summary: "", fault: order.fault, level: level, council: network.record.council.count,
-            rangers: network.record.rangers.count, blockTime: network.record.blockTime, seed: order.seed,
+            name: order.fault, summary: "", fault: order.fault, level: level, seed: order.seed,
             steps: [
                 Scenario.Step(
                     .height(scheduled.height, round: scheduled.round),
                     .inject(fault: order.fault, level: level, by: .proposer),
-                    expecting: signs.map { Expectation($0, within: patience) })
+                    expecting: group.signs.map { Expectation($0, within: patience) })
             ])
     }
 
@@ -99,7 +110,7 @@ public struct FaultTrial: Sendable {
         var progress = Patience(Self.standstill, from: .now)
         var isStuck = false
         await wait(notebook, atMost: nil) { seen in
-            let findings = findings(ofStep: 0, of: scenario, seen)
+            let findings = findings(ofStep: 0, of: scenario, seen, observers: observers[0].names)
             guard !findings.contains(where: { $0.outcome == .met }), findings.contains(where: \.isOpen) else {
                 return true
             }
@@ -115,7 +126,6 @@ public struct FaultTrial: Sendable {
             isStuck
                 || seen.nodes.allSatisfy { node in !network.exists(node.name) || seen.part(of: node.name) != nil }
         }
-        notebook.presumeParts()
         return isStuck
     }
 
@@ -146,6 +156,15 @@ extension Observations {
         return parts.last { $0.node == node && act.isMeant(by: $0) }
     }
 
+    /// Counts an accused node as faulty if it has not reported whether it took part: it may have been killed since.
+    mutating func presumeParts() {
+        guard var act = act(of: 0) else { return }
+        let accused = flags.flatMap(\.guilty) + notices.filter { $0.notice == .proposalRefused }.compactMap(\.about)
+        act.culprits += nodes.filter { accused.contains($0.address) && part(of: $0.name) == nil }.map(\.name)
+            .filter { !act.culprits.contains($0) }
+        tell(act)
+    }
+
     /// Whether every node has told that it did nothing.
     fileprivate var hasComeToNothing: Bool {
         nodes.allSatisfy { node in part(of: node.name).map { $0.outcome != .applied } ?? false }
@@ -158,15 +177,6 @@ extension LabNotebook {
         tell { seen in
             guard var act = seen.act(of: 0) else { return }
             act.culprits = seen.nodes.map(\.name).filter { seen.part(of: $0)?.outcome == .applied }
-            seen.tell(act)
-        }
-    }
-
-    /// Whoever has not told whether it took part is not called honest: it may have been ended since.
-    fileprivate func presumeParts() {
-        tell { seen in
-            guard var act = seen.act(of: 0) else { return }
-            act.culprits += seen.nodes.map(\.name).filter { seen.part(of: $0) == nil }
             seen.tell(act)
         }
     }
