@@ -67,6 +67,15 @@ private struct Run {
         }
     }
 
+    /// Adds a step that restarts `node`, six seconds after the first step.
+    mutating func restart(_ node: String, expecting expectations: [Expectation]) {
+        let step = scenario.steps.count
+        scenario.steps.append(Scenario.Step(.afterwards(), .restart([node]), expecting: expectations))
+        seen.now = .seconds(9)
+        seen.tellStart(of: node, byStep: step)
+        seen.tell(Observations.Act(step: step, at: seen.now, effect: seen.now))
+    }
+
     var assessment: Assessment { assess(scenario, seen) }
 }
 
@@ -248,6 +257,35 @@ struct AssessmentTests {
             Observations.Score(
                 node: "rn2", at: .seconds(6), score: .missingSeals, about: Run.address("cn4"), count: 7))
         #expect(run.assessment.reasons == [] && run.assessment.all == .seconds(3))
+    }
+
+    @Test
+    func `a restarted ranger must show its proof again, and the others need not`() {
+        var run = goodRun()
+        run.restart("rn1", expecting: [flagged(.culprits)])
+        run.readAll(after: 8_000)
+        #expect(run.assessment.findings.map { $0.outcome == .met } == [true, false])
+        run.flag("rn1", after: 6_500, guilty: liars)
+        #expect(run.assessment.reasons == [] && run.assessment.all == .milliseconds(300))
+    }
+
+    @Test
+    func `the counts of a restarted node rise from its first new reading`() {
+        var run = goodRun()
+        func count(_ count: UInt64, at seconds: Int, by ranger: String) {
+            run.seen.tell(
+                Observations.Score(
+                    node: ranger, at: .seconds(seconds), score: .unheard, about: Run.address("cn4"), count: count))
+        }
+        for ranger in ["rn1", "rn2"] { count(7, at: 8, by: ranger) }
+        let score = Expectation(.score(.unheard, of: .node("cn4"), atLeast: 1), within: .seconds(4))
+        run.restart("rn1", expecting: [score])
+        count(8, at: 10, by: "rn2")
+        count(2, at: 10, by: "rn1")
+        run.readAll(after: 8_000)
+        #expect(run.assessment.findings.last?.isOpen == true)
+        count(3, at: 11, by: "rn1")
+        #expect(run.assessment.reasons == [])
     }
 
     @Test

@@ -34,7 +34,7 @@ extension Processes {
             #expect(!FileManager.default.fileExists(atPath: folder))
         }
 
-        /// Level S.
+        /// Level S. The only ranger keeps its proof through a restart, and is gone when the run is assessed.
         @Test
         func `a scenario of one's own is judged as those of the catalogue are`() async throws {
             let folder = try TemporaryFolder()
@@ -44,7 +44,10 @@ extension Processes {
                 {"name": "own", "summary": "A bad block is sealed soon.", "fault": "wrong-state-root", "level": "S",
                  "rangers": 1, "blockTime": "500ms", "traffic": "transfers",
                  "steps": [{"height": 5, "do": "inject", "expect": [
-                    {"see": "flagged", "kinds": ["EXEC"], "guilty": "sealers", "within": "5s"}]}]}
+                    {"see": "flagged", "kinds": ["EXEC"], "guilty": "sealers", "within": "5s"}]},
+                    {"do": "restart", "nodes": ["rn1"], "expect": [
+                        {"see": "flagged", "kinds": ["EXEC"], "guilty": "sealers", "within": "5s"}]},
+                    {"do": "kill", "nodes": ["rn1"]}]}
                 """.utf8
             ).write(to: file)
             let run = try await NodeProgram.run("testnet", "run-scenario", file.path, "--json")

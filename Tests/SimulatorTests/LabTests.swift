@@ -114,6 +114,48 @@ private typealias Expectation = Lab.Expectation
         try Self.expectGreen(scenario)
     }
 
+    private static let doubleCommit = Scenario.Step(
+        .height(4), inject("double-commit", .conduct, by: .nextProposer), expecting: [flagged("PAIR", "E1", .culprits)])
+    private static let quiet = Expectation(.nothingFlagged, within: .seconds(1))
+
+    private static func then(_ disruption: Disruption, _ expectations: Expectation...) -> Scenario.Step {
+        Scenario.Step(.afterwards(), disruption, expecting: expectations)
+    }
+
+    @Test(arguments: [
+        [then(.restart(["rn1"]))], [then(.kill(["rn1"])), then(.start(["rn1"]))], [then(.kill(["rn1", "rn2"]))],
+        [then(.pause(["rn1"])), then(.restart(["rn1"]))], [then(.restart(["cn1"]))], [then(.heal)],
+        [then(.restart(["rn1"]), flagged("PAIR", "E1", .culprits))], [then(.restart(["rn1", "rn2"]), quiet)],
+        [then(.kill(["rn1"]), quiet)],
+    ])
+    func `steps after a detected fault leave the scenario green, with the same detection times`(
+        steps: [Scenario.Step]
+    ) throws {
+        let alone = try Simulation.run(Self.scenario("double-commit", .conduct, [Self.doubleCommit]))
+        let assessment = try Simulation.run(Self.scenario("double-commit", .conduct, [Self.doubleCommit] + steps))
+        #expect(assessment.reasons == [])
+        #expect(assessment.detections == alone.detections && alone.detectors == ["rn1", "rn2"])
+    }
+
+    @Test func `a restarted ranger still has the proof of a sealed block, and stays stopped`() throws {
+        let proof = Self.flagged("EXEC", "stateRoot", .sealers)
+        let stopped = Expectation(.notice(.stoppedFollowing, by: .everyRanger, about: .anybody), within: .seconds(3))
+        let fault = Scenario.Step(
+            .height(4), Self.inject("wrong-state-root", .sealed, by: .proposer), expecting: [proof, stopped])
+        try Self.expectGreen(
+            Self.scenario("wrong-state-root", .sealed, [fault, Self.then(.restart(["rn1"]), proof, stopped)]))
+    }
+
+    @Test func `nothing-flagged ignores the fault of a later step, but not an unexpected earlier one`() throws {
+        var fault = Self.doubleCommit
+        fault.moment = .height(8)
+        try Self.expectGreen(Self.scenario("double-commit", .conduct, [Self.then(.nothing, Self.quiet), fault]))
+        fault.expectations = []
+        let later = Scenario.Step(.height(12), .restart(["rn1"]), expecting: [Self.quiet])
+        let assessment = try Simulation.run(Self.scenario("double-commit", .conduct, [fault, later]))
+        #expect(assessment.findings.map { $0.outcome == .met } == [false])
+    }
+
     @Test(arguments: Injection.Fault.allCases)
     func `the lab shows what nodes can be told to commit, at every level`(fault: Injection.Fault) {
         let shown = Catalogue.fault(named: fault.rawValue)

@@ -44,6 +44,14 @@ public func findings(
     Comparison(scenario, observations, observers: observers).findings(ofStep: step)
 }
 
+/// Whether a runner may assess a run whose last step was decided at `end`: nodes have reported all that the assessment
+/// needs, or their time for that is over.
+public func isReadyToAssess(_ scenario: Scenario, _ observations: Observations, endedAt end: Duration) -> Bool {
+    let isRead = Comparison(scenario, observations).silentOracles.isEmpty
+    return (isRead || observations.now > end + Comparison.readingGrace)
+        && (observations.acts.allSatisfy(\.isConfirmed) || observations.now > end + Comparison.confirmationGrace)
+}
+
 /// The scenario and the observations while they are compared.
 struct Comparison {
     let scenario: Scenario
@@ -126,16 +134,16 @@ struct Comparison {
     /// flagged wrongly.
     var silentOracles: [String] {
         let last = seen.acts.map { $0.effect ?? $0.at }.max() ?? .zero
-        let stopped = stoppedAtTheEnd
+        let stopped = stopped(afterStep: scenario.steps.count - 1)
         return seen.nodes.filter { $0.isRanger && !stopped.contains($0.name) }.compactMap { node in
             isRead(.flags, at: node.name, since: last) ? nil : "the faults of \(node.name) were not read after the step"
         } + (seen.nodes.isEmpty ? ["no nodes were observed"] : [])
     }
 
-    /// Nodes that a disruption ended or froze and no later one woke.
-    private var stoppedAtTheEnd: [String] {
+    /// The nodes that are killed or paused once step `last` is executed.
+    func stopped(afterStep last: Int) -> [String] {
         var stopped: [String] = []
-        for step in scenario.steps {
+        for step in scenario.steps.prefix(last + 1) {
             switch step.disruption {
             case .kill(let names), .pause(let names): stopped += names
             case .start(let names), .resume(let names), .restart(let names):

@@ -30,7 +30,7 @@ public struct Assessment: Sendable, Hashable {
     public var detections: [Finding.Detection] { detecting.flatMap(\.detections) }
 
     private var detecting: [Finding] {
-        let met = findings.filter(\.isDetection)
+        let met = findings.filter { $0.isDetection && !$0.detections.isEmpty }
         let proven = met.filter { if case .flagged = $0.expectation.what { true } else { false } }
         return proven.isEmpty ? met : proven
     }

@@ -2,16 +2,32 @@ import Primitives
 
 // What must hold for as long as the span, and flags.
 extension Comparison {
-    func nothingFlagged(from effect: Duration, for span: Duration) -> Answer {
-        if let flag = seen.flags.first {
+    func nothingFlagged(_ act: Observations.Act, from effect: Duration, for span: Duration) -> Answer {
+        // Faults that an earlier step expected do not count, and neither do those that a later step injects.
+        let expected = heightsFlagged(beforeStep: act.step)
+        let nextFault = seen.acts.first { $0.step > act.step && !$0.culprits.isEmpty }
+        if let flag = seen.flags.first(where: { !expected.contains($0.height) && $0.at <= nextFault?.at ?? $0.at }) {
             return Answer(.failed("\(flag.node) flags \(flag.kind) \(flag.rule)"))
         }
-        let rangers = names(in: .everyRanger)
+        let stopped = stopped(afterStep: act.step)
+        let rangers = names(in: .everyRanger).filter { !stopped.contains($0) }
         guard !rangers.isEmpty else { return Answer(.failed("there is no honest ranger to observe")) }
         guard rangers.allSatisfy({ isRead(.flags, at: $0, since: effect + span) }) else {
             return Answer(.open("not observed for the full \(span.lab)"))
         }
         return Answer(.met)
+    }
+
+    /// The heights of the faults that met a `flagged` expectation of an earlier step.
+    private func heightsFlagged(beforeStep step: Int) -> [Height] {
+        var ids: [Hash32] = []
+        for act in seen.acts where act.step < step {
+            for expectation in scenario.steps[act.step].expectations {
+                guard case .flagged(let flagging) = expectation.what, let effect = act.effect else { continue }
+                ids += flagged(flagging, act, from: effect, within: expectation.span).flags
+            }
+        }
+        return seen.flags.filter { ids.contains($0.id) }.map(\.height)
     }
 
     func standstill(by scope: Expectation.Scope, from effect: Duration, for span: Duration) -> Answer {
@@ -30,14 +46,17 @@ extension Comparison {
         return Answer(.met, names.map { Finding.Detection(by: $0, after: scenario.blockTime) })
     }
 
-    func alive(_ node: String, _ growthMax: UInt64, from effect: Duration, for span: Duration) -> Answer {
+    func alive(
+        _ node: String, _ growthMax: UInt64, _ act: Observations.Act, from effect: Duration, for span: Duration
+    ) -> Answer {
         let end = effect + span
         guard isRead(.memory, at: node, since: end), isRead(.blocks, at: node, since: end) else {
             let why = "\(node) was not queried after \(span.lab), or did not respond"
             // The reading of the end comes a little after the end.
             return Answer(seen.now < end + Self.readingGrace ? .open(why) : .failed(why))
         }
-        let measured = seen.memory.filter { $0.node == node }
+        let nextStep = seen.act(of: act.step + 1)
+        let measured = seen.memory.filter { $0.node == node && $0.at <= nextStep?.at ?? $0.at }
         guard let before = measured.last(where: { $0.at <= effect }) else {
             return Answer(.failed("the memory of \(node) was not measured before the step"))
         }
@@ -50,6 +69,8 @@ extension Comparison {
 
     /// A node has so long to answer after what must hold has held.
     static let readingGrace = Duration.seconds(5)
+    /// A fault can be detected before the faulty nodes confirm it. They have this long to do so.
+    static let confirmationGrace = Duration.seconds(1)
 
     // MARK: Flags
 
@@ -68,16 +89,25 @@ extension Comparison {
             return sight
         }
         answer.flags = unique(used)
+        // Keeping a proof from an earlier step is not a detection, and has no detection time.
+        answer.detections.removeAll { detection in
+            seen.flags.contains {
+                $0.node == detection.by && used.contains($0.id) && $0.at <= act.at
+                    && fault(before: act).step < act.step
+            }
+        }
         return answer
     }
 
     private func sight(
         of flagging: Expectation.Flagging, _ act: Observations.Act, by name: String
     ) -> (Sight, [Hash32]) {
+        let (fault, lifetime) = (fault(before: act), seen.lifetime(of: name, atStep: act.step))
         let matching = seen.flags.filter {
             $0.node == name && flagging.kinds.contains($0.kind)
                 && (flagging.rules.isEmpty || flagging.rules.contains($0.rule))
-                && $0.height == act.height ?? $0.height && $0.at >= act.at
+                && $0.height == act.height ?? $0.height && lifetime.contains($0.at)
+                && ($0.at >= act.at || ($0.at >= fault.at && $0.height == fault.height ?? $0.height))
         }
         let wanted = flagging.kinds.joined(separator: " or ")
         guard let first = matching.first else { return (.notYet("\(name) flagged no \(wanted)"), []) }
@@ -100,7 +130,7 @@ extension Comparison {
             return (.notYet("\(name) convicts \(unique(guilty).count.counted("validator")), expected \(count)"), ids)
         }
         // Whoever is accused wrongly is found by the oracle that is always on.
-        if let right = matching.first(where: { isRight($0, flagging.guilty, act) }) {
+        if let right = matching.first(where: { isRight($0, flagging.guilty, fault) }) {
             return (.at(right.at), [right.id])
         }
         let named = first.guilty.map { seen.name(of: $0) ?? "\($0)" }.joined(separator: ", ")

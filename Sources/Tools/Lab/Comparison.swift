@@ -46,7 +46,7 @@ extension Comparison {
         let span = expectation.span
         switch expectation.what {
         case .flagged(let flagging): return flagged(flagging, act, from: effect, within: span)
-        case .nothingFlagged: return nothingFlagged(from: effect, for: span)
+        case .nothingFlagged: return nothingFlagged(act, from: effect, for: span)
         case .progress(let blocks, let scope):
             let goal = (act.height ?? highest(until: act.at)) + blocks
             return awaited(by: scope, from: effect, within: span) { name in
@@ -67,17 +67,27 @@ extension Comparison {
                 return changed.map { .at($0.at) } ?? .notYet("\(name) saw no block sealed after a round change")
             }
         case .dropped, .refused: return turnedAway(expectation.what, act.step, from: effect, within: span)
-        case .alive(let node, let growthMax): return alive(node, growthMax, from: effect, for: span)
+        case .alive(let node, let growthMax): return alive(node, growthMax, act, from: effect, for: span)
         case .notice(let notice, let scope, let subject):
             let subjects = addresses(of: subject, act)
             return awaited(by: scope, from: effect, within: span) { name in
+                let lifetime = seen.lifetime(of: name, atStep: act.step)
+                // A node that has stopped following reports it once, and stays stopped during later steps.
+                let since = notice == .stoppedFollowing ? fault(before: act).at : act.at
                 let said = seen.notices.first {
-                    $0.node == name && $0.notice == notice && $0.at >= act.at
+                    $0.node == name && $0.notice == notice && $0.at >= since && lifetime.contains($0.at)
                         && (subject == .anybody || $0.about.map(subjects.contains) ?? false)
                 }
                 return said.map { .at($0.at) } ?? .notYet("\(name) did not report \(notice.rawValue)")
             }
         }
+    }
+
+    /// The act whose fault the expectations of `act` are about: itself if it makes nodes misbehave or no earlier one did,
+    /// and otherwise the latest that did.
+    func fault(before act: Observations.Act) -> Observations.Act {
+        guard act.fault == nil else { return act }
+        return seen.acts.last { $0.step <= act.step && !$0.culprits.isEmpty } ?? act
     }
 
     // MARK: Whom
@@ -95,7 +105,7 @@ extension Comparison {
     func addresses(of subject: Expectation.Subject, _ act: Observations.Act) -> [Address] {
         switch subject {
         case .anybody: seen.nodes.map(\.address)
-        case .culprits: act.culprits.compactMap(seen.address)
+        case .culprits: fault(before: act).culprits.compactMap(seen.address)
         case .node(let name): [seen.address(of: name)].compactMap(\.self)
         }
     }
@@ -145,10 +155,11 @@ extension Comparison {
         by scope: Expectation.Scope, _ act: Observations.Act, from effect: Duration, within span: Duration
     ) -> Answer {
         awaited(by: scope, from: effect, within: span) { name in
-            let before = seen.rejections.last { $0.node == name && $0.at < act.at }
-            let after = seen.rejections.first {
-                $0.node == name && $0.at >= act.at && $0.reports > before?.reports ?? 0
-                    && $0.peers > before?.peers ?? 0
+            let lifetime = seen.lifetime(of: name, atStep: act.step)
+            let all = seen.rejections.filter { $0.node == name && lifetime.contains($0.at) }
+            let before = all.last { $0.at < act.at }
+            let after = all.first {
+                $0.at >= act.at && $0.reports > before?.reports ?? 0 && $0.peers > before?.peers ?? 0
             }
             return after.map { .at($0.at) } ?? .notYet("\(name) did not reject a report and penalise its sender")
         }
@@ -164,9 +175,13 @@ extension Comparison {
         guard !subjects.isEmpty else { return late("no node confirmed that it took part", from: effect, within: span) }
         return awaited(by: .everyRanger, from: effect, within: span) { name in
             var latest = Duration.zero
+            let lifetime = seen.lifetime(of: name, atStep: act.step)
             for address in subjects {
-                let all = seen.scores.filter { $0.node == name && $0.score == score && $0.about == address }
-                let before = all.last { $0.at < act.at }?.count ?? 0
+                let all = seen.scores.filter {
+                    $0.node == name && $0.score == score && $0.about == address && lifetime.contains($0.at)
+                }
+                // A restarted node computes some scores from its stored blocks, so it does not start at 0.
+                let before = (all.last { $0.at < act.at } ?? (lifetime.start == nil ? nil : all.first))?.count ?? 0
                 guard let hit = all.first(where: { $0.at >= act.at && $0.count >= before + least }) else {
                     let count = (all.last?.count ?? 0) - before
                     return .notYet("\(name) counts \(count) \(score.rawValue), expected \(least)")

@@ -101,6 +101,9 @@ public enum Disruption: Sendable, Hashable {
         }
     }
 
+    /// Whether the named nodes stop responding, for a while or for good.
+    public var stopsNodes: Bool { [.kill, .pause, .restart].contains(kind) }
+
     /// Every node that the disruption names.
     public var names: [String] {
         switch self {

@@ -229,6 +229,7 @@ public struct Observations: Sendable, Hashable {
     public private(set) var clients: [Clients] = []
     public private(set) var memory: [Memory] = []
     public private(set) var readings: [Reading] = []
+    private(set) var starts: [Start] = []
     /// What went wrong with the run itself: each makes it red.
     public private(set) var troubles: [String] = []
     /// How far the run has got.
@@ -246,7 +247,7 @@ public struct Observations: Sendable, Hashable {
     public func act(of step: Int) -> Act? { acts.first { $0.step == step } }
 }
 
-// Telling. Each keeps what is new and forgets the rest.
+// Telling. Each keeps what is new and forgets the rest. After a restart, a node's flags, counts and notices are new.
 extension Observations {
     private func isKnown<Entry>(_ entries: [Entry], _ isSame: (Entry) -> Bool) -> Bool {
         entries.contains(where: isSame)
@@ -268,12 +269,18 @@ extension Observations {
         }
     }
 
+    /// Notes that `step` is about to start a new process for `node`, whose previous one has ended.
+    public mutating func tellStart(of node: String, byStep step: Int) {
+        add(Start(node: node, step: step, at: now), to: \.starts)
+    }
+
     public mutating func tell(_ part: Part) {
         if !parts.contains(part) { add(part, to: \.parts) }
     }
 
     public mutating func tell(_ flag: Flag) {
-        guard !isKnown(flags, { $0.node == flag.node && $0.id == flag.id }) else { return }
+        let lifetime = lifetime(of: flag.node)
+        guard !isKnown(flags, { $0.node == flag.node && $0.id == flag.id && lifetime.contains($0.at) }) else { return }
         add(flag, to: \.flags)
     }
 
@@ -294,19 +301,24 @@ extension Observations {
     /// Keeps the counts that grew.
     public mutating func tell(_ score: Score) {
         let known = scores.last { $0.node == score.node && $0.score == score.score && $0.about == score.about }
-        guard known.map({ $0.count < score.count }) ?? true else { return }
+        if let known, known.count >= score.count, lifetime(of: score.node).contains(known.at) { return }
         add(score, to: \.scores)
     }
 
     public mutating func tell(_ rejections: Rejections) {
         let known = self.rejections.last { $0.node == rejections.node }
-        guard known.map({ $0.reports != rejections.reports || $0.peers != rejections.peers }) ?? true else { return }
+        if let known, (known.reports, known.peers) == (rejections.reports, rejections.peers),
+            lifetime(of: known.node).contains(known.at)
+        {
+            return
+        }
         add(rejections, to: \.rejections)
     }
 
     public mutating func tell(_ notice: Notice) {
+        let lifetime = lifetime(of: notice.node)
         let isOld = isKnown(notices) {
-            $0.node == notice.node && $0.notice == notice.notice && $0.about == notice.about
+            $0.node == notice.node && $0.notice == notice.notice && $0.about == notice.about && lifetime.contains($0.at)
         }
         guard !isOld else { return }
         add(notice, to: \.notices)

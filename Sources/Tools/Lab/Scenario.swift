@@ -70,6 +70,13 @@ public struct Scenario: Sendable, Hashable {
             case .afterwards(let delay): return seen.now >= begin + delay
             }
         }
+
+        /// Whether a step that has been due since `begin` must still wait. A node that is stopped can no longer confirm
+        /// a fault that it has just committed.
+        public func awaitsConfirmation(in seen: Observations, dueSince begin: Duration) -> Bool {
+            disruption.stopsNodes && seen.now <= begin + Comparison.confirmationGrace
+                && seen.acts.contains { $0.effect != nil && !$0.isConfirmed }
+        }
     }
 
     /// When a disruption is done. Never by wall time alone: a scenario means the same on a fast and on a slow machine.

@@ -59,14 +59,14 @@ struct LabHands: Sendable {
             _ = try await Links(network).lose(links.choice, percent: percent, seed: scenario.seed)
         case .heal: try await Links(network).heal()
         case .nothing: break
-        default: try await process(step.disruption)
+        default: try await process(step.disruption, number)
         }
         act.effect = notebook.now
     }
 
     // MARK: Processes
 
-    private func process(_ disruption: Disruption) async throws(TestnetError) {
+    private func process(_ disruption: Disruption, _ step: Int) async throws(TestnetError) {
         var nodes: [NodeRecord] = []
         for name in disruption.names { nodes.append(try network.record.node(name)) }
         let names = disruption.names
@@ -74,7 +74,7 @@ struct LabHands: Sendable {
         case .kill:
             notebook.rest(names)
             _ = try await together(nodes) { node throws(TestnetError) in try await network.process(node).kill() }
-        case .start: try await start(nodes)
+        case .start: try await start(nodes, step)
         case .pause:
             notebook.rest(names)
             for node in nodes { try network.setPaused(true, node) }
@@ -84,16 +84,20 @@ struct LabHands: Sendable {
         case .restart:
             notebook.rest(names)
             _ = try await together(nodes) { node throws(TestnetError) in try await network.process(node).stop() }
-            try await start(nodes)
+            try await start(nodes, step)
         case .tearVoteLog: try tearVoteLog(of: nodes[0])
         default: throw .operation("\(disruption)", reason: "this action does not apply to processes")
         }
     }
 
-    private func start(_ nodes: [NodeRecord]) async throws(TestnetError) {
+    private func start(_ nodes: [NodeRecord], _ step: Int) async throws(TestnetError) {
         let readiness = Readiness(network: network)
         var identities: [String: ProcessIdentity] = [:]
-        for node in nodes { identities[node.name] = try network.process(node).start(executable: executable) }
+        for node in nodes {
+            let process = network.process(node)
+            if process.state == .stopped { notebook.tell { $0.tellStart(of: node.name, byStep: step) } }
+            identities[node.name] = try process.start(executable: executable)
+        }
         notebook.wake(nodes.map(\.name))
         let started = identities
         _ = try await together(nodes) { node throws(TestnetError) in

@@ -38,6 +38,8 @@ final class LabNotebook: Sendable {
     func wake(_ names: [String]) { contents.withLock { $0.resting.subtract(names) } }
     func isResting(_ name: String) -> Bool { contents.withLock { $0.resting.contains(name) } }
 
+    func startCount(of name: String) -> Int { contents.withLock { $0.seen.startCount(of: name) } }
+
     /// Where a fault that was ordered has not yet happened.
     var awaited: [Observations.Act] {
         contents.withLock { $0.seen.acts.filter { $0.effect == nil && $0.refusal == nil } }

@@ -46,6 +46,8 @@ struct LabWatch: Sendable {
         var past: Height = 0
         var head: Height = 0
         var faults: UInt64 = 0
+        /// How often the node had been started again when `faults` was counted.
+        var starts = 0
         var logOffset: UInt64 = 0
         var partialLine = Bytes()
     }
@@ -58,6 +60,9 @@ struct LabWatch: Sendable {
         var round = 0
         while !Task.isCancelled {
             let begin = ContinuousClock.now
+            // A restarted node must show that it still has its faults.
+            let starts = notebook.startCount(of: node.name)
+            if starts != known.starts { (known.faults, known.starts) = (0, starts) }
             do throws(RPCClientError) {
                 if !isBegun { known = try await past(of: node, client) }
                 isBegun = true
@@ -65,7 +70,9 @@ struct LabWatch: Sendable {
                 if round % Self.slowEvery == 0 { try await readCounts(node, client) }
             } catch {
                 // It does not answer: then nothing was read, which counts against the run.
-                if case .refused(let refusal) = error { notebook.tell { $0.trouble("\(node.name): \(refusal)") } }
+                if case .refused(let refusal) = error, !notebook.isResting(node.name) {
+                    notebook.tell { $0.trouble("\(node.name): \(refusal)") }
+                }
             }
             if isBegun, round % Self.slowEvery == 0 {
                 readLog(node, &known)
@@ -253,10 +260,11 @@ struct LabWatch: Sendable {
     private func readProcess(_ node: NodeRecord) {
         // In a container or on another machine it cannot be seen from here.
         guard network.record.hosts == nil else { return }
+        // A step may start or end the process while it is inspected, so this is asked before and after.
+        let wasResting = notebook.isResting(node.name)
         guard let identity = network.process(node).identity, identity.state != .stopped else {
-            guard !notebook.isResting(node.name) else { return }
+            guard !wasResting, !notebook.isResting(node.name) else { return }
             let last = LogTail(path: network.folder.logPath(of: node.name), lines: 1).lines.first ?? "no log"
-            // Between the look at the process and the question whether it rests, a disruption may have ended it.
             return notebook.tell { $0.trouble("\(node.name) exited unexpectedly: \(last)") }
         }
         guard let memory = ProcessMemory(of: identity.id) else { return }

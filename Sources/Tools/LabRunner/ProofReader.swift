@@ -20,18 +20,24 @@ struct ProofReader {
     /// - Returns: All that was seen by the end, with each fault that was: more may come while others are read.
     func run() async -> Observations {
         var tried: Set<Observations.Flag> = []
+        var failures: [(id: Hash32, text: String)] = []
         while true {
             let seen = notebook.observations
-            let unread = seen.flags.first { flag in
-                !tried.contains(flag) && !seen.proofs.contains { $0.id == flag.id }
+            func isRead(_ id: Hash32) -> Bool { seen.proofs.contains { $0.id == id } }
+            let unread = seen.flags.filter { !tried.contains($0) && !isRead($0.id) }
+            guard let flag = unread.first(where: { !notebook.isResting($0.node) }) else {
+                // A failure matters only if no other node has returned the proof.
+                let troubles = failures.filter { !isRead($0.id) }.map(\.text)
+                guard !troubles.isEmpty else { return seen }
+                notebook.tell { for text in troubles { $0.trouble(text) } }
+                return notebook.observations
             }
-            guard let flag = unread else { return seen }
             tried.insert(flag)
             do throws(TestnetError) {
                 let proof = try await read(flag)
                 notebook.tell { $0.tell(proof) }
             } catch {
-                notebook.tell { $0.trouble("cannot read proof \(flag.id.short) from \(flag.node): \(error)") }
+                failures.append((flag.id, "cannot read proof \(flag.id.short) from \(flag.node): \(error)"))
             }
         }
     }

@@ -28,8 +28,6 @@ public struct ScenarioRunner: Sendable {
 
     /// A network is up this long after its start, or the run has failed.
     private static let upDeadline = Duration.seconds(30)
-    /// Nodes have so long to say that they did their part.
-    private static let confirmationDeadline = Duration.seconds(1)
     /// Between two looks at what is expected.
     private static let lookInterval = Duration.milliseconds(20)
 
@@ -71,30 +69,35 @@ public struct ScenarioRunner: Sendable {
             })
         let hands = LabHands(
             network: network, executable: executable, scenario: scenario, genesis: genesis, notebook: notebook)
+        let proofs = ProofReader(network: network, notebook: notebook, check: check)
         await withTaskGroup(of: Void.self) { group in
             group.addTask { await LabWatch(network, notebook).run() }
             group.addTask {
                 await LabTraffic(network: network, kind: scenario.traffic, notebook: notebook).run()
             }
             await withTaskGroup(of: Void.self) { background in
-                await perform(hands, notebook, &background, report)
+                await perform(hands, notebook, proofs, &background, report)
                 background.cancelAll()
             }
             group.cancelAll()
         }
         if Task.isCancelled { notebook.tell { $0.trouble("the run was interrupted") } }
-        return assess(scenario, await ProofReader(network: network, notebook: notebook, check: check).run())
+        return assess(scenario, await proofs.run())
     }
 
     // MARK: Steps
 
     private func perform(
-        _ hands: LabHands, _ notebook: LabNotebook, _ background: inout TaskGroup<Void>,
+        _ hands: LabHands, _ notebook: LabNotebook, _ proofs: ProofReader, _ background: inout TaskGroup<Void>,
         _ report: @Sendable (String) -> Void
     ) async {
         for (step, wanted) in scenario.steps.enumerated() {
             let begin = notebook.now
             guard await wait(notebook, until: { wanted.isDue(in: $0, waitingSince: begin) }) else { return }
+            let due = notebook.now
+            guard await wait(notebook, until: { !wanted.awaitsConfirmation(in: $0, dueSince: due) }) else { return }
+            // The step may stop the only nodes that have a proof.
+            if wanted.disruption.stopsNodes { _ = await proofs.run() }
             report("\(wanted.disruption)")
             await hands.perform(step, background: &background)
             // What was refused shows nothing, and what would follow it even less.
@@ -104,9 +107,8 @@ public struct ScenarioRunner: Sendable {
             }
             guard isDecided else { return }
         }
-        // What was ordered may be seen before those who did it have said so.
-        let end = notebook.now + Self.confirmationDeadline
-        _ = await wait(notebook) { seen in seen.acts.allSatisfy(\.isConfirmed) || seen.now > end }
+        let end = notebook.now
+        _ = await wait(notebook) { isReadyToAssess(scenario, $0, endedAt: end) }
     }
 
     /// - Returns: false if the scenario's patience ended first, or the run was interrupted.

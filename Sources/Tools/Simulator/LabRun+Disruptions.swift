@@ -19,15 +19,13 @@ extension LabRun {
         switch step.disruption {
         case .inject(let fault, let level, let culprit):
             return inject(fault, level, by: culprit, at: step.moment, &act)
-        case .kill: for index in named { world.powerOff(index) }
-        case .start: for index in named { world.powerOn(index) }
+        case .kill: for index in named { kill(index) }
+        case .start: for name in step.disruption.names { start(name, byStep: act.step) }
         case .pause: for index in named { world.pause(index) }
         case .resume: for index in named { world.resume(index) }
         case .restart:
-            for index in named {
-                world.powerOff(index)
-                world.powerOn(index)
-            }
+            for index in named { kill(index) }
+            for name in step.disruption.names { start(name, byStep: act.step) }
         case .partition(let sides): cut(sides.map { $0.map { index(of: $0) } })
         case .delay(let links, let delay, let jitter):
             world.disturb(pairs(links)) {
@@ -42,6 +40,23 @@ extension LabRun {
         }
         act.effect = seen.now
         return nil
+    }
+
+    private mutating func kill(_ index: Int) {
+        guard world.machines[index].isOn else { return }
+        world.powerOff(index)
+        // The next process is not paused, and has no torn record to repair.
+        world.resume(index)
+        torn.removeAll { $0 == index }
+    }
+
+    private mutating func start(_ name: String, byStep step: Int) {
+        let index = index(of: name)
+        guard !world.machines[index].isOn, let place = indices.firstIndex(of: index) else { return }
+        seen.tellStart(of: name, byStep: step)
+        // A restarted node must show that it still has its faults.
+        (progress[place].faults, progress[place].penalties) = (0, 0)
+        world.powerOn(index)
     }
 
     private mutating func cut(_ sides: [[Int]]) {

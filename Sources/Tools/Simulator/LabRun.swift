@@ -50,8 +50,6 @@ struct LabRun {
     static let tick = Duration.milliseconds(10)
     /// The network is up once everybody has a block, and must be so by then.
     static let startPatience = Duration.seconds(20)
-    /// Time for what was ordered to be confirmed after it was seen.
-    static let confirmationPatience = Duration.seconds(1)
 
     let scenario: Scenario
     var world: World
@@ -154,6 +152,8 @@ struct LabRun {
         for (step, wanted) in scenario.steps.enumerated() {
             let begin = seen.now
             guard wait(until: { wanted.isDue(in: $0, waitingSince: begin) }) else { return }
+            let due = seen.now
+            guard wait(until: { !wanted.awaitsConfirmation(in: $0, dueSince: due) }) else { return }
             act(step)
             // What was refused shows nothing, and what would follow it even less.
             guard seen.act(of: step)?.refusal == nil else { return }
@@ -163,8 +163,8 @@ struct LabRun {
             }
             guard isDecided else { return }
         }
-        let end = seen.now + Self.confirmationPatience
-        _ = wait { seen in seen.acts.allSatisfy(\.isConfirmed) || seen.now > end }
+        let (scenario, end) = (scenario, seen.now)
+        _ = wait { isReadyToAssess(scenario, $0, endedAt: end) }
     }
 
     /// - Returns: false if the scenario's patience ended first, or an oracle objects.
