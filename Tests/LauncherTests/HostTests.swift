@@ -71,6 +71,15 @@ struct `A network on hosts of its own` {
     }
 
     @Test
+    func `gives Kubernetes the same genesis if an editor has saved it as UTF-16`() throws {
+        let network = try prepare("{\"rangers\": 0}")
+        let expected = try Kubernetes(network, image: "firetower").yaml()
+        let ascii = try SettingsFile.read(network.folder.genesisPath)
+        try SettingsFile.write([0xff, 0xfe] + ascii.flatMap { [$0, 0] }, to: network.folder.genesisPath)
+        #expect(try Kubernetes(network, image: "firetower").yaml() == expected)
+    }
+
+    @Test
     func `is written for Kubernetes as text that YAML reads back`() throws {
         let network = try prepare("{\"rangers\": 0}")
         let text = try Kubernetes(network, image: "registry.example:5000/firetower:1").yaml()

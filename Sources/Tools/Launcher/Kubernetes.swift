@@ -54,7 +54,7 @@ public struct Kubernetes: Sendable {
 
     private func genesis() throws(TestnetError) -> JSONTree {
         let bytes = try configured { () throws(ConfigurationError) in
-            try SettingsFile.read(network.folder.genesisPath)
+            TextEncoding.utf8(try SettingsFile.read(network.folder.genesisPath))
         }
         guard bytes.count < Self.configMapBytesMax else {
             throw .operation(
