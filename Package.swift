@@ -163,7 +163,8 @@ let featureServices: [Target] = [
     shell(
         "CourtService",
         uses: [
-            "Primitives", "Chain", "ChainAccess", "CourtAgents", "Configuration", "ChainClient", "NodeHost", .logging,
+            "Primitives", "Chain", "ChainAccess", "CourtContracts", "CourtAgents", "Configuration", "ChainClient",
+            "NodeHost", .logging,
         ]),
     shell(
         "EconomyService",

@@ -3,9 +3,9 @@
 
     market.py --network .testnet/network.json --program firetower
 
-No solver and no challenger may run beside it: its claims are made up, and stand or fall as it chooses. Blocks come only
-when it asks, and in the end the chain goes back to where it was. Prints each law that holds. Exits with 1 at the first
-that does not.
+No solver and no challenger may run beside it, so the network needs `"rangersChallenge": false`: its claims are made up,
+and stand or fall as it chooses. Blocks come only when it asks, and in the end the chain goes back to where it was. Prints
+each law that holds. Exits with 1 at the first that does not.
 """
 
 import argparse

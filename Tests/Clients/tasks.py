@@ -3,8 +3,9 @@
 
     tasks.py --network .testnet/network.json --program firetower
 
-The network needs four validators, short blocks, no tasks yet, and no ranger that challenges. It is taken back once, and its first
-node is killed and started again. Beside it run the demos and some small networks. A picture goes to .build/page.
+The network needs four validators, short blocks, no tasks yet, and `"rangersChallenge": false`. It is taken back once,
+and its first node is killed and started again. Beside it run the demos and some small networks. A picture goes to
+.build/page.
 """
 
 import contextlib
@@ -40,6 +41,7 @@ ECHO = bytes.fromhex(
     "02360305636f7572740a696e7075745f73697a650000 05636f7572740a696e7075745f726561640001 05636f7572740666696e6973680002"
     "03020103 0503010001 0707010372756e0003 0a12011000410041001000100141001000 10020b")
 WINDOW = 8
+FALLEN = 3
 WITHOUT_CHECKPOINTS = ("--stride", 10**9)
 
 
@@ -137,6 +139,25 @@ def rangers_challenge(place):
         watched.run("task", "close", 9, code=1, says="there is no task 9")
 
 
+def rangers_step_in(place):
+    """By default, a ranger refutes a false claim that nobody challenges, also if it was added later or rolled back."""
+    with place.beside("unwatched", rangers=0, blockTime="250ms") as unwatched:
+        unwatched.run("add", "ranger")
+        node, post = unwatched.node, ("task", "post", place.scratch / "echo.wasm", "--input-text", "hi", "--window", WINDOW)
+
+        def has_fallen():
+            return unwatched.court().functions.verdict(1).call() == FALLEN
+
+        with unwatched.party("solver", "--lie") as liar:
+            unwatched.run(*post)
+            liar("submitted a false result for task 1")
+        snapshot = node.ask("evm_snapshot")
+        node.wait("the refutation", has_fallen)
+        unwatched.hear(unwatched.folder / "rn1/log", "refuted claim 1 ")
+        node.ask("evm_revert", snapshot)
+        node.wait("the refutation after the rollback", has_fallen)
+
+
 def move_once(place):
     """A challenger that is killed while its challenge waits for a block does not make it again."""
     with place.beside("halted", rangers=0, blockTime="250ms") as halted:
@@ -156,7 +177,7 @@ def move_once(place):
 
 def see_through_decoys(place):
     """Claims about endless runs keep a challenger from no short lie; a chain that is at fault gives no result."""
-    with place.beside("decoyed", rangers=1, blockTime="250ms") as decoyed:
+    with place.beside("decoyed", rangers=1, rangersChallenge=False, blockTime="250ms") as decoyed:
         calls, owner = decoyed.court().functions, decoyed.accounts[5].address
         program = calls.deploy(1, ENDLESS).call()
         decoyed.node.receipt(calls.deploy(1, ENDLESS).transact({"from": owner}))
@@ -298,7 +319,7 @@ def main():
         lanes = (
             [watch_a_game, defend_the_truth, outlast_accidents],
             [refuse_clearly, show_text, rangers_challenge, see_through_decoys, solve_with_one_command],
-            [step_through_truebit, move_once, interrupt_demos])
+            [step_through_truebit, move_once, rangers_step_in, interrupt_demos])
         differences = []
         for lane in [pool.submit(in_turn, place, *laws) for laws in lanes]:
             try:

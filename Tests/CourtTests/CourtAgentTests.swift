@@ -1,6 +1,5 @@
 import Chain
 import ChainAccess
-import Configuration
 import CourtAgents
 import CourtContracts
 import Crypto
@@ -10,62 +9,6 @@ import Testing
 import Validation
 
 @testable import Simulator
-
-/// One validator and one task with a false claim, whose cheating solver has gone. The test steps an agent by hand.
-private struct FalseClaim {
-    var network: CourtNetwork
-    private(set) var lines: [String] = []
-
-    static let challenger = CourtAgentSettings(key: CourtNetwork.account(3))
-    private static let stepsMax = 300
-
-    init(changingRules change: (inout ChainRules) -> Void = { _ in }) async throws {
-        var scenario = SimulatedScenario(seed: Seed(1))
-        (scenario.council, scenario.rangers, scenario.transfers, scenario.blockTime) = (1, 0, 0, .seconds(1))
-        var terms = TaskTerms()
-        terms.window = 100
-        network = CourtNetwork(
-            scenario, marketCode: try ShippedFile.compiled("TaskMarket", "bytecode"), tasks: [terms], loops: 4,
-            changingRules: change)
-        let solving = CourtAgentSettings.Solving(lieAt: { $0 / 2 })
-        var cheater = network.startAgent(CourtAgentSettings(key: CourtNetwork.account(2), solving: solving))
-        try await run(&cheater, until: "submitted a false result for task 1")
-    }
-
-    func view() throws -> SimulatedChainView { try #require(network.view()) }
-
-    /// Lets one interval pass, and steps the agent once.
-    ///
-    /// - Returns: What the agent has sent.
-    @discardableResult
-    mutating func step(_ agent: inout CourtAgent, isDelivered: Bool = true) async throws -> [Transaction] {
-        await network.advance()
-        let view = try view()
-        let (events, failure) = await agent.step(on: view)
-        try #require(failure == nil)
-        lines += events.map { $0.text(node: "cn1") }
-        if isDelivered { network.world.accept(view) }
-        return view.submitted.map(\.transaction)
-    }
-
-    /// Steps the agent until it logs a new line that contains `text`.
-    mutating func run(_ agent: inout CourtAgent, until text: String) async throws {
-        lines = []
-        for _ in 0..<Self.stepsMax where !hasLogged(text) { try await step(&agent) }
-        try #require(hasLogged(text), "\(lines)")
-    }
-
-    /// Steps the agent until it sends a transaction.
-    mutating func nextTransaction(of agent: inout CourtAgent, isDelivered: Bool = true) async throws -> Transaction {
-        var sent: [Transaction] = []
-        for _ in 0..<Self.stepsMax where sent.isEmpty { sent = try await step(&agent, isDelivered: isDelivered) }
-        return try #require(sent.first, "\(lines)")
-    }
-
-    func hasLogged(_ text: String) -> Bool { lines.contains { $0.firstRange(of: text) != nil } }
-
-    func verdicts() async throws -> [MoveVerdict] { try await network.moves(on: view()).map(\.verdict) }
-}
 
 /// Reports that its first jobs took a minute, as on a machine that was suspended.
 private final class StallingRunner: JobRunner {

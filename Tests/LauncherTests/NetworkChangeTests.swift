@@ -41,6 +41,7 @@ struct `A network that exists` {
         ("\"rpcOrigins\": [\"b\"]", "rpcOrigins"), ("\"unlockAccounts\": false", "unlockAccounts"),
         ("\"allowFaultInjection\": false", "allowFaultInjection"), ("\"idlePeriod\": \"5s\"", "idlePeriod"),
         ("\"allowUnprotected\": false", "allowUnprotected"), ("\"hosts\": \"{node}.example\"", "hosts"),
+        ("\"rangersChallenge\": false", "rangersChallenge"), ("\"rangersChallenge\": true", "rangersChallenge"),
     ])
     func `takes what can change from the manifest, and takes it back`(member: String, key: String) throws {
         let first = try prepare("{\"accounts\": 3}").network
@@ -98,6 +99,36 @@ struct `A network that exists` {
         _ = try prepare("{\(member)}")
         #expect(try prepare("{ /* the same */ \(member), }").report == [])
         #expect(throws: TestnetError.self) { try prepare("{}") }
+    }
+
+    @Test(arguments: [
+        ("{}", ChallengePolicy.fallback), ("{\"rangersChallenge\": \"fallback\"}", .fallback),
+        ("{\"rangersChallenge\": true}", .immediately), ("{\"rangersChallenge\": false}", .never),
+        ("{\"court\": false}", .never),
+    ])
+    func `funds its rangers if they challenge`(manifest: String, policy: ChallengePolicy) throws {
+        let genesis = try prepare(manifest).network.genesis()
+        let ranger = try configuration(of: "rn2")
+        let address = try Provision.challengerAddress(of: NodeKeyFile.read(ranger.keyPath))
+        #expect(ranger.rangersChallenge == policy)
+        #expect(
+            genesis.accounts.first { $0.address == address }?.balance == (policy == .never ? nil : UInt64(1_000).klay))
+    }
+
+    @Test
+    func `does not get challengers if it was created before they were the default`() throws {
+        _ = try prepare("{\"rangersChallenge\": false}")
+        try SettingsFile.write(Bytes("{}".utf8), to: folder.manifestPath)
+        _ = try prepare("{\"logLevel\": \"debug\"}")
+        #expect(try configuration(of: "rn1").rangersChallenge == .never)
+    }
+
+    @Test
+    func `tells the accounts of challengers from an alloc entry with the same balance`() throws {
+        let entry = "\"0x0000000000000000000000000000000000000c0d\""
+        _ = try prepare("{\"alloc\": {\(entry): \"1000 KLAY\"}}")
+        _ = try prepare("{\"alloc\": {\(entry): {\"balance\": \"1000 KLAY\"}}, \"rangersChallenge\": false}")
+        #expect(throws: TestnetError.self) { try prepare("{\"rangersChallenge\": true}") }
     }
 
     @Test

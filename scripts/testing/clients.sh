@@ -77,6 +77,8 @@ run_bridge_client() {
 run_court_client() {
     clients_directory=$(mktemp -d)
     trap remove_clients_directory EXIT
-    start_network --rangers 1
+    # The scripts decide who challenges a claim, and some of their false claims must stand.
+    echo '{"rangers": 1, "rangersChallenge": false}' >"$clients_directory/manifest.json"
+    start_network --manifest "$clients_directory/manifest.json"
     call_client "$@" --program "$FIRETOWER_NODE"
 }

@@ -73,8 +73,8 @@ public struct NodeConfiguration: Hashable, Sendable {
     public var parentNode: String?
     /// The secret of the account by which this node carries letters and commitments between the two; nil: others do.
     public var relayKey: Hash32?
-    /// Whether this node, if it is a ranger, is a challenger before the court.
-    public var rangersChallenge = false
+    /// When this node, if it is a ranger, challenges false claims in the court.
+    public var rangersChallenge = ChallengePolicy.never
     /// Limits that differ from what is usual; a time in milliseconds.
     public var limits: [NodeLimit: UInt64]
 
@@ -169,7 +169,7 @@ public struct NodeConfiguration: Hashable, Sendable {
         decisionKey = try root["decisionKey"].present?.secret("a P-256 private key") { (try? NodeKey($0)) != nil }
         account = try root["account"].present?.secret("a secp256k1 private key") { (try? AccountKey($0)) != nil }
         recoverByItself = try root["recoverByItself"].present?.bool() ?? false
-        rangersChallenge = try root["rangersChallenge"].present?.bool() ?? false
+        rangersChallenge = try root["rangersChallenge"].present?.challengePolicy() ?? .never
         parentNode = try root["parentNode"].present?.string()
         relayKey = try root["relayKey"].present?.secret("a secp256k1 private key") { (try? AccountKey($0)) != nil }
         guard relayKey == nil || parentNode != nil else {
@@ -206,7 +206,7 @@ public struct NodeConfiguration: Hashable, Sendable {
         if let decisionKey { members["decisionKey"] = .string(decisionKey.hex) }
         if let account { members["account"] = .string(account.hex) }
         if recoverByItself { members["recoverByItself"] = true }
-        if rangersChallenge { members["rangersChallenge"] = true }
+        if rangersChallenge != .never { members["rangersChallenge"] = rangersChallenge.json }
         if let parentNode { members["parentNode"] = .string(parentNode) }
         if let relayKey { members["relayKey"] = .string(relayKey.hex) }
         if !deciders.isEmpty { members["deciders"] = .array(deciders.map { .string($0.bytes.hex) }) }

@@ -64,8 +64,8 @@ public struct TestnetManifest: Hashable, Sendable {
     public var klaytnTransactions: Bool = true
     /// Whether claims about computations can be made and judged.
     public var court: Bool = true
-    /// Whether rangers check those claims, and bring down the false ones.
-    public var rangersChallenge = false
+    /// When rangers challenge false claims. Nil for the default; see `effectiveRangersChallenge`.
+    public var rangersChallenge: ChallengePolicy?
     /// Features beyond the built-in ones, sorted by name. With any, the chain has rules version 11.
     public var features: [FeatureEntry] = []
     /// Whether other chains can stand below this one.
@@ -158,8 +158,8 @@ public struct TestnetManifest: Hashable, Sendable {
         economy = try root["economy"].present?.economy()
         klaytnTransactions = try root["klaytnTransactions"].present?.bool() ?? klaytnTransactions
         court = try root["court"].present?.bool() ?? court
-        rangersChallenge = try root["rangersChallenge"].present?.bool() ?? rangersChallenge
-        guard court || !rangersChallenge else {
+        rangersChallenge = try root["rangersChallenge"].present?.challengePolicy()
+        guard court || effectiveRangersChallenge == .never else {
             throw root["rangersChallenge"].fault("false unless \"court\" is enabled")
         }
         children = try root["children"].present?.bool() ?? children
@@ -178,6 +178,11 @@ public struct TestnetManifest: Hashable, Sendable {
 
     /// Whether a new chain is one for development.
     public var isForDevelopment: Bool { development ?? allowFaultInjection }
+
+    /// The policy that nodes get. The default is off on a child chain, whose genesis has no KLAY for the challengers.
+    public var effectiveRangersChallenge: ChallengePolicy {
+        rangersChallenge ?? (court && parent == nil ? .fallback : .never)
+    }
 
     /// The idle period that nodes get.
     public var effectiveIdlePeriod: Duration { idlePeriod ?? max(blockTime, .seconds(1)) }

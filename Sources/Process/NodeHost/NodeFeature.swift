@@ -40,6 +40,15 @@ package struct NodeContext: Sendable {
     /// Nil if no launcher has started the node.
     package let network: (any LaunchedNetwork)?
     let host: Host
+    let stored: StoredChain
+
+    /// How often the chain was rolled back since the node started.
+    package var rollbackCount: Int { stored.rewinds.count }
+
+    /// Reads a storage slot after the latest block. It costs far less than a JSON-RPC request.
+    package func storage(of contract: Address, _ slot: UInt256) throws -> UInt256 {
+        try stored.storage(contract, slot, at: stored.headHeight)
+    }
 
     /// Whether the node has completed the rollback that starts `era`, or a later one.
     package func hasEntered(era: UInt64) async -> Bool {

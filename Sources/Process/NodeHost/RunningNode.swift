@@ -145,7 +145,9 @@ package struct RunningNode {
         }
         await host.start(on: network)
         await host.recall(envelopes)
-        let context = NodeContext(settings: settings, chain: chain, key: key, log: log, network: neighbours, host: host)
+        let stored = StoredChain(chain: chain, readers: readers, board: board) { board.head }
+        let context = NodeContext(
+            settings: settings, chain: chain, key: key, log: log, network: neighbours, host: host, stored: stored)
         let extensions = try features.map { try $0(context) }
         // Clients come last: whoever gets an answer talks to a node that has begun.
         server = try await Self.serve(settings, chain, key, host, board, readers, extensions, neighbours)

@@ -86,9 +86,7 @@ struct FaultLookout {
 
     /// A fault needs new blocks.
     func checkThatChainGoesOn() async throws(TestnetError) {
-        let reader = StatusReader(network)
-        let condition = ChainCondition(await reader.read(), in: ChainSurroundings(network))
-        reader.close()
+        let condition = await ChainCondition(of: network)
         guard condition.goesOn else {
             throw .operation("cannot inject \(fault.rawValue)", reason: condition.text)
         }

@@ -44,6 +44,15 @@ public struct ChainCondition: Sendable {
     }
 }
 
+extension ChainCondition {
+    /// Asks every node of `network` once.
+    public init(of network: LocalNetwork) async {
+        let reader = StatusReader(network)
+        defer { reader.close() }
+        self.init(await reader.read(), in: ChainSurroundings(network))
+    }
+}
+
 /// What a judgement of the chain takes beside the nodes' own words.
 public struct ChainSurroundings: Sendable {
     /// An idle chain makes a block so often.

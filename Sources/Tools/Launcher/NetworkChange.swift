@@ -23,7 +23,7 @@ extension LocalNetwork {
         if let difference = demand.difference(from: network.record, genesis) {
             throw .otherShape(directory: folder.path, difference: difference)
         }
-        let changed = try network.reconfigured(demand, withoutFees: genesis.baseFeePerGas.isZero, report)
+        let changed = try network.reconfigured(demand, genesis, report)
         try changed.grantDecisions()
         if let manifest = wishes.manifest {
             try configured { () throws(ConfigurationError) in try manifest.remember(in: folder) }
@@ -44,7 +44,7 @@ extension LocalNetwork {
     }
 
     private func reconfigured(
-        _ demand: Demand, withoutFees: Bool, _ report: (String) -> Void
+        _ demand: Demand, _ genesis: Genesis, _ report: (String) -> Void
     ) throws(TestnetError) -> LocalNetwork {
         guard !demand.keys.isEmpty else { return self }
         var (changedKeys, documents): (Set<String>, [(path: String, json: JSONTree)]) = ([], [])
@@ -58,7 +58,8 @@ extension LocalNetwork {
                 (try NodeConfiguration(file: path), try JSONTree(file: path))
             }
             var before = TestnetManifest(current, of: self.record)
-            if withoutFees { before.baseFeePerGas = 0 }
+            if genesis.baseFeePerGas.isZero { before.baseFeePerGas = 0 }
+            (before.court, before.parent) = (genesis.rules.hasCourt, genesis.rules.parent)
             let (after, keys) = demand.applied(to: before)
             let changes = Provision(before, in: folder).configuration(of: old, among: self.record.nodes).json
                 .changes(to: Provision(after, in: folder).configuration(of: new, among: record.nodes).json)
@@ -121,6 +122,8 @@ struct Demand {
     let keys: Set<String>
     /// Those of them that the last manifest did not ask for in the same way.
     private let newKeys: Set<String>
+    /// The keys of the last manifest.
+    private let last: [String: JSONTree]
 
     init(_ wishes: Up.Wishes, after last: [String: JSONTree]) {
         manifest = wishes.merged
@@ -141,7 +144,7 @@ struct Demand {
             keys.formUnion(last.keys)
             newKeys.formUnion(keys.filter { given[$0] != last[$0] })
         }
-        (self.keys, self.newKeys) = (keys, newKeys)
+        (self.keys, self.newKeys, self.last) = (keys, newKeys, last)
     }
 
     // MARK: What a chain keeps
@@ -226,9 +229,11 @@ struct Demand {
         let wanted = [Address: GenesisAccount](uniqueKeysWithValues: manifest.alloc.map { ($0.address, $0) })
         let there = [Address: GenesisAccount](uniqueKeysWithValues: genesis.accounts.map { ($0.address, $0) })
         let purses = genesis.rules.economy.map { [Provision.purse.klay, (Provision.purse + $0.rangerBond).klay] } ?? []
+        // A challenger's address is lost when its ranger is removed, so these accounts are recognized by their balance.
+        let allocated = Set(((try? TestnetManifest(document: .object(last), file: ""))?.alloc ?? []).map(\.address))
         return genesis.accounts.allSatisfy { account in
             wanted[account.address] != nil || own.contains(account.address) || purses.contains(account.balance)
-                || (manifest.rangersChallenge && account.balance == RangerChallenger.startingBalance)
+                || (account.balance == RangerChallenger.startingBalance && !allocated.contains(account.address))
         }
             && manifest.alloc.allSatisfy { account in
                 guard let found = there[account.address] else { return account.isEmpty }
@@ -253,7 +258,14 @@ struct Demand {
         ("allowFaultInjection", { $1.allowFaultInjection = $0.allowFaultInjection }),
         ("allowUnprotected", { $1.allowUnprotected = $0.allowUnprotected }),
         ("recoverByItself", { $1.recoverByItself = $0.recoverByItself }),
-        ("rangersChallenge", { $1.rangersChallenge = $0.rangersChallenge }),
+        (
+            "rangersChallenge",
+            {
+                $1.rangersChallenge = $0.rangersChallenge
+                // The default depends on the chain that exists.
+                $1.rangersChallenge = $1.effectiveRangersChallenge
+            }
+        ),
         ("parentNode", { $1.parentNode = $0.parentNode }),
         ("limits", { $1.limits = $0.limits }),
         ("rulesChange", { $1.rulesChange = $0.rulesChange }),

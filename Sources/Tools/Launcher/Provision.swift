@@ -163,7 +163,7 @@ public struct Provision: Sendable {
         (configuration.rpcHostNames, configuration.rpcOrigins) = (manifest.rpcHostNames, manifest.rpcOrigins)
         configuration.allowUnprotected = manifest.allowUnprotected
         configuration.recoverByItself = manifest.recoverByItself
-        configuration.rangersChallenge = manifest.rangersChallenge
+        configuration.rangersChallenge = manifest.effectiveRangersChallenge
         configuration.rulesChange = manifest.rulesChange
         configuration.decisionKey = decisionKey
         configuration.account = accountSecrets[node.name]
@@ -229,7 +229,7 @@ public struct Provision: Sendable {
 
     /// A chain below another one begins without money: all of it comes from above.
     private func challengers(_ rangers: ArraySlice<NodeKey>) throws(TestnetError) -> [GenesisAccount] {
-        guard manifest.rangersChallenge, manifest.parent == nil else { return [] }
+        guard manifest.effectiveRangersChallenge != .never, manifest.parent == nil else { return [] }
         return try rangers.map { (key) throws(TestnetError) in
             GenesisAccount(address: try Self.challengerAddress(of: key), balance: RangerChallenger.startingBalance)
         }

@@ -38,6 +38,20 @@ public struct Advocate: Sendable {
         }
     }
 
+    /// What to send against a false claim if other challengers are to do the work, and this account has no move yet.
+    ///
+    /// A cheater can challenge its own claim and then lose on purpose. So only a challenge that is bound to win counts,
+    /// and every false report below it is treated like the claim itself.
+    func fallbackReplies(in dispute: [DocketEntry], knowing run: Computation) -> [(to: DocketEntry, reply: CourtReply)]
+    {
+        // Such a challenge has a true first state and a false last one.
+        let winning = dispute.filter { !$0.move.isClaim && run.check($0.move) == .wrong(1) }
+        let attacks = replies(in: dispute, knowing: run).filter { target, _ in
+            target.move.isClaim && !winning.contains { $0.move.parent == target.id }
+        }
+        return attacks + winning.filter { $0.verdict == .ripe }.map { ($0, .finalize) }
+    }
+
     /// The moves that are worth a deposit: those on which the first claim, or a move of its own, still depends. Where it has
     /// replied, it leaves the branches of other replies to their makers: else two honest parties would double each round.
     private func vital(in dispute: [DocketEntry], answered: Set<UInt64>) -> Set<UInt64> {

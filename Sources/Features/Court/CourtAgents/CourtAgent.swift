@@ -50,6 +50,12 @@ package struct CourtAgent: Sendable {
     /// Whether a move is being computed. The next step should then come soon.
     package var isComputingMove: Bool { disputes.isComputing }
 
+    /// Whether a challenger has nothing to do until the court gets a new move or the chain is rolled back.
+    package var isIdle: Bool {
+        solver == nil && isUpToDate && laggingSteps == 0 && actions.isIdle
+            && !moves.contains { $0.verdict == .open || $0.move.owner == settings.account }
+    }
+
     /// Nil while there is work left, and always for an agent that works on all tasks.
     package var completion: Completion? {
         guard let task, isUpToDate, actions.isIdle, !moves.contains(where: { $0.move.owner == settings.account }) else {
@@ -89,7 +95,7 @@ package struct CourtAgent: Sendable {
             solver?.didSend(action)
         }
         actions.reportWaits(at: head.height, &events)
-        let replies = try await disputes.actions(on: chain, at: head.height, &programs, &events)
+        let replies = try await disputes.actions(on: chain, at: head, &programs, &events)
         let others = try await solver?.actions(on: chain, at: head.height, sentBy: actions, &programs, &events) ?? []
         try await actions.send(urgent: replies, others: others, on: chain, at: head, &events)
     }

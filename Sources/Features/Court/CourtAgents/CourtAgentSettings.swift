@@ -30,6 +30,9 @@ package struct CourtAgentSettings: Sendable {
     /// If set, the agent ignores all other tasks and their claims. It then only borrows the account, and so never
     /// cancels a transaction that it did not send.
     package var onlyTask: UInt64?
+    /// If set, a challenger attacks only false claims that no other account has challenged by the middle of their
+    /// challenge period, and does not defend correct ones.
+    package var isFallback = false
     /// For results in log lines.
     package var format = ResultFormat.hex
 
@@ -41,7 +44,8 @@ package struct CourtAgentSettings: Sendable {
 /// The account with which a ranger challenges false claims.
 package enum RangerChallenger {
     /// What the launcher gives the account for deposits and gas.
-    package static let startingBalance: UInt256 = UInt64(1_000).klay
+    package static let startingKLAY: UInt64 = 1_000
+    package static let startingBalance: UInt256 = startingKLAY.klay
 
     /// It is derived from the node's key, so there is no second private key to store.
     package static func account(of key: NodeKey) throws(ChainError) -> AccountKey {

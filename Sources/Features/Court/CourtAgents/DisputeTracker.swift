@@ -14,6 +14,9 @@ struct DisputeTracker: Sendable {
     private struct Dispute {
         let root: UInt64
         var moves: [DocketEntry]
+
+        /// Nil if the claim is decided already.
+        var claim: DocketEntry? { moves.first { $0.id == root } }
     }
 
     private struct Analysis {
@@ -42,6 +45,7 @@ struct DisputeTracker: Sendable {
     private var running: [RunningJob] = []
     /// Open moves against which the agent has placed a deposit. Otherwise a cheater would repeat a refuted report.
     private var answered: Set<UInt64> = []
+    private var schedule = FallbackSchedule()
 
     /// Jobs with the same step budget that check new claims at once.
     private static let checksMax = 2
@@ -71,6 +75,7 @@ struct DisputeTracker: Sendable {
                 dispute.moves.contains { $0.move.owner == account } && dispute.moves.contains { $0.move.parent != 0 }
             }
         }
+        found.removeAll { isLeftToOthers($0) && $0.claim == nil }
         disputes = found.sorted {
             ($0.moves[0].move.window, $0.moves[0].id) < ($1.moves[0].move.window, $1.moves[0].id)
         }
@@ -87,21 +92,30 @@ struct DisputeTracker: Sendable {
 
     /// Returns the replies that are ready, and starts the jobs for the next ones.
     mutating func actions(
-        on chain: some ChainView, at height: Height, _ programs: inout ProgramCache, _ events: inout [CourtAgentEvent]
+        on chain: some ChainView, at head: BlockSummary, _ programs: inout ProgramCache,
+        _ events: inout [CourtAgentEvent]
     ) async throws(ChainError) -> [CourtAction] {
+        try await schedule.read(disputes.filter(isLeftToOthers).flatMap(\.moves).map(\.id), on: chain, at: head.height)
         collectJobs(&events)
         var actions: [CourtAction] = []
         for dispute in disputes {
             // A reply stays valid while its move is unchanged, however many other moves have come since.
             for (entry, reply) in analyses[dispute.root]?.replies ?? [] where dispute.moves.contains(entry) {
+                if isLeftToOthers(dispute), !schedule.isTimeToSend(reply, to: entry, at: head) { continue }
                 if !(reply.takesDeposit && answered.contains(entry.id)) {
                     actions.append(CourtAction(reply, to: entry))
                 }
             }
         }
+        let backlog = uncheckedSteps
         for dispute in disputes.sorted(by: { budget(of: $0) < budget(of: $1) }) where isDue(dispute) {
             if analyses[dispute.root] == nil {
-                let checker = try await checker(for: dispute, on: chain, at: height, &programs)
+                if isLeftToOthers(dispute), let claim = dispute.claim,
+                    !schedule.isTimeToCheck(claim, backlog: backlog, at: head)
+                {
+                    continue
+                }
+                let checker = try await checker(for: dispute, on: chain, at: head.height, &programs)
                 if checker == nil {
                     events.append(.warning("cannot check claim \(dispute.root): its program is not WebAssembly"))
                 }
@@ -110,6 +124,17 @@ struct DisputeTracker: Sendable {
             startJob(for: dispute)
         }
         return actions
+    }
+
+    /// Whether a fallback challenger has not joined the dispute. Once it has, it plays like any other challenger.
+    private func isLeftToOthers(_ dispute: Dispute) -> Bool {
+        settings.isFallback && !dispute.moves.hasReply(by: settings.account)
+    }
+
+    /// The steps of the open claims whose check has not finished.
+    private var uncheckedSteps: UInt64 {
+        disputes.filter { analyses[$0.root]?.replies == nil }.compactMap(\.claim).filter { $0.verdict == .open }
+            .reduce(0) { $0 + min($1.move.steps, settings.stepsMax) }
     }
 
     private func budget(of dispute: Dispute) -> UInt64 { analyses[dispute.root]?.steps ?? Self.initialSteps }
@@ -204,6 +229,11 @@ private final class ClaimChecker: Sendable {
             // One pass computes the states of a whole game that is already under way.
             _ = known.run.states(after: moves.flatMap(\.move.boundaries).filter { $0 <= reach }.sorted())
             let advocate = Advocate(settings.account, manner: settings.parts.map { .game(parts: $0) } ?? .quick)
+            if settings.isFallback, !moves.hasReply(by: settings.account) {
+                let isCorrect = known.finding == .right
+                return .checked(
+                    isCorrect: isCorrect, isCorrect ? [] : advocate.fallbackReplies(in: moves, knowing: known.run))
+            }
             // A solver has the market finalize its claim.
             let replies = advocate.replies(in: moves, knowing: known.run)
                 .filter { settings.solving == nil || $0.to.move.parent != 0 }
@@ -212,15 +242,18 @@ private final class ClaimChecker: Sendable {
     }
 
     private func check(_ run: Computation, _ moves: [DocketEntry], within steps: UInt64) -> Computation.Finding {
-        // Only a reply proves a stake: anybody can name this account as the owner of a claim.
-        let hasStake = moves.contains { $0.move.owner == settings.account && $0.move.parent != 0 }
-        let finding = run.check(claim, stepsMax: hasStake ? .max : steps)
+        let finding = run.check(claim, stepsMax: moves.hasReply(by: settings.account) ? .max : steps)
         guard case .wrong = finding, claim.owner == settings.account, let lie = settings.solving?.lieAt else {
             return finding
         }
         _ = run.solve(stepsMax: claim.steps, stride: .max, lieAt: lie)
         return .right
     }
+}
+
+extension [DocketEntry] {
+    /// Only a reply proves a stake in a dispute: anybody can name an account as the owner of a claim.
+    func hasReply(by account: Address) -> Bool { contains { $0.move.owner == account && $0.move.parent != 0 } }
 }
 
 extension CourtAction {

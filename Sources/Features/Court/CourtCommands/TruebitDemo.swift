@@ -46,6 +46,9 @@ struct TruebitDemo: Sendable {
             input: ShippedFile.compiled("dogecoin", "header"))
         var wishes = Up.Wishes()
         (wishes.rangers, wishes.blockTime, wishes.basePort) = (1, Self.blockTime, basePort)
+        // The demo measures its own challenger, so the ranger must not step in if that one is slow.
+        wishes.manifest = TestnetManifest()
+        wishes.manifest?.rangersChallenge = .never
         let (network, _) = try await Up(folder, executable: executable).run(wishes) { _ in }
         let giver = try Provision.account(0, of: HDWallet(mnemonic: network.record.mnemonic))
         market = try MarketClient(network.chainClient(), payer: giver)

@@ -27,14 +27,17 @@ package struct CourtDaemon: Sendable {
 
     /// Works until it is cancelled, or until an agent with `onlyTask` has nothing left to do.
     ///
+    /// - Parameter activity: If given, an idle agent waits for it and sends no requests meanwhile.
     /// - Returns: Nil if it was cancelled.
     /// - Throws: Only at the start, if no node responds or the chain has no court.
     @discardableResult
-    package func run() async throws(ChainError) -> CourtAgent.Completion? {
+    package func run(wokenBy activity: CourtActivity? = nil) async throws(ChainError) -> CourtAgent.Completion? {
         let chain = try await connect()
         var agent = CourtAgent(settings, market: try ShippedTaskMarket().market, jobs: ThreadJobRunner())
         var lastFailure: ChainError?
         while !Task.isCancelled {
+            // Read before the step, so that no change goes unnoticed.
+            let mark = activity?.mark
             let (events, failure) = await agent.step(on: chain)
             for event in events {
                 let line = event.text(node: chain.address.endpoint.description)
@@ -43,6 +46,7 @@ package struct CourtDaemon: Sendable {
             if let failure, failure != lastFailure, !Task.isCancelled { warn(failure.description) }
             lastFailure = failure
             if let completion = agent.completion { return completion }
+            if failure == nil, agent.isIdle, let mark { await activity?.wait(while: { $0 == mark }) }
             let interval = agent.isComputingMove ? Self.intervalInDispute : Self.interval
             await pause(failure == nil ? interval : Self.intervalAfterFailure)
         }

@@ -1,7 +1,6 @@
 public import Chain
 internal import ChainClient
 public import Configuration
-internal import CourtAgents
 internal import Crypto
 internal import Governance
 internal import JSON
@@ -49,19 +48,9 @@ public struct Membership: Sendable {
         }
         guard !Task.isCancelled else { throw .interrupted(running: [node.name], directory: network.folder.path) }
         for hook in hooks { try await hook.afterStart?(node, network) }
-        if role == .ranger { try await fundChallenger(node) }
+        if role == .ranger { try await network.fundChallenger(of: node, report) }
         if role == .council { try await voteIn(node) }
         return node
-    }
-
-    /// Gives a ranger that challenges what those of the genesis began with.
-    private func fundChallenger(_ node: NodeRecord) async throws(TestnetError) {
-        let (settings, key) = try configured { () throws(ConfigurationError) in
-            let settings = try NodeConfiguration(file: network.folder.configPath(of: node.name))
-            return (settings, try NodeKeyFile.read(settings.keyPath))
-        }
-        guard settings.rangersChallenge, settings.parentNode == nil else { return }
-        _ = try await network.fund(Provision.challengerAddress(of: key), with: RangerChallenger.startingBalance)
     }
 
     /// Lets a node that is there already into the council.
