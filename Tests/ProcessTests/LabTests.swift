@@ -14,6 +14,8 @@ extension Processes {
         private static let scenarios = URL(filePath: #filePath).deletingLastPathComponent()
             .deletingLastPathComponent().deletingLastPathComponent().appending(path: "configs/scenarios")
 
+        private static let recipient = "0x00000000000000000000000000000000000a11ce"
+
         private static func folder(of job: NodeProgram.Job, _ scenario: String) -> String {
             let place = ProcessInfo.processInfo.environment["TMPDIR"] ?? "/tmp"
             return "\(place)/firetower-lab-\(job.process.processIdentifier)-\(scenario)"
@@ -56,6 +58,33 @@ extension Processes {
             #expect(answer["convicted"]?.items?.count == 3)
             let proof = try #require(answer["proofs"]?.items?.first)
             #expect(proof["kind"] == "EXEC" && proof["verifyMicroseconds"]?.unsigned ?? 0 > 0)
+        }
+
+        /// The sender has 10,000 KLAY. It can afford the second transfer because the first is reverted, but not the third.
+        @Test
+        func `a scenario can send transactions, revert them and recover`() async throws {
+            let folder = try TemporaryFolder()
+            let file = try folder.file("own.json")
+            let progress = #"[{"see": "progress", "blocks": 2, "within": "30s"}]"#
+            try Data(
+                """
+                {"name": "own", "summary": "Rollbacks.", "fault": "wrong-state-root", "level": "S", "rangers": 1,
+                 "blockTime": "300ms", "timeout": "120s", "steps": [
+                    {"height": 2, "do": "send", "to": "\(Self.recipient)", "value": "9000 KLAY"},
+                    {"do": "revert", "to": 1, "expect": \(progress)},
+                    {"do": "send", "to": "\(Self.recipient)", "value": "9000 KLAY"},
+                    {"height": 20, "do": "inject", "expect": [
+                        {"see": "notice", "notice": "stopped-following", "within": "30s"}]},
+                    {"do": "recover", "expect": \(progress)},
+                    {"do": "send", "to": "\(Self.recipient)", "value": "9000 KLAY"}]}
+                """.utf8
+            ).write(to: file)
+            let job = try NodeProgram.Job(["testnet", "run-scenario", file.path, "--json"])
+            let run = try await job.end(within: .seconds(150))
+            let reasons = try #require(run.json()["reasons"]?.items).compactMap(\.text)
+            #expect(run.status == 1 && reasons.count == 1, "\(reasons)")
+            #expect(try run.json()["findings"]?.items?.map { $0["met"] } == [true, true, true])
+            #expect(reasons.first?.contains("cannot pay 9,000 KLAY") == true, "\(run.testDescription)")
         }
 
         @Test

@@ -156,6 +156,50 @@ private typealias Expectation = Lab.Expectation
         #expect(assessment.findings.map { $0.outcome == .met } == [false])
     }
 
+    private static let progress = Expectation(.progress(blocks: 2, by: .everyNode), within: .seconds(8))
+
+    private static func sealedFault(at height: UInt64) -> Scenario.Step {
+        let stopped = Expectation(.notice(.stoppedFollowing, by: .everyRanger, about: .anybody), within: .seconds(3))
+        return Scenario.Step(
+            .height(height), inject("wrong-state-root", .sealed, by: .proposer),
+            expecting: [flagged("EXEC", "stateRoot", .sealers), stopped])
+    }
+
+    @Test(arguments: [
+        [sealedFault(at: 4), then(.recover(keepsValidators: false), progress, quiet)],
+        [sealedFault(at: 4), then(.recover(keepsValidators: true), progress, quiet), sealedFault(at: 12)],
+        [Scenario.Step(.height(30), .rewind(to: 2), expecting: [progress, quiet])],
+    ])
+    func `blocks after a rollback are progress, and not a fork`(steps: [Scenario.Step]) throws {
+        try Self.expectGreen(Self.scenario("wrong-state-root", .sealed, steps))
+    }
+
+    @Test(arguments: [
+        // The discarded blocks reach the expected height, but the new ones do not.
+        [
+            Scenario.Step(
+                .height(30), .rewind(to: 2),
+                expecting: [Expectation(.progress(blocks: 20, by: .everyNode), within: .seconds(2))])
+        ],
+        [then(.recover(keepsValidators: true), progress)], [then(.rewind(to: 99), progress)],
+    ])
+    func `a rollback is red if it is impossible or its chain is too slow`(steps: [Scenario.Step]) throws {
+        let assessment = try Simulation.run(Self.scenario("wrong-state-root", .sealed, steps))
+        #expect(assessment.findings.map { $0.outcome == .met } == [false])
+    }
+
+    @Test(arguments: [
+        [then(.kill(["rn1"])), then(.rewind(to: 1), progress)],
+        [then(.partition([["cn1"], ["cn2"]])), then(.rewind(to: 1), progress)],
+        [sealedFault(at: 4), then(.recover(keepsValidators: false)), sealedFault(at: 12)],
+        [sealedFault(at: 8), then(.rewind(to: 1)), sealedFault(at: 8)],
+    ])
+    func `steps that cannot be judged around a rollback are refused`(steps: [Scenario.Step]) {
+        let problem = Self.scenario("wrong-state-root", .sealed, steps).problem
+        let index: Int? = if case .impossibleStep(let index, _) = problem { index } else { nil }
+        #expect(index == steps.count - 1)
+    }
+
     @Test(arguments: Injection.Fault.allCases)
     func `the lab shows what nodes can be told to commit, at every level`(fault: Injection.Fault) {
         let shown = Catalogue.fault(named: fault.rawValue)

@@ -1,7 +1,7 @@
 internal import Chain
 internal import Crypto
 package import JSON
-internal import Primitives
+package import Primitives
 
 /// One place in a JSON file: reads the value there, or says which file, key, expected and found.
 package struct JSONField {
@@ -61,7 +61,7 @@ package struct JSONField {
         return text
     }
 
-    func bool() throws(ConfigurationError) -> Bool {
+    package func bool() throws(ConfigurationError) -> Bool {
         guard case .bool(let flag) = value else { throw fault("true or false") }
         return flag
     }
@@ -82,7 +82,7 @@ package struct JSONField {
     }
 
     /// An amount: in KLAY as people write it, or in peb: a JSON integer, decimal digits or a 0x quantity in a string.
-    func amount() throws(ConfigurationError) -> UInt256 {
+    package func amount() throws(ConfigurationError) -> UInt256 {
         let expected =
             "an amount such as \"5000 KLAY\", or peb below 2^256 as an integer, a decimal string or a 0x hex string"
         switch value {
@@ -98,7 +98,7 @@ package struct JSONField {
         }
     }
 
-    func address() throws(ConfigurationError) -> Address {
+    package func address() throws(ConfigurationError) -> Address {
         // Any letter case: files that hold another one than EIP-55 have always been read.
         guard let word, let address = try? Address(hex: word) else {
             throw fault("an address: 0x and 40 hex digits")
@@ -106,7 +106,7 @@ package struct JSONField {
         return address
     }
 
-    func data() throws(ConfigurationError) -> Bytes {
+    package func data() throws(ConfigurationError) -> Bytes {
         // Compilers print code without 0x.
         guard let word, let bytes = (try? Bytes(hex: word)) ?? (try? Bytes(hex: "0x" + word)) else {
             throw fault("bytes: 0x and an even number of hex digits")

@@ -120,7 +120,12 @@ struct Comparison {
 
     private var firstRival: (height: Height, at: Duration)? {
         var known: [Height: Hash32] = [:]
+        var era = 0
         for block in seen.blocks {
+            // A rollback replaces blocks, which is not a fork.
+            if block.era != era {
+                (known, era) = (known.filter { $0.key <= seen.rollbacks[block.era - 1].height }, block.era)
+            }
             if let other = known[block.height] {
                 if other != block.hash { return (block.height, block.at) }
             } else {
@@ -134,24 +139,10 @@ struct Comparison {
     /// flagged wrongly.
     var silentOracles: [String] {
         let last = seen.acts.map { $0.effect ?? $0.at }.max() ?? .zero
-        let stopped = stopped(afterStep: scenario.steps.count - 1)
+        let stopped = scenario.stopped(afterStep: scenario.steps.count - 1)
         return seen.nodes.filter { $0.isRanger && !stopped.contains($0.name) }.compactMap { node in
             isRead(.flags, at: node.name, since: last) ? nil : "the faults of \(node.name) were not read after the step"
         } + (seen.nodes.isEmpty ? ["no nodes were observed"] : [])
-    }
-
-    /// The nodes that are killed or paused once step `last` is executed.
-    func stopped(afterStep last: Int) -> [String] {
-        var stopped: [String] = []
-        for step in scenario.steps.prefix(last + 1) {
-            switch step.disruption {
-            case .kill(let names), .pause(let names): stopped += names
-            case .start(let names), .resume(let names), .restart(let names):
-                stopped.removeAll(where: names.contains)
-            default: break
-            }
-        }
-        return stopped
     }
 
     func isRead(_ oracle: Observations.Oracle, at node: String, since time: Duration) -> Bool {

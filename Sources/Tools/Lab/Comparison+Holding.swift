@@ -9,7 +9,7 @@ extension Comparison {
         if let flag = seen.flags.first(where: { !expected.contains($0.height) && $0.at <= nextFault?.at ?? $0.at }) {
             return Answer(.failed("\(flag.node) flags \(flag.kind) \(flag.rule)"))
         }
-        let stopped = stopped(afterStep: act.step)
+        let stopped = scenario.stopped(afterStep: act.step)
         let rangers = names(in: .everyRanger).filter { !stopped.contains($0) }
         guard !rangers.isEmpty else { return Answer(.failed("there is no honest ranger to observe")) }
         guard rangers.allSatisfy({ isRead(.flags, at: $0, since: effect + span) }) else {

@@ -47,11 +47,12 @@ extension Comparison {
         switch expectation.what {
         case .flagged(let flagging): return flagged(flagging, act, from: effect, within: span)
         case .nothingFlagged: return nothingFlagged(act, from: effect, for: span)
-        case .progress(let blocks, let scope):
-            let goal = (act.height ?? highest(until: act.at)) + blocks
+        case .progress(let count, let scope):
+            let goal = (act.height ?? highest(before: act)) + count
             return awaited(by: scope, from: effect, within: span) { name in
-                let reached = seen.blocks.first { $0.node == name && $0.height >= goal && $0.at >= act.at }
-                return reached.map { .at($0.at) } ?? .notYet("\(name) is at height \(head(of: name)), expected \(goal)")
+                let reached = blocks(of: name, act).first { $0.height >= goal && $0.at >= act.at }
+                let head = blocks(of: name, act).map(\.height).max() ?? 0
+                return reached.map { .at($0.at) } ?? .notYet("\(name) is at height \(head), expected \(goal)")
             }
         case .standstill(let scope): return standstill(by: scope, from: effect, for: span)
         case .fork:
@@ -62,8 +63,8 @@ extension Comparison {
             return scored(score, subject, least, act, from: effect, within: span)
         case .roundChange:
             return awaited(by: .everyRanger, from: effect, within: span) { name in
-                let height = act.height ?? highest(until: act.at) + 1
-                let changed = seen.blocks.first { $0.node == name && $0.height >= height && $0.round > 0 }
+                let height = act.height ?? highest(before: act) + 1
+                let changed = blocks(of: name, act).first { $0.height >= height && $0.round > 0 }
                 return changed.map { .at($0.at) } ?? .notYet("\(name) saw no block sealed after a round change")
             }
         case .dropped, .refused: return turnedAway(expectation.what, act.step, from: effect, within: span)
@@ -142,20 +143,19 @@ extension Comparison {
         return answer
     }
 
-    func head(of name: String) -> Height {
-        seen.blocks.filter { $0.node == name }.map(\.height).max() ?? 0
+    /// The blocks that `name` had between the rollbacks around `act`.
+    private func blocks(of name: String, _ act: Observations.Act) -> some Sequence<Observations.Block> {
+        let era = seen.era(atStep: act.step)
+        return seen.blocks.lazy.filter { $0.node == name && $0.era == era }
     }
 
-    /// The highest block that anybody had at `time`.
-    func highest(until time: Duration) -> Height {
-        seen.blocks.filter { $0.at <= time }.map(\.height).max() ?? 0
-    }
+    private func highest(before act: Observations.Act) -> Height { seen.highest(atStep: act.step, until: act.at) }
 
     private func rejected(
         by scope: Expectation.Scope, _ act: Observations.Act, from effect: Duration, within span: Duration
     ) -> Answer {
         awaited(by: scope, from: effect, within: span) { name in
-            let lifetime = seen.lifetime(of: name, atStep: act.step)
+            let lifetime = seen.lifetime(of: name, atStep: act.step, spansRollbacks: true)
             let all = seen.rejections.filter { $0.node == name && lifetime.contains($0.at) }
             let before = all.last { $0.at < act.at }
             let after = all.first {

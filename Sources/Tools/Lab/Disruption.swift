@@ -1,4 +1,4 @@
-import Primitives
+public import Primitives
 
 /// Something done to a network on purpose.
 public enum Disruption: Sendable, Hashable {
@@ -37,6 +37,13 @@ public enum Disruption: Sendable, Hashable {
     case flood(String, connections: Int, lasting: Duration)
     /// One request body of so many bytes, one batch of so many calls, one document nested so deep.
     case hugeRequest(to: String, bytes: Int, calls: Int, depth: Int)
+
+    /// Rolls back to the last good block after a fault, as `firetower recover` does.
+    case recover(keepsValidators: Bool)
+    /// Rolls back to this block and discards the later transactions, as `firetower rewind` and `evm_revert` do.
+    case rewind(to: Height)
+    /// Sends a transaction from a development account and waits until it has succeeded. No recipient creates a contract.
+    case send(to: Address?, value: UInt256, data: Bytes)
 
     /// Links between nodes, by name.
     public enum Links: Sendable, Hashable {
@@ -77,6 +84,9 @@ public enum Disruption: Sendable, Hashable {
         case oversizeFrame = "oversize-frame"
         case flood
         case hugeRequest = "huge-request"
+        case recover
+        case rewind
+        case send
     }
 
     public var kind: Kind {
@@ -98,17 +108,22 @@ public enum Disruption: Sendable, Hashable {
         case .oversizeFrame: .oversizeFrame
         case .flood: .flood
         case .hugeRequest: .hugeRequest
+        case .recover: .recover
+        case .rewind: .rewind
+        case .send: .send
         }
     }
 
-    /// Whether the named nodes stop responding, for a while or for good.
-    public var stopsNodes: Bool { [.kill, .pause, .restart].contains(kind) }
+    /// Whether nodes stop responding, or forget the faults that they have committed.
+    public var interruptsNodes: Bool { [.kill, .pause, .restart].contains(kind) || rollsBack }
+
+    var rollsBack: Bool { kind == .recover || kind == .rewind }
 
     /// Every node that the disruption names.
     public var names: [String] {
         switch self {
         case .nothing, .heal, .inject(_, _, by: .proposer), .inject(_, _, by: .nextProposer),
-            .inject(_, _, by: .first), .delay(.all, _, _), .lose(.all, _):
+            .inject(_, _, by: .first), .delay(.all, _, _), .lose(.all, _), .recover, .rewind, .send:
             []
         case .inject(_, _, by: .node(let name)), .tearVoteLog(let name), .twin(of: let name),
             .garbageFrames(to: let name, _), .oversizeFrame(to: let name, _, _), .flood(let name, _, _),
@@ -151,6 +166,9 @@ extension Disruption: CustomStringConvertible {
         case .flood(let node, let connections, let lasting):
             "flood \(node) over \(connections.counted("connection")) for \(lasting.lab)"
         case .hugeRequest(let node, let bytes, _, _): "send \(node) a request of \(bytes.counted("byte"))"
+        case .recover(let keepsValidators): keepsValidators ? "recover and keep all validators" : "recover"
+        case .rewind(let height): "rewind to block \(height)"
+        case .send(let recipient, _, _): recipient.map { "send a transaction to \($0)" } ?? "create a contract"
         }
     }
 }

@@ -1,10 +1,22 @@
+public import Primitives
+
 // A node loses its counters when it restarts, and must find its proofs again. So what it has shown belongs to one process.
+// A rollback has the same effect on every node: it computes its scores again, and follows the chain again.
 extension Observations {
     /// A step has started a new process for a node.
     struct Start: Sendable, Hashable {
         let node: String
         let step: Int
         let at: Duration
+        /// The process is still the same, but its chain was rolled back.
+        var isRollback = false
+    }
+
+    /// A step has rolled the chain back.
+    public struct Rollback: Sendable, Hashable {
+        let step: Int
+        /// The last block that was kept.
+        public let height: Height
     }
 
     /// The time during which observations of a node come from one process.
@@ -19,12 +31,21 @@ extension Observations {
     }
 
     /// The process that `node` has once `step` is executed. By default, its latest process.
-    func lifetime(of node: String, atStep step: Int = .max) -> Lifetime {
-        Lifetime(
-            start: starts.last { $0.node == node && $0.step <= step },
-            end: starts.first { $0.node == node && $0.step > step }?.at)
+    func lifetime(of node: String, atStep step: Int = .max, spansRollbacks: Bool = false) -> Lifetime {
+        let starts = starts.filter { $0.node == node && !(spansRollbacks && $0.isRollback) }
+        return Lifetime(start: starts.last { $0.step <= step }, end: starts.first { $0.step > step }?.at)
     }
 
-    /// How often steps have started a process for `node`.
+    /// How many rollbacks there have been once `step` is executed.
+    func era(atStep step: Int) -> Int { rollbacks.count { $0.step <= step } }
+
+    /// The highest block that any node had at `time`, on the chain as it is once `step` is executed.
+    func highest(atStep step: Int, until time: Duration) -> Height {
+        let era = era(atStep: step)
+        let kept = era == 0 ? 0 : rollbacks[era - 1].height
+        return blocks.lazy.filter { $0.era == era && $0.at <= time }.map(\.height).max() ?? kept
+    }
+
+    /// How often steps have restarted `node` or rolled it back.
     public func startCount(of node: String) -> Int { starts.count { $0.node == node } }
 }

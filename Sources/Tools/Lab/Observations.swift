@@ -123,6 +123,8 @@ public struct Observations: Sendable, Hashable {
         /// The round of the certificate that the node has.
         public let round: UInt64
         public let sealers: [Address]
+        /// How many rollbacks came before it was seen.
+        fileprivate(set) var era = 0
 
         public init(node: String, at: Duration, height: Height, hash: Hash32, round: UInt64, sealers: [Address]) {
             (self.node, self.at, self.height, self.hash) = (node, at, height, hash)
@@ -230,6 +232,7 @@ public struct Observations: Sendable, Hashable {
     public private(set) var memory: [Memory] = []
     public private(set) var readings: [Reading] = []
     private(set) var starts: [Start] = []
+    public private(set) var rollbacks: [Rollback] = []
     /// What went wrong with the run itself: each makes it red.
     public private(set) var troubles: [String] = []
     /// How far the run has got.
@@ -274,6 +277,12 @@ extension Observations {
         add(Start(node: node, step: step, at: now), to: \.starts)
     }
 
+    /// Notes that `step` has rolled every node back to block `height`. No discarded block may be told afterwards.
+    public mutating func tellRollback(to height: Height, byStep step: Int) {
+        add(Rollback(step: step, height: height), to: \.rollbacks)
+        for node in nodes { add(Start(node: node.name, step: step, at: now, isRollback: true), to: \.starts) }
+    }
+
     public mutating func tell(_ part: Part) {
         if !parts.contains(part) { add(part, to: \.parts) }
     }
@@ -291,6 +300,8 @@ extension Observations {
 
     /// Keeps the first sight of each height by each node, and every other block that it shows there.
     public mutating func tell(_ block: Block) {
+        var block = block
+        block.era = rollbacks.count
         // Nodes show their newest blocks: what is known is near the end.
         for known in blocks.reversed() where known.node == block.node && known.height == block.height {
             if known.hash == block.hash { return }

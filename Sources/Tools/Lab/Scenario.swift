@@ -66,7 +66,7 @@ public struct Scenario: Sendable, Hashable {
             case .height(let height, _):
                 // A fault inside nodes is ordered ahead, so that each knows its part in time.
                 let lead: Height = if case .inject = disruption { 2 } else { 0 }
-                return height <= lead || seen.blocks.contains { $0.height >= height - lead }
+                return height <= lead || seen.highest(atStep: .max, until: seen.now) >= height - lead
             case .afterwards(let delay): return seen.now >= begin + delay
             }
         }
@@ -74,7 +74,7 @@ public struct Scenario: Sendable, Hashable {
         /// Whether a step that has been due since `begin` must still wait. A node that is stopped can no longer confirm
         /// a fault that it has just committed.
         public func awaitsConfirmation(in seen: Observations, dueSince begin: Duration) -> Bool {
-            disruption.stopsNodes && seen.now <= begin + Comparison.confirmationGrace
+            disruption.interruptsNodes && seen.now <= begin + Comparison.confirmationGrace
                 && seen.acts.contains { $0.effect != nil && !$0.isConfirmed }
         }
     }
@@ -86,6 +86,20 @@ public struct Scenario: Sendable, Hashable {
         case height(Height, round: UInt64? = nil)
         /// So long after the expectations of the step before were decided, or after the start.
         case afterwards(Duration = .zero)
+    }
+
+    /// The nodes that are killed or paused once step `last` is executed.
+    func stopped(afterStep last: Int) -> [String] {
+        var stopped: [String] = []
+        for step in steps.prefix(last + 1) {
+            switch step.disruption {
+            case .kill(let names), .pause(let names): stopped += names
+            case .start(let names), .resume(let names), .restart(let names):
+                stopped.removeAll(where: names.contains)
+            default: break
+            }
+        }
+        return stopped
     }
 
     /// The names of all nodes, the council first.

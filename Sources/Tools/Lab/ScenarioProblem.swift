@@ -6,6 +6,8 @@ public enum ScenarioProblem: Error, Sendable, Hashable, CustomStringConvertible 
     case outOfRange(what: String, expected: ClosedRange<Int>, found: Int)
     /// Nothing would be shown.
     case noExpectation
+    /// The step with this index cannot follow the ones before it.
+    case impossibleStep(Int, reason: String)
 
     public var description: String {
         switch self {
@@ -18,6 +20,7 @@ public enum ScenarioProblem: Error, Sendable, Hashable, CustomStringConvertible 
         case .outOfRange(let what, let expected, let found):
             "\(what): expected \(expected.lowerBound) to \(expected.upperBound), found \(found)"
         case .noExpectation: "no step has an expectation: add \"expect\" to at least one step"
+        case .impossibleStep(let index, let reason): "steps[\(index)]: \(reason)"
         }
     }
 }
@@ -43,6 +46,31 @@ extension Scenario {
             if let stranger = named.first(where: { !names.contains($0) }) {
                 return .unknownNode(stranger, known: names)
             }
+        }
+        for index in steps.indices {
+            if let reason = rollbackProblem(atStep: index) { return .impossibleStep(index, reason: reason) }
+        }
+        return nil
+    }
+
+    private func rollbackProblem(atStep index: Int) -> String? {
+        let (step, earlier) = (steps[index], steps[..<index])
+        if step.disruption.rollsBack {
+            let kinds = earlier.map(\.disruption.kind)
+            let isPartitioned = kinds.last { $0 == .partition || $0 == .heal } == .partition
+            guard isPartitioned || !stopped(afterStep: index).isEmpty else { return nil }
+            return "a rollback needs every node running and connected: start, resume or heal first"
+        }
+        guard case .height(let height, _) = step.moment, step.disruption.kind == .inject,
+            let rollback = earlier.lastIndex(where: \.disruption.rollsBack)
+        else { return nil }
+        // Faulty nodes are derived from the initial council, and faults are told apart by their height.
+        if earlier.contains(where: { $0.disruption == .recover(keepsValidators: false) }) {
+            return "a fault cannot be injected after validators were removed: recover with \"keep\": true"
+        }
+        for before in earlier[..<rollback] where before.disruption.kind == .inject {
+            guard case .height(let other, _) = before.moment, other >= height else { continue }
+            return "a fault after a rollback needs a height above \(other), where an earlier step injects one"
         }
         return nil
     }

@@ -58,6 +58,9 @@ struct LabHands: Sendable {
         case .lose(let links, let percent):
             _ = try await Links(network).lose(links.choice, percent: percent, seed: scenario.seed)
         case .heal: try await Links(network).heal()
+        case .recover(let keepsValidators): try await recover(keepingValidators: keepsValidators, number)
+        case .rewind(let height): try await rollBack(to: height, number)
+        case .send(let recipient, let value, let data): try await send(to: recipient, value: value, data: data)
         case .nothing: break
         default: try await process(step.disruption, number)
         }

@@ -7,6 +7,7 @@ final class LabNotebook: Sendable {
         var seen: Observations
         /// Nodes that a disruption has ended or frozen: their silence is no trouble.
         var resting: Set<String> = []
+        var isRollingBack = false
     }
 
     private let contents: Mutex<Contents>
@@ -37,6 +38,27 @@ final class LabNotebook: Sendable {
     func rest(_ names: [String]) { contents.withLock { $0.resting.formUnion(names) } }
     func wake(_ names: [String]) { contents.withLock { $0.resting.subtract(names) } }
     func isResting(_ name: String) -> Bool { contents.withLock { $0.resting.contains(name) } }
+
+    /// Blocks are ignored from now on until the rollback is told, because nodes differ in which chain they show.
+    func beginRollback() { contents.withLock { $0.isRollingBack = true } }
+
+    func endRollback(to height: UInt64, byStep step: Int) {
+        contents.withLock { contents in
+            (contents.seen.now, contents.isRollingBack) = (now, false)
+            contents.seen.tellRollback(to: height, byStep: step)
+        }
+    }
+
+    var rollbacks: [Observations.Rollback] { contents.withLock { $0.seen.rollbacks } }
+
+    /// Runs `body` only if a block that was requested after `rollbacks` rollbacks is still on the chain.
+    func tellBlock(after rollbacks: Int, _ body: (inout Observations) -> Void) {
+        contents.withLock { contents in
+            guard !contents.isRollingBack, contents.seen.rollbacks.count == rollbacks else { return }
+            contents.seen.now = now
+            body(&contents.seen)
+        }
+    }
 
     func startCount(of name: String) -> Int { contents.withLock { $0.seen.startCount(of: name) } }
 

@@ -48,6 +48,8 @@ struct LabWatch: Sendable {
         var faults: UInt64 = 0
         /// How often the node had been started again when `faults` was counted.
         var starts = 0
+        /// The rollbacks that `head` takes into account.
+        var rollbacks = 0
         var logOffset: UInt64 = 0
         var partialLine = Bytes()
     }
@@ -63,6 +65,9 @@ struct LabWatch: Sendable {
             // A restarted node must show that it still has its faults.
             let starts = notebook.startCount(of: node.name)
             if starts != known.starts { (known.faults, known.starts) = (0, starts) }
+            for rollback in notebook.rollbacks.dropFirst(known.rollbacks) {
+                (known.head, known.rollbacks) = (min(known.head, rollback.height), known.rollbacks + 1)
+            }
             do throws(RPCClientError) {
                 if !isBegun { known = try await past(of: node, client) }
                 isBegun = true
@@ -111,7 +116,7 @@ struct LabWatch: Sendable {
         if let head = try answers[0].value().unsigned {
             while known.head < head {
                 let last = min(head, known.head + Self.blocksMax)
-                try await readBlocks(known.head + 1...last, node, client)
+                try await readBlocks(known.head + 1...last, after: known.rollbacks, node, client)
                 known.head = last
             }
             notebook.tell { $0.tellReading(of: .blocks, at: node.name) }
@@ -147,7 +152,7 @@ struct LabWatch: Sendable {
     }
 
     private func readBlocks(
-        _ heights: ClosedRange<Height>, _ node: NodeRecord, _ client: RPCClient
+        _ heights: ClosedRange<Height>, after rollbacks: Int, _ node: NodeRecord, _ client: RPCClient
     ) async throws(RPCClientError) {
         let answers = try await client.batch(
             heights.flatMap { height in
@@ -159,7 +164,7 @@ struct LabWatch: Sendable {
         for (index, height) in heights.enumerated() {
             let (block, certificate) = (try answers[2 * index].value(), try answers[2 * index + 1].value())
             guard let hash = block["hash"]?.hash else { continue }
-            notebook.tell { seen in
+            notebook.tellBlock(after: rollbacks) { seen in
                 seen.tell(
                     Observations.Block(
                         node: node.name, at: seen.now, height: height, hash: hash,

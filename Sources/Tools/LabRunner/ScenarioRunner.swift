@@ -97,11 +97,11 @@ public struct ScenarioRunner: Sendable {
             let due = notebook.now
             guard await wait(notebook, until: { !wanted.awaitsConfirmation(in: $0, dueSince: due) }) else { return }
             // The step may stop the only nodes that have a proof.
-            if wanted.disruption.stopsNodes { _ = await proofs.run() }
+            if wanted.disruption.interruptsNodes { _ = await proofs.run() }
             report("\(wanted.disruption)")
             await hands.perform(step, background: &background)
             // What was refused shows nothing, and what would follow it even less.
-            guard notebook.observations.act(of: step)?.refusal == nil else { return }
+            guard notebook.observations.act(of: step)?.refusal == nil else { break }
             let isDecided = await wait(notebook) { seen in
                 !findings(ofStep: step, of: scenario, seen).contains(where: \.isOpen)
             }

@@ -82,7 +82,7 @@ extension JSONField {
     private static let momentKeys = ["height", "round", "after", "do", "expect"]
 
     fileprivate func step(fault: String, level: Level) throws(ConfigurationError) -> Scenario.Step {
-        let kind = try self["do"].choice(Disruption.Kind.self, aliases: ["duplicate": .twin])
+        let kind = try self["do"].choice(Disruption.Kind.self, aliases: ["duplicate": .twin, "revert": .rewind])
         try object(Self.momentKeys + kind.keys)
         let moment: Scenario.Moment
         if self["height"].value != nil {
@@ -142,6 +142,12 @@ extension JSONField {
             return .hugeRequest(
                 to: try self["node"].string(), bytes: try self["bytes"].integer(1...Disruption.requestBytesMax),
                 calls: try self["calls"].integer(1...1_000_000), depth: try self["depth"].integer(1...1_000_000))
+        case .recover: return .recover(keepsValidators: try self["keep"].present?.bool() ?? false)
+        case .rewind: return .rewind(to: try self["to"].unsigned(0...(1 << 32)))
+        case .send:
+            return .send(
+                to: try self["to"].present?.address(), value: try self["value"].present?.amount() ?? 0,
+                data: try self["data"].present?.data() ?? [])
         }
     }
 
@@ -203,6 +209,9 @@ extension Disruption.Kind {
         case .oversizeFrame: ["node", "bytes", "connections"]
         case .flood: ["node", "connections", "lasting"]
         case .hugeRequest: ["node", "bytes", "calls", "depth"]
+        case .recover: ["keep"]
+        case .rewind: ["to"]
+        case .send: ["to", "value", "data"]
         }
     }
 }

@@ -4,6 +4,7 @@ import Lab
 import Misconduct
 import Node
 import Primitives
+import Ranger
 
 // What a scenario does to the simulated network.
 extension LabRun {
@@ -36,7 +37,11 @@ extension LabRun {
         case .tearVoteLog(let name):
             guard world.tearVoteLog(of: named[0]) else { return "\(name) is running, or its vote log is empty" }
             torn.append(named[0])
-        case .nothing, .twin, .garbageFrames, .oversizeFrame, .flood, .hugeRequest: break
+        case .recover(let keepsValidators):
+            if let refusal = recover(keepingValidators: keepsValidators, act.step) { return refusal }
+        case .rewind(let height):
+            if let refusal = rollBack(to: height, by: indices[0], act.step) { return refusal }
+        case .nothing, .twin, .garbageFrames, .oversizeFrame, .flood, .hugeRequest, .send: break
         }
         act.effect = seen.now
         return nil
@@ -75,6 +80,44 @@ extension LabRun {
         case .between(let one, let other): [(index(of: one), index(of: other))]
         case .of(let name): indices.filter { $0 != index(of: name) }.map { (index(of: name), $0) }
         }
+    }
+
+    // MARK: Rollbacks
+
+    private mutating func recover(keepingValidators: Bool, _ step: Int) -> String? {
+        let stops = indices.compactMap { index in world.machines[index].node?.standstill.map { (index, $0) } }
+        guard let (index, (lastGood, stop)) = stops.min(by: { $0.1.lastGood < $1.1.lastGood }) else {
+            return "no node has halted because of a fault"
+        }
+        return rollBack(
+            to: lastGood, by: index, without: keepingValidators ? [] : stop.guilty, keepsTransactions: true, step)
+    }
+
+    /// Runs the network until every node has the first new block.
+    private mutating func rollBack(
+        to height: Height, by index: Int, without guilty: [Address] = [], keepsTransactions: Bool = false, _ step: Int
+    ) -> String? {
+        let head = world.machines[index].disk.store.tail.height
+        guard height <= head else { return "there is no block \(height)" }
+        guard
+            let decision = world.decision(
+                at: index, back: head - height, by: World.decider, without: guilty, keepsTransactions: keepsTransactions
+            )
+        else { return "the node has halted, or no validator would be left in the council" }
+        world.plan(.decided(decision), for: index, at: world.now)
+        func hasResumed(_ disk: SimulatedMachine.Disk) -> Bool {
+            disk.eras.latest == decision.continuation && disk.store.tail.height > height
+        }
+        while !indices.allSatisfy({ hasResumed(world.machines[$0].disk) }) {
+            guard seen.now <= scenario.patience else { return "the nodes do not agree on block \(height + 1)" }
+            advance()
+        }
+        seen.tellRollback(to: height, byStep: step)
+        for place in progress.indices {
+            progress[place].blocks = min(progress[place].blocks, Int(height))
+            (progress[place].followed, progress[place].faults) = (0, 0)
+        }
+        return nil
     }
 
     // MARK: Faults inside nodes

@@ -103,7 +103,7 @@ struct LabRun {
 
     private static func check(_ step: Scenario.Step) throws(LabRefusal) {
         switch step.disruption {
-        case .twin, .garbageFrames, .oversizeFrame, .flood, .hugeRequest: throw .disruption(step.disruption.kind)
+        case .twin, .garbageFrames, .oversizeFrame, .flood, .hugeRequest, .send: throw .disruption(step.disruption.kind)
         case .inject(let fault, let level, _):
             guard Injection.Fault(rawValue: fault) != nil, Injection.Level(rawValue: level.rawValue) != nil else {
                 throw .unknownFault(fault)
@@ -156,7 +156,7 @@ struct LabRun {
             guard wait(until: { !wanted.awaitsConfirmation(in: $0, dueSince: due) }) else { return }
             act(step)
             // What was refused shows nothing, and what would follow it even less.
-            guard seen.act(of: step)?.refusal == nil else { return }
+            guard seen.act(of: step)?.refusal == nil else { break }
             let scenario = self.scenario
             let isDecided = wait { seen in
                 !findings(ofStep: step, of: scenario, seen).contains(where: \.isOpen)
@@ -181,7 +181,7 @@ struct LabRun {
         }
     }
 
-    private mutating func advance() {
+    mutating func advance() {
         time += Self.tick
         if scenario.traffic != .none, time >= nextTransfer {
             nextTransfer = time + max(scenario.blockTime / 3, .milliseconds(50))

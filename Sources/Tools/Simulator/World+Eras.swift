@@ -36,13 +36,20 @@ extension World {
 
     private static let stranger = SimulatedNetwork.nodeKey(998)
 
-    private func decision(at index: Int, back blocks: Height, by key: NodePublicKey) -> Decision? {
+    /// Nil if the node is down or halted, or if the council would be empty without the validators in `guilty`.
+    func decision(
+        at index: Int, back blocks: Height, by key: NodePublicKey, without guilty: [Address] = [],
+        keepsTransactions: Bool = true
+    ) -> Decision? {
         guard let node = machines[index].node, node.halted == nil else { return nil }
         let disk = machines[index].disk
         let height = disk.store.tail.height - min(blocks, disk.store.tail.height)
+        let old = origin.council(at: height + 1, in: node.eras)
+        let staying = old.members.filter { !guilty.contains($0.address) }
+        guard let council = try? Council(staying, committeeSize: old.committeeSize) else { return nil }
         let continuation = node.eras.next(
             from: height, height == 0 ? genesis.hash : disk.blocks[Int(height) - 1].block.hash,
-            origin.council(at: height + 1, in: node.eras), decidedAt: UInt64(now.milliseconds), keepsTransactions: true)
+            council, decidedAt: UInt64(now.milliseconds), keepsTransactions: keepsTransactions)
         let digest = continuation.identity(of: genesis.identity).genesis
         return Decision(
             continuation,

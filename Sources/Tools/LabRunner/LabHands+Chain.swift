@@ -1,0 +1,67 @@
+internal import ChainAccess
+internal import ChainClient
+internal import Configuration
+internal import JSON
+internal import Lab
+internal import Launcher
+internal import Primitives
+
+// The steps of a scenario that change the chain.
+extension LabHands {
+    /// After a rollback, every node has this long to get the first new block.
+    private static let rollbackTimeout = Duration.seconds(30)
+    private static let pollInterval = Duration.milliseconds(20)
+    /// The development account that sends. Traffic uses others.
+    private static let sender = 9
+
+    func recover(keepingValidators: Bool, _ step: Int) async throws(TestnetError) {
+        guard let fault = await WayBack(network).fault() else {
+            throw .operation("cannot recover", reason: "no node has halted because of a fault")
+        }
+        try await rollBack(
+            to: fault.lastGood, without: keepingValidators ? [] : fault.signers, keepsTransactions: true, step)
+    }
+
+    /// Returns when every node has the first new block.
+    func rollBack(
+        to height: Height, without guilty: [NodeRecord] = [], keepsTransactions: Bool = false, _ step: Int
+    ) async throws(TestnetError) {
+        notebook.beginRollback()
+        _ = try await WayBack(network).goOn(from: height, without: guilty, keepsTransactions: keepsTransactions)
+        let clients = network.record.nodes.map { network.client($0) }
+        defer { for client in clients { client.close() } }
+        try await network.wait(
+            within: Self.rollbackTimeout, every: Self.pollInterval,
+            orSay: "the nodes do not agree on block \(height + 1)",
+            "run the scenario with --keep and read their logs"
+        ) { () async throws(TestnetError) in
+            var hashes: Set<Hash32?> = []
+            for client in clients {
+                // A node that does not respond is asked again.
+                let block = try? await client.call("eth_getBlockByNumber", .string((height + 1).quantity), false)
+                hashes.insert(block?["hash"]?.hash)
+            }
+            return hashes.count == 1 && !hashes.contains(nil)
+        }
+        notebook.endRollback(to: height, byStep: step)
+    }
+
+    /// Waits for the receipt until the scenario's timeout.
+    func send(to recipient: Address?, value: UInt256, data: Bytes) async throws(TestnetError) {
+        let (key, chain) = (try network.developmentKeys()[Self.sender], network.chainClient())
+        let call = ContractCall(to: recipient, data: data, value: value)
+        let failure = await withTaskGroup(of: String?.self) { group in
+            group.addTask {
+                do throws(ChainError) { try await chain.send(call, from: key) } catch { return error.description }
+                return nil
+            }
+            group.addTask {
+                await pause(max(.zero, scenario.patience - notebook.now))
+                return "no block included it within the scenario's timeout"
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? nil
+        }
+        if let failure { throw .operation("the transaction did not succeed", reason: failure) }
+    }
+}
