@@ -15,6 +15,8 @@ let basics: [Target] = [
     library("CZlib", "zlib", apt: "zlib1g-dev", brew: "zlib"),
     .systemLibrary(name: "CMachine"),
     pure("Primitives"),
+    // Health findings and reports, and the checks that every node runs.
+    pure("Health", uses: ["Primitives"]),
     pure("Journals", uses: ["Primitives"]),
     pure("Compression", uses: ["CZlib", "Primitives"]),
     pure("Permutations", uses: ["CMachine"]),
@@ -63,8 +65,8 @@ let featureRules: [Target] = [
     pure(
         "EconomyAgents",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Validation", "Calls", "FaultProofs", "ChainAccess", "NativeCalls",
-            "EconomyContracts",
+            "Primitives", "Health", "Crypto", "EVM", "Chain", "Validation", "Calls", "FaultProofs", "ChainAccess",
+            "NativeCalls", "EconomyContracts",
         ]),
     pure(
         "ChildChainContracts",
@@ -73,9 +75,14 @@ let featureRules: [Target] = [
         "ChildChainAgents",
         uses: ["Primitives", "Crypto", "ABI", "Chain", "FaultProofs", "ChainAccess", "ChildChainContracts"]),
     pure(
+        "LinkHealthAgents",
+        uses: ["Primitives", "Health", "ABI", "Chain", "ChainAccess", "ChildChainContracts", "ChildChainAgents"]),
+    pure(
         "CourtContracts",
         uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "Wasm", "NativeCalls"]),
-    pure("CourtAgents", uses: ["Primitives", "Crypto", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts"]),
+    pure(
+        "CourtAgents",
+        uses: ["Primitives", "Health", "Crypto", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts"]),
 ]
 
 // The assembly of a chain from its genesis and its features.
@@ -114,8 +121,8 @@ let process: [Target] = [
     shell(
         "EthRPC",
         uses: [
-            "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs",
-            "Governance", "Consensus", "Ranger", "RPCServer",
+            "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
+            "FaultProofs", "Governance", "Consensus", "Ranger", "RPCServer",
         ]),
     // Methods for developers' tools: debug_, txpool_, ots_, anvil_, eth_simulateV1.
     shell(
@@ -128,7 +135,7 @@ let process: [Target] = [
     shell(
         "ChainRPC",
         uses: [
-            "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
+            "Primitives", "Health", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
             "FaultProofs", "NativeCalls", "Governance", "EconomyContracts", "Consensus", "Ranger", "RPCServer",
             "EthRPC", "DebugRPC", .nio, .nioPosix,
         ]),
@@ -151,10 +158,10 @@ let process: [Target] = [
     shell(
         "NodeHost",
         uses: [
-            "CMachine", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain",
-            "Calls", "FaultProofs", "NativeCalls", "EconomyAgents", "SystemContracts", "Consensus", "Ranger", "Node",
-            "Misconduct", "Network", "Storage", "RPCServer", "EthRPC", "ChainRPC", "Configuration", "ChainClient", .nio,
-            .nioPosix, .logging,
+            "CMachine", "Primitives", "Health", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation",
+            "EthereumChain", "Calls", "FaultProofs", "NativeCalls", "EconomyAgents", "SystemContracts", "Consensus",
+            "Ranger", "Node", "Misconduct", "Network", "Storage", "RPCServer", "EthRPC", "ChainRPC", "Configuration",
+            "ChainClient", .nio, .nioPosix, .logging,
         ]),
 ]
 
@@ -163,20 +170,21 @@ let featureServices: [Target] = [
     shell(
         "CourtService",
         uses: [
-            "Primitives", "Chain", "ChainAccess", "CourtContracts", "CourtAgents", "Configuration", "ChainClient",
-            "NodeHost", .logging,
+            "Primitives", "Health", "Crypto", "EVM", "Chain", "Validation", "ChainAccess", "CourtContracts",
+            "CourtAgents", "EthRPC", "Configuration", "ChainClient", "NodeHost", .logging,
         ]),
     shell(
         "EconomyService",
         uses: [
-            "Primitives", "JSON", "EVM", "Chain", "Validation", "Calls", "Governance", "EconomyContracts", "RPCServer",
-            "EthRPC", "ChainRPC",
+            "Primitives", "Health", "JSON", "ABI", "EVM", "Chain", "Validation", "Calls", "FaultProofs", "Governance",
+            "EconomyContracts", "EconomyAgents", "RPCServer", "EthRPC", "ChainRPC",
         ]),
     shell(
         "ChildChainService",
         uses: [
-            "Primitives", "Crypto", "JSON", "ABI", "Chain", "Validation", "Calls", "ChainAccess", "ChildChainContracts",
-            "ChildChainAgents", "RPCServer", "EthRPC", "Configuration", "ChainClient", "NodeHost", .logging,
+            "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "Calls", "ChainAccess",
+            "ChildChainContracts", "ChildChainAgents", "LinkHealthAgents", "RPCServer", "EthRPC", "ChainRPC",
+            "Configuration", "ChainClient", "NodeHost", .logging,
         ]),
 ]
 
@@ -204,8 +212,8 @@ let tools: [Target] = [
     shell(
         "Launcher",
         uses: [
-            "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "NativeCalls", "Governance", "CourtAgents",
-            "Configuration", "ChainClient",
+            "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "NativeCalls", "Governance",
+            "CourtAgents", "Configuration", "ChainClient",
         ]),
     // The load generator: signs and sends thousands of transactions a second, and measures their inclusion.
     shell(
@@ -225,8 +233,8 @@ let tools: [Target] = [
     shell(
         "Commands",
         uses: [
-            "Primitives", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
-            "FaultProofs", "ChainAccess", "NativeCalls", "SystemContracts", "Node", "Misconduct", "Storage",
+            "Primitives", "Health", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals",
+            "Calls", "FaultProofs", "ChainAccess", "NativeCalls", "SystemContracts", "Node", "Misconduct", "Storage",
             "RPCServer", "EthRPC", "ChainRPC", "Follower", "Configuration", "ChainClient", "NodeHost", "Lab",
             "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix,
             .logging, .arguments,
@@ -246,8 +254,9 @@ let featureCommands: [Target] = [
     shell(
         "ChildChainCommands",
         uses: [
-            "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "ChildChainContracts", "ChildChainAgents",
-            "Configuration", "ChainClient", "NodeHost", "ChildChainService", "Launcher", "Commands", .arguments,
+            "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "ChildChainContracts",
+            "ChildChainAgents", "LinkHealthAgents", "Configuration", "ChainClient", "NodeHost", "ChildChainService",
+            "Launcher", "Commands", .arguments,
         ]),
     // Deploys the token bridge between a chain and its child, and moves tokens over it.
     shell(
@@ -262,7 +271,7 @@ let featureCommands: [Target] = [
         "CourtCommands",
         uses: [
             "Primitives", "Crypto", "JSON", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts", "CourtAgents",
-            "Configuration", "ChainClient", "CourtService", "Launcher", "Commands", .arguments,
+            "Configuration", "ChainClient", "NodeHost", "CourtService", "Launcher", "Commands", .arguments,
         ]),
 ]
 
@@ -398,6 +407,7 @@ let tests: [Target] = [
             "CourtContracts", "CourtAgents", "SystemContracts", "Misconduct", "Configuration", "Simulator",
             "SampleChain", "WasmCases", "CourtCases",
         ]),
+    tests("HealthTests", uses: ["Primitives", "Health", "EconomyAgents", "LinkHealthAgents", "CourtAgents"]),
     tests("ConsensusTests", uses: ["Primitives", "Crypto", "Chain", "Consensus"]),
     tests(
         "NodeTests",
@@ -412,9 +422,9 @@ let tests: [Target] = [
     tests(
         "RPCTests",
         uses: [
-            "Primitives", "Compression", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain",
-            "Calls", "FaultProofs", "SystemContracts", "Consensus", "Ranger", "RPCServer", "EthJSON", "EthRPC",
-            "ChainRPC", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
+            "Primitives", "Health", "Compression", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation",
+            "EthereumChain", "Calls", "FaultProofs", "SystemContracts", "Consensus", "Ranger", "RPCServer", "EthJSON",
+            "EthRPC", "ChainRPC", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
         ]),
     tests(
         "FollowerTests",
@@ -442,9 +452,9 @@ let tests: [Target] = [
     tests(
         "LauncherTests",
         uses: [
-            "COpenSSL", "Primitives", "Crypto", "JSON", "EVM", "Chain", "ChainAccess", "NativeCalls", "Node", "Network",
-            "RPCServer", "Configuration", "ChainClient", "Lab", "Launcher", "Load", "LabRunner", .nio, .nioPosix,
-            .nioHTTP1,
+            "COpenSSL", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "ChainAccess", "NativeCalls", "Node",
+            "Network", "RPCServer", "Configuration", "ChainClient", "Lab", "Launcher", "Load", "LabRunner", .nio,
+            .nioPosix, .nioHTTP1,
         ]),
     tests(
         "ProcessTests",

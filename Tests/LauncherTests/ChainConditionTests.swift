@@ -1,4 +1,5 @@
 import Configuration
+import Health
 import JSON
 import Primitives
 import Testing
@@ -43,6 +44,38 @@ struct `The condition of a chain` {
             let side = sides.first { $0.contains(index) } ?? []
             statuses[index].links = side.filter { $0 != index }.map { all[$0] }
         }
+    }
+
+    private typealias HealthRow = (change: @Sendable (inout [NodeStatus]) -> Void, problems: [String])
+    private static let healthRows: [HealthRow] = [
+        ({ _ in }, []),
+        ({ for index in $0.indices { $0[index].state = .stopped } }, ["chain.down chain 7"]),
+        ({ $0[4].state = .paused }, ["ranger.down rn1"]),
+        ({ $0[4].halted = "disk full" }, ["node.halted rn1"]),
+        ({ $0[0].silentThrough = 20 }, ["validator.notVoting cn1"]),
+        (
+            { ($0[0].state, $0[1].trouble) = (.stopped, "timeout") },
+            ["chain.stalled chain 7", "validator.down cn1", "validator.down cn2"]
+        ),
+        ({ $0[4].stopped = .init(lastGoodHeight: 9, reason: "fork", advice: "") }, ["chain.fault chain 7"]),
+        (
+            { for index in $0.indices { $0[index].links = index == 5 ? [] : $0[..<5].map(\.node.address) } },
+            ["ranger.cutOff rn2"]
+        ),
+        ({ $0[0].banned = [$0[5].node.address] }, ["ranger.banned rn2"]),
+        ({ ($0[4].height, $0[4].headTime) = (1, now - 12) }, ["ranger.lagging rn1"]),
+        // Fast blocks, the first block after a pause, and a rollback that only the ranger has followed so far.
+        ({ ($0[4].height, $0[4].headTime) = (1, now - 2) }, []),
+        ({ ($0[4].height, $0[4].headTime) = (11, now - 3_600) }, []),
+        ({ ($0[4].height, $0[4].headTime, $0[4].wentBackAt) = (1, now - 60, now - 20) }, []),
+    ]
+
+    @Test(arguments: healthRows.indices) func `gives each problem a health finding`(index: Int) {
+        var statuses = Self.network()
+        Self.healthRows[index].change(&statuses)
+        let (condition, _) = condition { $0 = statuses }
+        let report = HealthReport(NetworkChecks(statuses, condition, chainID: 7).checks)
+        #expect(report.problems.map { "\($0.code.name) \($0.subject)" } == Self.healthRows[index].problems)
     }
 
     @Test func `is good where everybody is there`() {

@@ -236,6 +236,28 @@ extension Processes {
         }
 
         @Test
+        func `is healthy only while its messages are relayed`() async throws {
+            try await family(council: 1) { chains in
+                let (parent, child) = (chains[0], chains[1])
+                func status(_ network: TestNetwork) async throws -> NodeProgram.Run {
+                    try await NodeProgram.run("status", "--check", "--json", "--dir", network.folder.path)
+                }
+                try await wait(for: 1_000 * Self.klay, of: child.record.accounts[9].address, on: child)
+                for network in chains { try await until("it is healthy") { try await status(network).succeeded } }
+                _ = try await child.network.stop(child.node("rn1"))
+                let (above, below) = (try await status(parent), try await status(child))
+                // The child has a launcher of its own, so the parent says that it has not checked its nodes.
+                #expect(above.output.contains("child.remote"), "\(above.testDescription)")
+                #expect(below.status == 1 && below.output.contains("link.noRelayer"), "\(below.testDescription)")
+                try await send(Self.klay, of: 9, from: parent, to: child)
+                try await until("the validator reports the message", within: .seconds(60)) {
+                    let findings = try await child.call(child.record.nodes[0], "council_health")["findings"]?.items
+                    return findings?.contains { $0["code"] == "link.messageOverdue" } == true
+                }
+            }
+        }
+
+        @Test
         func `gives everybody their money above when its whole council has lied`() async throws {
             try await family(council: 1) { chains in
                 let (parent, child) = (chains[0], chains[1])

@@ -1,5 +1,7 @@
+import ChainRPC
 import Compression
 import Consensus
+import Health
 import NIOCore
 import Primitives
 import Ranger
@@ -52,6 +54,24 @@ import Testing
             #expect(
                 try stopped.json()["reasons"] == .array([.string("stopped at 3: two blocks are sealed at height 4")]))
             #expect(try await get("/health", world).status == 200)
+        }
+    }
+
+    @Test func `a feature's finding reaches JSON-RPC and the metrics, and leaves the node ready`() async throws {
+        let finding = HealthFinding(.init("sample.late"), .warning, subject: "beat", "it is late", advice: "Wait.")
+        let checks = [HealthCheck("sample", [finding]), HealthCheck("other", inconclusive: "no response")]
+        try await TestServer.run { configuration in
+            configuration.featureHealthChecks = [{ _ in checks }]
+        } _: { world in
+            let answer = try await world.result("council_health")
+            #expect(answer["status"] == .string("degraded"))
+            #expect(try #require(HealthReport(JSONTree(answer))).checks.suffix(2) == checks[...])
+            let found = try samples(try await get("/metrics", world).text)
+            #expect(found[#"firetower_health_status{status="degraded"}"#] == 1)
+            #expect(found[#"firetower_health_status{status="healthy"}"#] == 0)
+            #expect(found[#"firetower_health_check_complete{check="other"}"#] == 0)
+            #expect(found[#"firetower_health_finding{code="sample.late",severity="warning",subject="beat"}"#] == 1)
+            #expect(try await get("/ready", world).status == 200)
         }
     }
 

@@ -36,6 +36,7 @@ FEATURES = {
         "FollowerTests", "SealsTests", "ProcessTests.FollowProgramTests",
         "ProcessTests.Processes/`Following a council`", "follow-recordings",
     ],
+    "health": ["HealthTests"],
     "launcher": [
         "LauncherTests", "ProcessTests.Processes/`A network of processes`",
         "ProcessTests.Processes/`A snapshot of a network`", "ProcessTests.Processes/`Starting a network`",

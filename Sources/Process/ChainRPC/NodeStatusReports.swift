@@ -1,9 +1,8 @@
 import Calls
 import Chain
 import EthRPC
-import EthereumChain
+import Health
 import RPCServer
-import Ranger
 
 /// What /health, /ready, /metrics and the page of methods say about a node.
 struct NodeStatusReports: ServerStatus {
@@ -22,35 +21,30 @@ struct NodeStatusReports: ServerStatus {
 
     func readiness() async -> (head: UInt64, reasons: [String]) {
         let watch = await context.node.watchReport()
-        var reasons: [String] = []
-        if let stopped = watch.stopped {
-            reasons.append("stopped at \(stopped.lastGood(head: watch.headHeight)): \(stopped.reason)")
-        }
-        if let halted = watch.haltedBecause { reasons.append("halted: \(halted)") }
-        if let sync = await context.node.syncing() {
-            reasons.append("catching up: at block \(sync.currentHeight) of \(sync.highestHeight)")
-        }
-        // Whoever has stopped or is behind has said why no block comes.
-        if reasons.isEmpty, let standstill = await standstill(by: watch) { reasons.append(standstill) }
-        return (watch.headHeight, reasons)
-    }
-
-    private func standstill(by watch: WatchReport) async -> String? {
-        guard let rhythm = context.rhythm, !watch.clock.rhythm.waits else { return nil }
-        let head = context.chain.headHeight
-        do {
-            guard let header = try context.chain.header(at: head) else { return "block \(head) is missing" }
-            let round = await context.node.rounds(at: head + 1)?.currentRound
-            let made = header.timestamp - min(header.timestamp, watch.clock.aheadMilliseconds / 1_000)
-            return rhythm.standstill(after: head, since: max(made, watch.wentBackAt ?? 0), round: round)
-        } catch {
-            return "block \(head) cannot be read: \(error)"
-        }
+        return (watch.headHeight, await context.observe(watch).readiness.findings.map(\.message))
     }
 
     func writeMetrics(to text: inout MetricsText) async {
         await node(&text)
         await pool(&text)
+        write(await context.healthReport(), to: &text)
+    }
+
+    private func write(_ report: HealthReport, to text: inout MetricsText) {
+        text.metric("firetower_health_status", "gauge", "1 for the current health status, 0 for the others.")
+        for status in HealthReport.Status.allCases {
+            text.sample("firetower_health_status", [("status", status.rawValue)], status == report.status ? 1 : 0)
+        }
+        text.metric("firetower_health_check_complete", "gauge", "0 if a health check is inconclusive.")
+        for check in report.checks {
+            text.sample("firetower_health_check_complete", [("check", check.name)], check.inconclusive == nil ? 1 : 0)
+        }
+        text.metric("firetower_health_finding", "gauge", "1 for each current health finding.")
+        for finding in report.findings {
+            text.sample(
+                "firetower_health_finding",
+                [("code", finding.code.name), ("severity", finding.severity.rawValue), ("subject", finding.subject)], 1)
+        }
     }
 
     private func node(_ text: inout MetricsText) async {

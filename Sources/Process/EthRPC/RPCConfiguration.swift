@@ -1,6 +1,7 @@
 public import Calls
 public import Chain
 public import Crypto
+package import Health
 public import Primitives
 public import RPCServer
 public import Validation
@@ -42,6 +43,8 @@ public struct RPCConfiguration: Sendable {
     public var signers: SignerMemo = SignerMemo()
     /// Each returns the methods of one feature, or none if the served chain lacks that feature.
     package var featureMethods: [@Sendable (RPCContext) -> [RPCMethod]] = []
+    /// Each runs the health checks of one feature.
+    package var featureHealthChecks: [@Sendable (RPCContext) async -> [HealthCheck]] = []
 
     public init(port: Int, clientVersion: String, chain: ChainSpec) {
         self.init(port: port, clientVersion: clientVersion, profile: ChainProfile(chain))

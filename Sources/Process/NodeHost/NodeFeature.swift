@@ -2,6 +2,7 @@ package import Chain
 package import Configuration
 package import Crypto
 package import EthRPC
+package import Health
 package import Logging
 import Node
 import Primitives
@@ -19,6 +20,8 @@ package struct NodeExtension: Sendable {
     package var methods: (@Sendable (RPCContext) -> [RPCMethod])?
     /// Each runs in a task of its own once JSON-RPC is served. It must return soon after that task is cancelled.
     package var agents: [@Sendable () async -> Void]
+    /// Runs for `council_health` and `/metrics`, and must return within a few seconds. It never affects `/ready`.
+    package var healthChecks: (@Sendable (RPCContext) async -> [HealthCheck])?
     /// Runs when this node is asked to roll back the network. It returns the reason if that must not happen.
     package var rollbackObjection: (@Sendable () async -> String?)?
     /// Runs after such a rollback, before the caller gets the response.

@@ -217,6 +217,7 @@ package struct RunningNode {
         configuration.identity = NodeIdentity(
             address: key.publicKey.address, protocolVersion: ChainProtocol.version)
         configuration.featureMethods = extensions.compactMap(\.methods)
+        configuration.featureHealthChecks = extensions.compactMap(\.healthChecks)
         configuration.eras = eras(settings, host, board, extensions, neighbours)
         configuration.developmentAccounts = try settings.developmentAccounts?.keys ?? []
         if let wallet = settings.developmentAccounts {

@@ -1,6 +1,7 @@
 package import ArgumentParser
 import Configuration
 package import EthRPC
+package import Health
 package import JSON
 package import Launcher
 package import NativeCalls
@@ -24,6 +25,8 @@ package struct Feature: Sendable {
     package var afterUp: (@Sendable (LocalNetwork, _ isNew: Bool) async throws -> Void)?
     /// Runs before `reset --child` deletes a chain, unless that is forced. If it throws, the chain is kept.
     package var beforeChildReset: (@Sendable (NetworkFolder) async throws -> Void)?
+    /// Health checks that need the launcher's view of a network. Those that a node can run belong in its `NodeExtension`.
+    package var healthChecks: (@Sendable (LocalNetwork) async -> [HealthCheck])?
     /// Lines for the end of `status`.
     package var statusLines: (@Sendable (LocalNetwork) async -> [String])?
     /// Fields for each node's object in `status --json`.

@@ -1,19 +1,22 @@
 import ArgumentParser
+import ChainRPC
 import Configuration
+import Health
 import JSON
 import Launcher
 
 struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
-        abstract: "Show the state of every node and whether the chain is live, with advice if it is not.")
+        abstract: "Show the state of every node and the health of the network, with advice for each problem.")
 
-    @Flag(help: "Print a JSON array with one object per node. The field \"chain\" describes the state of the chain.")
+    @Flag(
+        help: "Print a JSON array with one object per node. The fields \"chain\" and \"health\" describe the network.")
     var json = false
     @Flag(
         help: ArgumentHelp(
-            "Exit with 1 if the chain has a problem or `follow` has a finding, and with 2 if `follow` is blocked or "
-                + "could not verify everything."))
+            "Exit with 1 if a health check finds a problem or `follow` has a finding, and with 2 if a check could not "
+                + "run, or `follow` is blocked or could not verify everything."))
     var check = false
     @OptionGroup var options: FolderOptions
 
@@ -26,12 +29,10 @@ struct StatusCommand: AsyncParsableCommand {
             return
         }
         let network = try options.network()
-        let reader = StatusReader(network)
-        let statuses = await reader.read()
-        reader.close()
-        let condition = ChainCondition(statuses, in: ChainSurroundings(network))
+        let health = check ? await NetworkHealth.settled(of: network) : await NetworkHealth(of: network)
+        let (statuses, condition) = (health.statuses, health.condition)
         if json {
-            var fields: [String: JSONTree] = [:]
+            var fields = ["health": health.report.json]
             for hook in Feature.installed.compactMap(\.statusFields) { fields.merge(await hook(network)) { $1 } }
             sayJSON(.array(statuses.map { $0.json(in: condition, adding: fields) }))
         } else {
@@ -39,8 +40,9 @@ struct StatusCommand: AsyncParsableCommand {
             for hook in Feature.installed.compactMap(\.statusLines) {
                 for line in await hook(network) { say(line) }
             }
+            for line in health.lines { say(line) }
         }
-        if check, condition.cause != nil { throw ExitCode(1) }
+        if check, health.exitCode != 0 { throw ExitCode(health.exitCode) }
     }
 }
 

@@ -63,7 +63,7 @@ extension ChainCondition {
 
 extension NodeStatus {
     /// When the newest block became the head, by the clocks of the nodes: when it was made, or when the chain went back.
-    fileprivate var headSince: UInt64? {
+    var headSince: UInt64? {
         headTime.map { max($0 - min($0, secondsAhead), wentBackAt ?? 0) }
     }
 

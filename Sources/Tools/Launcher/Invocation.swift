@@ -42,15 +42,23 @@ public enum Invocation {
 
     /// `text` of a node, which knows neither folder nor program and writes "`firetower faults`", with commands that can
     /// be pasted.
-    static func pastable(_ text: String, in directory: String) -> String {
+    package static func pastable(_ text: String, in directory: String) -> String {
         let mark = "`firetower "
         let parts = text.split(separator: mark, omittingEmptySubsequences: false)
         return parts.dropFirst().reduce(String(parts.first ?? "")) { text, part in
             let command = String(part.prefix { $0 != "`" })
-            let isAlone = command.hasPrefix("verify-fault")
-            return text + "`" + (isAlone ? alone(command) : testnet(command, in: directory))
-                + part.dropFirst(command.count)
+            return text + "`" + pastable(command: command, in: directory) + part.dropFirst(command.count)
         }
+    }
+
+    private static func pastable(command: String, in directory: String) -> String {
+        if command.hasPrefix("verify-fault") { return alone(command) }
+        // A node names its own child, but the option takes the path from the root chain.
+        let parts = command.split(separator: " --child ").map(String.init)
+        guard parts.count == 2, let parent = NetworkFolder(directory).place.child else {
+            return testnet(command, in: directory)
+        }
+        return testnet("\(parts[0]) --child \(parent)/\(parts[1])", in: NetworkFolder(directory).place.top)
     }
 
     private static var script: String? {

@@ -14,7 +14,11 @@ extension Feature {
             node: { node in
                 let link = try ParentLink(in: node)
                 var result = NodeExtension(methods: { childChainMethods($0, parent: link) })
-                if let link { result.agents = [{ await link.run() }] }
+                if let link { result.agents = [{ await link.run() }, { await link.monitorHealth() }] }
+                result.healthChecks = { context in
+                    let above = await link?.healthCheck()
+                    return await (above.map { [$0] } ?? []) + childHealthChecks(context, launched: node.network)
+                }
                 if let tree = TreeRollback(in: node) {
                     result.rollbackObjection = { await tree.objection() }
                     result.afterRollback = { await tree.waitForDescendants() }
@@ -40,6 +44,7 @@ extension Feature {
         feature.afterUp = { try await connectToParent($0, isNew: $1) }
         feature.beforeChildReset = { try await withdrawFunds(of: $0) }
         feature.membership = .childChains
+        feature.healthChecks = { FamilySurvey.healthChecks(of: $0) }
         feature.statusLines = { await FamilySurvey.lines(of: $0) }
         feature.statusFields = { await FamilySurvey.above($0).map { ["parent": $0] } ?? [:] }
         return feature

@@ -2,29 +2,41 @@ import Chain
 import ChainAccess
 import ChainClient
 import Configuration
+import Health
 package import JSON
 package import Launcher
+import LinkHealthAgents
 import Primitives
 
 /// What a network's nodes say of the chains above and below.
 package enum FamilySurvey {
     /// A line for each of them; none where the chain stands alone, or no node answers.
     package static func lines(of network: LocalNetwork) async -> [String] {
-        var lines = await above(network).map(line) ?? []
+        let parent = await answers("council_parent", of: network).first?["chainId"]?.unsigned
+        var lines = parent.map { ["Parent chain: chain \($0)."] } ?? []
         guard let children = await answers("council_children", of: network).first?.items else { return lines }
         let launched = network.folder.children.compactMap { try? LocalNetwork($0.folder) }
         for child in children {
-            guard let own = launched.first(where: { $0.record.chainID == child["chainId"]?.unsigned }) else {
-                lines += below(child, advice: "Users can withdraw their KLAY with `\(Invocation.testnet("exit"))`")
-                continue
-            }
-            let trouble =
-                own.runningNodes.isEmpty
-                ? "none of its nodes is running. Start them: \(own.command("up"))" : await above(own)?["trouble"]?.text
+            let own = launched.first { $0.record.chainID == child["chainId"]?.unsigned }
             lines += below(
-                child, trouble, advice: "`\(own.command("reset"))` withdraws its users' KLAY and then removes it")
+                child,
+                advice: own.map { "`\($0.command("reset"))` withdraws its users' KLAY and then removes it" }
+                    ?? "Users can withdraw their KLAY with `\(Invocation.testnet("exit"))`")
         }
         return lines
+    }
+
+    /// Only the launcher knows which nodes relay. The nodes notice their absence later, when work is overdue.
+    static func healthChecks(of network: LocalNetwork) -> [HealthCheck] {
+        let relayers = network.relayers.map(\.node)
+        guard let first = relayers.first,
+            !relayers.contains(where: { network.process($0).state != .paused && network.isRunning($0) })
+        else { return [] }
+        let finding = HealthFinding(
+            .linkNoRelayer, .warning, subject: HealthFinding.subject(chain: network.record.chainID),
+            "no relayer is running, so no messages or checkpoints are relayed",
+            advice: "Run `firetower \(network.isRunning(first) ? "resume" : "start") \(first.name)`.")
+        return [HealthCheck(LinkMonitor.checkName, [finding])]
     }
 
     /// What its running nodes answer, the first of them first.
@@ -70,20 +82,14 @@ package enum FamilySurvey {
         return (try? await client.height()).map { head - min(head, $0) }
     }
 
-    private static func line(_ parent: JSONTree) -> [String] {
-        guard let id = parent["chainId"]?.unsigned else { return [] }
-        let trouble = parent["trouble"]?.text.map { "Problem: \(WatchFrame.cut($0, 400))" }
-        return ["Parent chain: chain \(id). \(trouble ?? "The link to it is healthy")."]
-    }
-
     /// Nothing for one that was closed.
-    private static func below(_ child: JSONTree, _ trouble: String? = nil, advice: String) -> [String] {
-        do throws(ChainError) { return try describe(child, trouble, advice: advice) } catch {
+    private static func below(_ child: JSONTree, advice: String) -> [String] {
+        do throws(ChainError) { return try describe(child, advice: advice) } catch {
             return ["Child chain: \(error)."]
         }
     }
 
-    private static func describe(_ child: JSONTree, _ trouble: String?, advice: String) throws(ChainError) -> [String] {
+    private static func describe(_ child: JSONTree, advice: String) throws(ChainError) -> [String] {
         func number(_ key: String) throws(ChainError) -> UInt256 {
             if let small = child[key]?.unsigned { UInt256(small) } else { try child.field(key).uint256() }
         }
@@ -109,7 +115,6 @@ package enum FamilySurvey {
                 "Its block \(missing) was reported missing: the child chain will be frozen unless a node publishes "
                     + "that block on this chain by block \(try number("shownUntil")).")
         }
-        if !isFrozen, let trouble { sentences.append("Problem: \(WatchFrame.cut(trouble, 400)).") }
         return [sentences.joined(separator: " ")]
     }
 }

@@ -1,9 +1,15 @@
 import ABI
 import Calls
 import Chain
+import ChainClient
+import ChainRPC
 import ChildChainContracts
+import Configuration
 package import EthRPC
+package import Health
 import JSON
+import LinkHealthAgents
+package import NodeHost
 import Primitives
 package import RPCServer
 import Validation
@@ -81,6 +87,47 @@ private func familyMethods(_ context: RPCContext, link: (any ParentService)?) ->
     ]
 }
 
+/// The health check of a chain's children: their records in the registry, and the reports of those that were launched
+/// here. No check if there are none.
+package func childHealthChecks(_ context: RPCContext, launched network: (any LaunchedNetwork)?) async -> [HealthCheck] {
+    guard case .own(let chain) = context.profile.rules, chain.rules.canHaveChildren else { return [] }
+    let height = context.chain.headHeight
+    let registered: [ChildReport]
+    do {
+        let answer = try context.ask(SystemAddress.chainRegistry, RegistryCall.children, at: height)
+        registered = try RegistryCall.chainIDs(in: answer).map { try context.child($0, at: height, hasRangers: false) }
+    } catch {
+        return [HealthCheck(ChildObservation.checkName, inconclusive: "cannot read the registry: \(error)")]
+    }
+    let launched = (network?.descendants ?? []).filter { $0.rules.parent?.parentID == chain.rules.chainID }
+    let asked = launched.map { child in (id: child.rules.chainID, nodes: Task { await child.askHealth() }) }
+    let unregistered = asked.map(\.id).filter { id in !registered.contains { $0.chainID == id } }
+    var checks: [HealthCheck] = []
+    for id in registered.filter({ !$0.isClosed }).map(\.chainID) + unregistered {
+        var child = ChildObservation(chainID: id, nodes: await asked.first { $0.id == id }?.nodes.value ?? .unknown)
+        let record = registered.first { $0.chainID == id }
+        (child.isFrozen, child.missingBlock) = (record?.standing.isFrozen ?? false, record?.demanded?.height)
+        checks.append(child.check)
+    }
+    return checks
+}
+
+extension LaunchedChain {
+    private static let healthTimeout = Duration.seconds(2)
+
+    /// Asks one node after the other until one responds. Rangers come first, because validators may hide a fault.
+    fileprivate func askHealth() async -> ChildObservation.Nodes {
+        let lastStart = ContinuousClock.now + Self.healthTimeout * 1.5
+        for endpoint in nodes.reversed() where ContinuousClock.now < lastStart {
+            let client = RPCClient(endpoint, timeout: Self.healthTimeout)
+            defer { client.close() }
+            guard let answer = try? await client.batch([RPCRequest(HealthReport.method)]).first else { continue }
+            return .responding(name: name, (try? answer.get()).flatMap { HealthReport($0) })
+        }
+        return .unreachable(name: name)
+    }
+}
+
 /// What the contracts of a chain say of one below it.
 private struct ChildReport {
     let chainID: UInt64
@@ -91,6 +138,9 @@ private struct ChildReport {
     let demanded: RegistryCall.Demanded?
     var rangers: [Address] = []
     var unendorsed: [Height] = []
+
+    /// Whether it has ended, and all funds have left it.
+    var isClosed: Bool { standing.isFrozen && held.isZero && standing.bond.isZero }
 }
 
 extension RPCContext {

@@ -4,6 +4,9 @@ import ChainClient
 import ChildChainAgents
 import Configuration
 import Crypto
+package import Health
+import JSON
+import LinkHealthAgents
 import Logging
 package import NodeHost
 package import Primitives
@@ -19,6 +22,10 @@ package final class ParentLink: Sendable {
     private let knownNodes: ParentNodeFile
     private let relayKey: AccountKey?
     private let status = Mutex<(parent: ChainClient?, link: Link?, problems: [String])>((nil, nil, []))
+    private let monitor: Mutex<LinkMonitor>
+    /// The most important of the current problems.
+    private let problem = Mutex<LinkMonitor.Problem?>(nil)
+    private let start = ContinuousClock.now
 
     private typealias Link = (chains: ChainLineage<ChainClient>, genesis: LineageGenesis)
 
@@ -26,6 +33,8 @@ package final class ParentLink: Sendable {
     package let period: Height = 10
 
     private static let interval = Duration.milliseconds(250)
+    private static let monitorInterval = Duration.seconds(1)
+    private static let probeTimeout = Duration.seconds(1)
     private static let failurePause = Duration.seconds(1)
     /// How often the ancestors are asked for nodes that have joined.
     private static let discoveryInterval = Duration.seconds(10)
@@ -56,6 +65,10 @@ package final class ParentLink: Sendable {
         (host, chain) = (node, node.chain.genesis.identity)
         knownNodes = ParentNodeFile(in: node.settings.dataDirectory, configured: configured)
         relayKey = try node.settings.relayKey.map { try AccountKey($0) }
+        monitor = Mutex(
+            LinkMonitor(
+                chainID: chain.chainID, parentID: node.chain.rules.parent?.parentID ?? 0,
+                childBlockTime: .milliseconds(node.settings.blockTimeMilliseconds)))
     }
 
     package func run() async {
@@ -74,14 +87,17 @@ package final class ParentLink: Sendable {
     private func step(_ state: inout State) async throws(ChainError) {
         let (chains, genesis) = try await connect(&state)
         var problems: [ChainError] = []
+        var kind: LinkMonitor.Problem?
         switch try await state.follower.step(on: chains, genesis, at: .now - state.start) {
         case .waitForRegistration:
             let advice = "`firetower up --child NAME` or `firetower register` does that"
             // Every new chain starts like this, so it is not logged.
             status.withLock { $0.problems = ["this chain is not registered on its parent chain; \(advice)"] }
+            problem.withLock { $0 = .unregistered }
             return await pause(Self.interval)
         case .rollBack(let next): return try await rollBack(by: next)
         case .frozen:
+            kind = .frozen
             problems = [
                 .failed(
                     "this chain is frozen because its whole council sealed an invalid block or withheld blocks",
@@ -93,12 +109,12 @@ package final class ParentLink: Sendable {
         case .proceed(nil): break
         }
         guard var relayer = state.relayer else {
-            report(problems)
+            report(problems, as: kind)
             return await pause(Self.interval)
         }
         await relayer.stepAndWait(on: chains, since: state.start) { host.log.info("\($0)") }
         state.relayer = relayer
-        report(problems + relayer.problems)
+        report(problems + relayer.problems, as: kind)
     }
 
     /// Returns when the node has rolled back, by this record or by a peer's.
@@ -153,7 +169,8 @@ package final class ParentLink: Sendable {
     }
 
     /// Publishes the current problems, and logs each one once.
-    private func report(_ errors: [ChainError]) {
+    private func report(_ errors: [ChainError], as kind: LinkMonitor.Problem? = nil) {
+        problem.withLock { $0 = kind ?? errors.first.map(LinkMonitor.Problem.init) }
         let problems = errors.map(\.description)
         let known = status.withLock { status in
             defer { status.problems = problems }
@@ -165,10 +182,69 @@ package final class ParentLink: Sendable {
     }
 }
 
+extension ParentLink {
+    private var monitoredCheck: HealthCheck { monitor.withLock { $0.check(at: .now - start) } }
+
+    /// The last sample may be from before the parent went down, so the parent is asked as well.
+    package func healthCheck() async -> HealthCheck {
+        var check = monitoredCheck
+        guard check.inconclusive == nil, !check.findings.contains(where: \.isProblem) else { return check }
+        var options = RPCClientOptions()
+        options.timeout = Self.probeTimeout
+        let parent = RPCClient(status.withLock { $0.parent?.address } ?? configured, options)
+        defer { parent.close() }
+        do throws(RPCClientError) {
+            _ = try await parent.height()
+            // A proxy in front of the parent's node may pass only JSON-RPC.
+            check.inconclusive = (try? await parent.hindrances())?.first.map { "the parent's node is not ready: \($0)" }
+        } catch {
+            check.inconclusive = "the parent's node does not respond: \(error)"
+        }
+        return check
+    }
+
+    /// Samples the progress of the link. It runs apart from `run`, so that it notices if that loop hangs.
+    package func monitorHealth() async {
+        while !Task.isCancelled {
+            var current = problem.withLock { $0 }
+            guard let chains = status.withLock({ $0.link?.chains }) else {
+                if current != nil { monitor.withLock { $0.record(nil, problem: current, at: .now - start) } }
+                await pause(Self.interval)
+                continue
+            }
+            var (progress, manual): (LinkProgress?, _) = (nil, LinkMonitor.ManualMining())
+            do throws(ChainError) {
+                progress = try await LinkProgress(of: chains, checkpointInterval: period)
+                manual = try await .init(parent: chains.parent.isMinedManually(), child: chains.child.isMinedManually())
+            } catch {
+                current = current ?? LinkMonitor.Problem(error)
+            }
+            monitor.withLock { $0.record(progress, problem: current, manual: manual, at: .now - start) }
+            await pause(Self.monitorInterval)
+        }
+    }
+}
+
+extension LinkMonitor.Problem {
+    fileprivate init(_ error: ChainError) {
+        self = error.isUnavailable ? .disconnected(error.description) : .failing(error.description)
+    }
+}
+
+extension ChainClient {
+    fileprivate func isMinedManually() async throws(ChainError) -> Bool {
+        try await request(RPCRequest("council_status"))["clock"]?["blocks"]?.text == "byHand"
+    }
+}
+
 extension ParentLink: ParentService {
     /// The node in use, without its path and password.
     package var node: String { (status.withLock { $0.parent?.address } ?? configured).description }
-    package var trouble: String? { status.withLock { $0.problems.isEmpty ? nil : $0.problems.joined(separator: "; ") } }
+    package var trouble: String? {
+        let reported = status.withLock { $0.problems }
+        let problems = reported.isEmpty ? monitoredCheck.findings.filter(\.isProblem).map(\.message) : reported
+        return problems.isEmpty ? nil : problems.joined(separator: "; ")
+    }
     package var relayAccount: Address? { relayKey?.address }
 
     package func followRollback() async throws -> Height? {

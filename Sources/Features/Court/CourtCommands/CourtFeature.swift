@@ -1,11 +1,17 @@
 package import Commands
 import CourtAgents
 import CourtService
+import NodeHost
 
 extension Feature {
     /// Off-chain computation, with disputes decided on chain.
     package static let court = Feature(
-        node: { RangerChallenger.nodeExtension(for: $0) },
+        node: { node in
+            var result = RangerChallenger.nodeExtension(for: node)
+            let health = try TaskHealth(in: node)
+            result.healthChecks = { await health.checks($0) }
+            return result
+        },
         commands: [
             FeatureCommand(TaskCommand.self, in: "Court"), FeatureCommand(SolverCommand.self, in: "Court"),
             FeatureCommand(ChallengerCommand.self, in: "Court"),

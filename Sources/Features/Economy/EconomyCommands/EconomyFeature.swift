@@ -7,7 +7,12 @@ extension Feature {
     /// Staking, slashing and contribution rewards.
     package static var economy: Feature {
         var feature = Feature(
-            node: { _ in NodeExtension(methods: economyMethods) }, methodsWithoutNode: economyMethods,
+            node: { _ in
+                var result = NodeExtension(methods: economyMethods)
+                result.healthChecks = { await proofHealthChecks($0) }
+                return result
+            },
+            methodsWithoutNode: economyMethods,
             commands: [
                 FeatureCommand(DrillCommand.self, in: "Fault"), FeatureCommand(ContributionsCommand.self, in: "Lab"),
             ],

@@ -1,8 +1,8 @@
 import Calls
 import Chain
 import EconomyContracts
-import EthRPC
-import FaultProofs
+package import EthRPC
+package import FaultProofs
 import Governance
 import JSON
 import NIOCore
@@ -77,7 +77,7 @@ func rangerMethods(_ context: RPCContext) -> [RPCMethod] {
 
 extension RPCContext {
     /// Whether the block that a fault is about was a drill, as far as its author has said so; nil where there are none.
-    func isDrill(_ record: FaultRecord) -> Bool? {
+    package func isDrill(_ record: FaultRecord) -> Bool? {
         guard case .own(let chain) = profile.rules, chain.rules.economy != nil else { return nil }
         guard !record.fault.isSealed, let proof = try? FaultProof(checking: record.proof) else { return false }
         return proof.accusedBlocks.contains { block in

@@ -1,6 +1,7 @@
 package import Calls
 package import Chain
 package import EthereumChain
+package import Health
 package import JSON
 package import Primitives
 package import RPCServer
@@ -58,6 +59,13 @@ package final class RPCContext: Sendable {
 
     /// The methods that features add to the table.
     package var featureMethods: [RPCMethod] { configuration.featureMethods.flatMap { $0(self) } }
+
+    /// Runs the health checks that features add.
+    package func featureHealthChecks() async -> [HealthCheck] {
+        var checks: [HealthCheck] = []
+        for run in configuration.featureHealthChecks { checks += await run(self) }
+        return checks
+    }
 
     /// The same over another chain.
     func over(_ chain: PendingChain) -> RPCContext {

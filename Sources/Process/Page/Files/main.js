@@ -5,6 +5,7 @@ import { drawCouncil } from "./council.js";
 import { drawEconomy } from "./economy.js";
 import { drawFamily } from "./family.js";
 import { drawFigures, start as startFigures } from "./figures.js";
+import { problem, start as startHealth } from "./health.js";
 import { drawLab } from "./lab.js";
 import { network, on, start } from "./nodes.js";
 import { drawTasks } from "./tasks.js";
@@ -80,11 +81,14 @@ function drawSlow() {
 function drawPulse() {
   const pulse = place("pulse");
   const age = Date.now() / 1000 - network.latest.seen;
+  const found = problem();
   const [className, text] = !network.head ? ["", "connecting…"]
     : !network.isConnected ? ["off", "no node is responding, retrying"]
       : state === "stands" ? ["stands", `halted at block ${network.latest.number}`]
         : state === "false" ? ["false", `block ${network.latest.number}, fault detected`]
-          : ["good", `block ${network.latest.number}, ${ago(age)}`];
+          : found ? [found.isCritical ? "false" : "stands", `block ${network.latest.number}, ${found.text}`]
+            : ["good", `block ${network.latest.number}, ${ago(age)}`];
+  set(pulse, "title", found?.details ?? "");
   set(pulse, "class", `pulse ${className}`);
   put(pulse, text);
   put(place("source"), network.client ? `${network.client} at ${network.home}, chain ${network.chain}` : "");
@@ -99,4 +103,5 @@ on("connection", () => {
 setInterval(draw, 100);
 start();
 startFigures();
+startHealth();
 route();

@@ -1,0 +1,72 @@
+package import Health
+
+extension HealthFinding.Code {
+    package static let childFrozen = Self("child.frozen")
+    package static let childBlockMissing = Self("child.blockMissing")
+    package static let childDown = Self("child.down")
+    package static let childUnhealthy = Self("child.unhealthy")
+    package static let childRemote = Self("child.remote")
+}
+
+/// What a node knows about one of its chain's children.
+package struct ChildObservation: Sendable {
+    package enum Nodes: Sendable {
+        /// Another launcher runs the child, so its nodes are not known.
+        case unknown
+        case unreachable(name: String)
+        /// The report of one of its nodes. Nil if that node is too old to have one.
+        case responding(name: String, HealthReport?)
+    }
+
+    package static let checkName = "children"
+
+    private let chainID: UInt64
+    private let nodes: Nodes
+    package var isFrozen = false
+    /// A block that was demanded on this chain and is not published yet.
+    package var missingBlock: UInt64?
+
+    package init(chainID: UInt64, nodes: Nodes) { (self.chainID, self.nodes) = (chainID, nodes) }
+
+    /// The problems of a child are only warnings here, because this chain works without it.
+    package var check: HealthCheck {
+        guard !isFrozen else {
+            let advice = "Its users can withdraw their funds with a forced exit."
+            return HealthCheck(Self.checkName, [finding(.childFrozen, "the child chain is frozen", advice: advice)])
+        }
+        var check = HealthCheck(Self.checkName)
+        if let missingBlock {
+            check.findings.append(
+                finding(
+                    .childBlockMissing, "block \(missingBlock) of the child chain was reported missing",
+                    advice: "The child chain will be frozen unless one of its nodes publishes that block."))
+        }
+        switch nodes {
+        case .unknown, .responding(_, nil):
+            let message = "only the registry's record of the child chain was checked, and not its nodes"
+            check.findings.append(HealthFinding(.childRemote, .notice, subject: subject, message))
+        case .unreachable(let name):
+            check.findings.append(
+                finding(
+                    .childDown, "no node of the child chain \(name) responds",
+                    advice: "To start it, run `firetower up --child \(name)`."))
+        case .responding(let name, let report?):
+            if let worst = report.problems.first {
+                check.findings.append(
+                    finding(
+                        .childUnhealthy,
+                        "the child chain \(name) is \(report.status.rawValue): \(worst.subject): \(worst.message)",
+                        advice: "See `firetower status --child \(name)`."))
+            } else if report.status == .unknown {
+                check.inconclusive = "the health of \(name) is \(report.summary)"
+            }
+        }
+        return check
+    }
+
+    private var subject: String { HealthFinding.subject(chain: chainID) }
+
+    private func finding(_ code: HealthFinding.Code, _ message: String, advice: String) -> HealthFinding {
+        HealthFinding(code, .warning, subject: subject, message, advice: advice)
+    }
+}

@@ -1,0 +1,69 @@
+package import Health
+package import JSON
+import RPCServer
+
+// The result of council_health, and the field "health" of `status --json`.
+extension HealthReport {
+    package static let method = "council_health"
+
+    package var json: JSONTree {
+        let findings = findings.map { finding in
+            finding.json(check: checks.first { $0.findings.contains(finding) }?.name ?? "")
+        }
+        return [
+            "status": .string(status.rawValue), "summary": .string(summary), "findings": .array(findings),
+            "checks": .array(checks.map { ["name": .string($0.name), "inconclusive": optional($0.inconclusive)] }),
+        ]
+    }
+
+    /// Nil if `json` is not a report.
+    package init?(_ json: JSONTree) {
+        guard let listed = json["checks"]?.items, let findings = json["findings"]?.items else { return nil }
+        var checks: [HealthCheck] = []
+        for check in listed {
+            guard let name = check["name"]?.text else { return nil }
+            checks.append(HealthCheck(name, inconclusive: check["inconclusive"]?.text))
+        }
+        for entry in findings {
+            guard let check = entry["check"]?.text, let finding = HealthFinding(entry) else { return nil }
+            checks.append(HealthCheck(check, [finding]))
+        }
+        self.init(checks)
+    }
+
+    static var schema: JSONValue {
+        func oneOf(_ values: [String]) -> JSONValue { ["type": "string", "enum": .array(values.map { .string($0) })] }
+        let (text, optionalText) = (JSONSchema.text, JSONSchema.orNull(JSONSchema.text))
+        let finding = JSONSchema.object(
+            "health finding",
+            [
+                ("check", text), ("code", text), ("severity", oneOf(HealthFinding.Severity.allCases.map(\.rawValue))),
+                ("subject", text), ("message", text), ("advice", optionalText),
+            ])
+        let check = JSONSchema.object("health check", [("name", text), ("inconclusive", optionalText)])
+        return JSONSchema.object(
+            "health report",
+            [
+                ("status", oneOf(Status.allCases.map(\.rawValue))), ("summary", text),
+                ("findings", JSONSchema.array(of: finding)), ("checks", JSONSchema.array(of: check)),
+            ])
+    }
+}
+
+extension HealthFinding {
+    fileprivate func json(check: String) -> JSONTree {
+        [
+            "check": .string(check), "code": .string(code.name), "severity": .string(severity.rawValue),
+            "subject": .string(subject), "message": .string(message), "advice": optional(advice),
+        ]
+    }
+
+    fileprivate init?(_ json: JSONTree) {
+        guard let code = json["code"]?.text, let severity = json["severity"]?.text.flatMap(Severity.init),
+            let subject = json["subject"]?.text, let message = json["message"]?.text
+        else { return nil }
+        self.init(Code(code), severity, subject: subject, message, advice: json["advice"]?.text)
+    }
+}
+
+private func optional(_ text: String?) -> JSONTree { text.map { .string($0) } ?? .null }

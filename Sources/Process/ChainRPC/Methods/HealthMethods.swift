@@ -1,0 +1,64 @@
+import Calls
+import Chain
+import EthRPC
+import EthereumChain
+import Health
+import JSON
+import Primitives
+import RPCServer
+import Ranger
+
+func healthMethod(_ context: RPCContext) -> RPCMethod {
+    RPCMethod(
+        HealthReport.method,
+        "Returns the health of the network as this node sees it: the status (healthy, unknown, degraded or failing), "
+            + "the findings, and the checks that were run.",
+        result: "object", resultSchema: HealthReport.schema,
+        .asking { _, writer in writer.value(JSONValue(await context.healthReport().json)) })
+}
+
+extension RPCContext {
+    /// The node's own checks and those of its features.
+    func healthReport() async -> HealthReport {
+        let watch = await node.watchReport()
+        var observation = await observe(watch)
+        for other in await network?.nodes() ?? [] {
+            let isRanger = other.role == "ranger"
+            guard other.address != identity?.address else {
+                (observation.name, observation.isRanger) = (other.name, isRanger)
+                continue
+            }
+            observation.neighbors.append(
+                NodeObservation.Neighbor(
+                    other.name, isRanger: isRanger, outage: other.process.flatMap(HealthFinding.Outage.init),
+                    isBanned: watch.banned.contains(other.address)))
+        }
+        return HealthReport(observation.checks + (await featureHealthChecks()))
+    }
+
+    /// What the node knows without looking at other nodes.
+    func observe(_ watch: WatchReport) async -> NodeObservation {
+        var observation = NodeObservation(chainID: profile.chainID)
+        observation.fault = watch.stopped.map { ($0.lastGood(head: watch.headHeight), $0.reason) }
+        (observation.halt, observation.hasLostVotes) = (watch.haltedBecause, watch.silentThrough != nil)
+        observation.sync = await node.syncing().map { ($0.currentHeight, $0.highestHeight) }
+        guard let rhythm else { return observation }
+        let head = chain.headHeight
+        do {
+            guard let header = try chain.header(at: head) else {
+                observation.stall = "block \(head) is missing"
+                return observation
+            }
+            let made = header.timestamp - min(header.timestamp, watch.clock.aheadMilliseconds / 1_000)
+            let (since, now) = (max(made, watch.wentBackAt ?? 0), rhythm.clock() / 1_000)
+            observation.headAge = now - min(now, since)
+            if !watch.clock.rhythm.waits {
+                let round = await node.rounds(at: head + 1)?.currentRound
+                observation.stall = rhythm.standstill(after: head, since: since, round: round)
+            }
+        } catch {
+            observation.stall = "block \(head) cannot be read: \(error)"
+        }
+        return observation
+    }
+}

@@ -1,0 +1,101 @@
+import ChainClient
+import ChainRPC
+import Configuration
+import Health
+import JSON
+import Launcher
+import Primitives
+
+/// The health of a launched network: the comparison of its nodes, their own checks, and those of the features.
+struct NetworkHealth {
+    let statuses: [NodeStatus]
+    let condition: ChainCondition
+    let report: HealthReport
+    private let directory: String
+
+    /// A node may have to ask the nodes of other chains.
+    private static let timeout = Duration.seconds(8)
+    /// Longer than any check needs to tell a passing problem from a lasting one.
+    private static let settlingTime = Duration.seconds(15)
+    /// How long a node may still report a problem that has ended.
+    private static let recoveryTime = Duration.seconds(4)
+    private static let pollInterval = Duration.milliseconds(250)
+
+    init(of network: LocalNetwork) async {
+        let reader = StatusReader(network)
+        statuses = await reader.read()
+        reader.close()
+        (condition, directory) = (ChainCondition(statuses, in: ChainSurroundings(network)), network.folder.path)
+        let compared = NetworkChecks(statuses, condition, chainID: network.record.chainID).checks
+        let responding = statuses.filter { $0.state == .running && $0.trouble == nil }.map(\.node)
+        let asked = responding.map { node in Task { await Self.featureChecks(of: node) } }
+        var checks = compared
+        for answer in asked { checks += await answer.value }
+        for hook in Feature.installed.compactMap(\.healthChecks) where !responding.isEmpty {
+            checks += await hook(network)
+        }
+        report = HealthReport(checks)
+    }
+
+    /// Repeats the checks for a while if their result may be temporary, as it is directly after a start or a rollback.
+    static func settled(of network: LocalNetwork) async -> NetworkHealth {
+        let start = ContinuousClock.now
+        while true {
+            let health = await NetworkHealth(of: network)
+            guard .now - start < health.timeToSettle, !Task.isCancelled else { return health }
+            await pause(pollInterval)
+        }
+    }
+
+    private var timeToSettle: Duration {
+        if report.status == .healthy || condition.cause != nil { return .zero }
+        return report.status == .unknown ? Self.settlingTime : Self.recoveryTime
+    }
+
+    /// For `status --check`.
+    var exitCode: Int32 {
+        switch report.status {
+        case .healthy: 0
+        case .degraded, .failing: 1
+        case .unknown: 2
+        }
+    }
+
+    /// The findings that the text of the chain's condition does not describe, and the verdict.
+    var lines: [String] {
+        var lines: [String] = []
+        for check in report.checks where ![HealthCheck.chain, HealthCheck.nodes].contains(check.name) {
+            for finding in check.findings {
+                let text = "\(finding.subject): \(finding.message). \(finding.advice ?? "")"
+                lines.append("\(finding.isProblem ? "Problem" : "Note"): \(printable(text))")
+            }
+            if let reason = check.inconclusive { lines.append("Not checked: \(check.name): \(printable(reason))") }
+        }
+        return lines + ["Health: \(printable(report.summary))."]
+    }
+
+    private func printable(_ text: String) -> String {
+        Invocation.pastable(WatchFrame.cut(text.hasSuffix(" ") ? String(text.dropLast()) : text, 600), in: directory)
+    }
+
+    private static func featureChecks(of node: NodeRecord) async -> [HealthCheck] {
+        let client = RPCClient(node.rpc, timeout: timeout)
+        defer { client.close() }
+        let name = "features"
+        do throws(RPCClientError) {
+            switch try await client.batch([RPCRequest(HealthReport.method)])[0] {
+            case .success(let answer):
+                let replaced = [HealthCheck.chain, HealthCheck.nodes, HealthCheck.rangers]
+                return HealthReport(answer)?.checks.filter { !replaced.contains($0.name) }
+                    ?? [HealthCheck(name, inconclusive: "\(node.name) returned an invalid health report")]
+            case .failure(let refusal) where refusal.code == RPCRefusal.unknownMethod:
+                let finding = HealthFinding(
+                    .nodeOutdated, .notice, subject: node.name, "the node runs an older version without health checks")
+                return [HealthCheck("versions", [finding])]
+            case .failure(let refusal): return [HealthCheck(name, inconclusive: "\(node.name): \(refusal.message)")]
+            }
+        } catch {
+            return [HealthCheck(name, inconclusive: "\(node.name): \(error)")]
+        }
+    }
+}

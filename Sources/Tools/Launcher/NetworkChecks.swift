@@ -1,0 +1,86 @@
+internal import Configuration
+package import Health
+internal import Primitives
+
+/// The health checks that compare all nodes of a network. They replace each node's own checks of the same names.
+package struct NetworkChecks {
+    private let statuses: [NodeStatus]
+    private let condition: ChainCondition
+    private let subject: String
+    private let hindrances: [String: Hindrance]
+
+    package init(_ statuses: [NodeStatus], _ condition: ChainCondition, chainID: UInt64) {
+        (self.statuses, self.condition) = (statuses, condition)
+        (subject, hindrances) = (HealthFinding.subject(chain: chainID), Assembly(statuses).hindrances)
+    }
+
+    /// The text of the chain's condition describes the findings of the checks "chain" and "nodes".
+    package var checks: [HealthCheck] {
+        guard condition.cause != .down else {
+            let advice = "Run `firetower up`."
+            let finding = HealthFinding(.chainDown, .critical, subject: subject, "no node is running", advice: advice)
+            return [HealthCheck(HealthCheck.chain, [finding])]
+        }
+        return [
+            HealthCheck(HealthCheck.chain, chain), HealthCheck(HealthCheck.nodes, statuses.compactMap(node) + clashes),
+            HealthCheck(HealthCheck.rangers, statuses.filter { $0.node.role == .ranger }.flatMap(ranger)),
+        ]
+    }
+
+    private var chain: [HealthFinding] {
+        var findings = statuses.compactMap(\.stopped).map {
+            HealthFinding(
+                .chainFault, .critical, subject: subject, "stopped at \($0.lastGoodHeight): \($0.reason)",
+                advice: $0.advice)
+        }
+        if !condition.goesOn {
+            findings.append(
+                HealthFinding(
+                    .chainStalled, .critical, subject: subject, "no blocks are produced", advice: condition.text))
+        }
+        return findings
+    }
+
+    private func node(_ status: NodeStatus) -> HealthFinding? {
+        let (name, isRanger) = (status.node.name, status.node.role == .ranger)
+        switch hindrances[name] {
+        case nil, .distrusts: return nil
+        case .stopped: return .down(name, isRanger: isRanger, .stopped)
+        case .paused: return .down(name, isRanger: isRanger, .paused)
+        case .silent: return .down(name, isRanger: isRanger, .silent)
+        case .votesLost: return .notVoting(name)
+        case .halted(let reason):
+            return HealthFinding(
+                .nodeHalted, .warning, subject: name, "halted: \(reason)", advice: "See `firetower logs \(name)`.")
+        case .cutOff:
+            return HealthFinding(
+                isRanger ? .rangerCutOff : .validatorCutOff, .warning, subject: name,
+                "the node cannot reach the validators that produce blocks",
+                advice: "If links were cut on purpose, run `firetower heal`.")
+        }
+    }
+
+    private var clashes: [HealthFinding] {
+        statuses.flatMap(\.keyClashes).map { address in
+            .keyClash(of: statuses.first { $0.node.address.hex == address.lowercased() }?.node.name ?? address)
+        }
+    }
+
+    private func ranger(_ status: NodeStatus) -> [HealthFinding] {
+        let name = status.node.name
+        let banning = statuses.first { $0.banned.contains(status.node.address) }
+        return [banning.map { .banned(ranger: name, by: $0.node.name) }, lag(of: status)?.finding(for: name)]
+            .compactMap { $0 }
+    }
+
+    /// Nil for a ranger that has another finding to explain its lag.
+    private func lag(of ranger: NodeStatus) -> RangerLag? {
+        // A node that has yet to follow a rollback is not ahead of those that have.
+        let current = statuses.filter { ($0.wentBackAt ?? 0) >= (ranger.wentBackAt ?? 0) }
+        guard hindrances[ranger.node.name] == nil, let height = ranger.height, let since = ranger.headSince,
+            let leader = current.max(by: { ($0.height ?? 0) < ($1.height ?? 0) }), let top = leader.height,
+            let newest = leader.headSince
+        else { return nil }
+        return RangerLag(blocks: top - height, seconds: newest - min(newest, since))
+    }
+}

@@ -1,0 +1,48 @@
+import CourtAgents
+import EconomyAgents
+import Health
+import LinkHealthAgents
+import Primitives
+import Testing
+
+struct `The health checks of features` {
+    private static func child(_ check: HealthCheck) -> ChildObservation.Nodes {
+        .responding(name: "shop", HealthReport([check]))
+    }
+    private static let stall = HealthFinding(.chainStalled, .critical, subject: "chain 2", "no blocks")
+    private static let children: [(ChildObservation.Nodes, HealthReport.Status, [String])] = [
+        (child(HealthCheck("chain")), .healthy, []),
+        (child(HealthCheck("chain", [stall])), .degraded, ["child.unhealthy"]),
+        (child(HealthCheck("parent", inconclusive: "starting")), .unknown, []),
+        (.unreachable(name: "shop"), .degraded, ["child.down"]),
+        (.unknown, .healthy, ["child.remote"]),
+    ]
+
+    @Test(arguments: children.indices) func `pass the health of a child on to its parent`(index: Int) {
+        let (nodes, status, codes) = Self.children[index]
+        var child = ChildObservation(chainID: 2, nodes: nodes)
+        #expect(HealthReport([child.check]).status == status)
+        #expect(child.check.findings.map(\.code.name) == codes)
+        child.missingBlock = 9
+        #expect(child.check.problemCodes.first == "child.blockMissing")
+        child.isFrozen = true
+        #expect(child.check.problemCodes == ["child.frozen"])
+    }
+
+    @Test(arguments: [(66, 999, false), (999, 15, false), (67, 16, true)] as [(UInt64, UInt64, Bool)])
+    func `give rangers both blocks and time to claim a proof`(blocks: UInt64, seconds: UInt64, isProblem: Bool) {
+        let proof = UnclaimedProof(id: "0x01", height: 5, age: (blocks, seconds))
+        #expect(proof.finding(claimDelay: 6).isProblem == isProblem)
+    }
+
+    @Test func `report open tasks that no ranger can check`() {
+        let tasks: [(id: UInt64, deposit: UInt256)] = [(1, 10), (2, 20)]
+        #expect(TaskCoverage.none.check(open: []).findings.isEmpty)
+        #expect(TaskCoverage.none.check(open: tasks).problemCodes == ["task.unchecked", "task.unchecked"])
+        #expect(TaskCoverage.otherRanger.check(open: tasks).findings.isEmpty)
+        #expect(TaskCoverage.thisRanger(name: "rn1", balance: 20).check(open: tasks).findings.isEmpty)
+        #expect(
+            TaskCoverage.thisRanger(name: "rn1", balance: 19).check(open: tasks).problemCodes
+                == ["task.challengerUnfunded"])
+    }
+}
