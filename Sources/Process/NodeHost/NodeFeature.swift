@@ -5,7 +5,7 @@ package import EthRPC
 package import Health
 package import Logging
 import Node
-import Primitives
+package import Primitives
 package import RPCServer
 package import Validation
 
