@@ -73,10 +73,7 @@ let featureRules: [Target] = [
         uses: ["Primitives", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "NativeCalls"]),
     pure(
         "ChildChainAgents",
-        uses: ["Primitives", "Crypto", "ABI", "Chain", "FaultProofs", "ChainAccess", "ChildChainContracts"]),
-    pure(
-        "LinkHealthAgents",
-        uses: ["Primitives", "Health", "ABI", "Chain", "ChainAccess", "ChildChainContracts", "ChildChainAgents"]),
+        uses: ["Primitives", "Crypto", "ABI", "Health", "Chain", "FaultProofs", "ChainAccess", "ChildChainContracts"]),
     pure(
         "CourtContracts",
         uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "Wasm", "NativeCalls"]),
@@ -183,7 +180,7 @@ let featureServices: [Target] = [
         "ChildChainService",
         uses: [
             "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "Calls", "ChainAccess",
-            "ChildChainContracts", "ChildChainAgents", "LinkHealthAgents", "RPCServer", "EthRPC", "ChainRPC",
+            "ChildChainContracts", "ChildChainAgents", "RPCServer", "EthRPC", "ChainRPC",
             "Configuration", "ChainClient", "NodeHost", .logging,
         ]),
 ]
@@ -255,7 +252,7 @@ let featureCommands: [Target] = [
         "ChildChainCommands",
         uses: [
             "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "ChildChainContracts",
-            "ChildChainAgents", "LinkHealthAgents", "Configuration", "ChainClient", "NodeHost", "ChildChainService",
+            "ChildChainAgents", "Configuration", "ChainClient", "NodeHost", "ChildChainService",
             "Launcher", "Commands", .arguments,
         ]),
     // Deploys the token bridge between a chain and its child, and moves tokens over it.
@@ -407,7 +404,7 @@ let tests: [Target] = [
             "CourtContracts", "CourtAgents", "SystemContracts", "Misconduct", "Configuration", "Simulator",
             "SampleChain", "WasmCases", "CourtCases",
         ]),
-    tests("HealthTests", uses: ["Primitives", "Health", "EconomyAgents", "LinkHealthAgents", "CourtAgents"]),
+    tests("HealthTests", uses: ["Primitives", "Health", "EconomyAgents", "ChildChainAgents", "CourtAgents"]),
     tests("ConsensusTests", uses: ["Primitives", "Crypto", "Chain", "Consensus"]),
     tests(
         "NodeTests",

@@ -1,7 +1,7 @@
+import ChildChainAgents
 import CourtAgents
 import EconomyAgents
 import Health
-import LinkHealthAgents
 import Primitives
 import Testing
 

@@ -1,5 +1,5 @@
+import ChildChainAgents
 import Health
-import LinkHealthAgents
 import Testing
 
 struct `The health of a link` {

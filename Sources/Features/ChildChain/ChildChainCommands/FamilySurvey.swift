@@ -1,11 +1,11 @@
 import Chain
 import ChainAccess
 import ChainClient
+import ChildChainAgents
 import Configuration
 import Health
 package import JSON
 package import Launcher
-import LinkHealthAgents
 import Primitives
 
 /// What a network's nodes say of the chains above and below.

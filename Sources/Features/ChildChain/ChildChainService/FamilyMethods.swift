@@ -3,12 +3,12 @@ import Calls
 import Chain
 import ChainClient
 import ChainRPC
+import ChildChainAgents
 import ChildChainContracts
 import Configuration
 package import EthRPC
 package import Health
 import JSON
-import LinkHealthAgents
 package import NodeHost
 import Primitives
 package import RPCServer

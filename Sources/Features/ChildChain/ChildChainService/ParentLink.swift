@@ -6,7 +6,6 @@ import Configuration
 import Crypto
 package import Health
 import JSON
-import LinkHealthAgents
 import Logging
 package import NodeHost
 package import Primitives

@@ -1,7 +1,6 @@
 import ABI
 import Chain
 package import ChainAccess
-package import ChildChainAgents
 import ChildChainContracts
 import Primitives
 
