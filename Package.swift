@@ -65,7 +65,8 @@ let featureRules: [Target] = [
     pure(
         "EconomyAgents",
         uses: [
-            "Primitives", "Health", "Crypto", "EVM", "Chain", "Validation", "Calls", "FaultProofs", "ChainAccess",
+            "Primitives", "Health", "Crypto", "ABI", "EVM", "Chain", "Validation", "Calls", "FaultProofs",
+            "ChainAccess",
             "NativeCalls", "EconomyContracts",
         ]),
     pure(
@@ -73,7 +74,10 @@ let featureRules: [Target] = [
         uses: ["Primitives", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "NativeCalls"]),
     pure(
         "ChildChainAgents",
-        uses: ["Primitives", "Crypto", "ABI", "Health", "Chain", "FaultProofs", "ChainAccess", "ChildChainContracts"]),
+        uses: [
+            "Primitives", "Health", "Crypto", "ABI", "Chain", "FaultProofs", "ChainAccess", "NativeCalls",
+            "ChildChainContracts",
+        ]),
     pure(
         "CourtContracts",
         uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "Wasm", "NativeCalls"]),

@@ -1,3 +1,4 @@
+import ABI
 import Chain
 import ChainAccess
 import ChildChainAgents
@@ -5,6 +6,8 @@ import ChildChainContracts
 import Crypto
 import EVM
 import FaultProofs
+import Misconduct
+import NativeCalls
 import Primitives
 import Testing
 
@@ -54,6 +57,22 @@ import Testing
         #expect(pair.log.count { $0 == Self.delivery } == 1)
         #expect(pair.child.sight().account(ChainPair.user.address).balance == ChainPair.amount * 3)
     }
+
+    @Test func `stages the proof of a large forged block, also after a restart`() async throws {
+        let forgery = Injection(fault: .wrongStateRoot, level: .sealed, height: 12, seed: 1)
+        var pair = try await ChainPair(relayers: 1, injecting: forgery)
+        let fresh = pair.relayers
+        try await pair.run { $0.child.sight().height == forgery.height - 1 }
+        for index in 0..<2 {
+            let call = ContractCall(to: ChainPair.user.address, data: Bytes(repeating: 0, count: 90_000))
+            let key = SimulatedNetwork.wallet(index)
+            let large = SimulatedNetwork.call(call, nonce: 0, gas: 1 << 24, of: key, on: ChainPair.childID)
+            for machine in pair.child.machines.indices { pair.child.offer(large.envelope, at: machine) }
+        }
+        try await pair.run { $0.uploads == 2 }
+        pair.relayers = fresh
+        try await pair.run { $0.parent.sight().registration(of: ChainPair.childID)?.era == 1 }
+    }
 }
 
 /// A parent and its registered child, with one validator each, and relayers between them.
@@ -61,6 +80,8 @@ private struct ChainPair {
     var parent, child: World
     var relayers: [Relayer] = []
     var log: [String] = []
+    /// Transactions of relayers that upload a part of a proof.
+    private(set) var uploads = 0
     private var now = Duration.zero
 
     static let parentID = SimulatedNetwork.chainID
@@ -69,12 +90,19 @@ private struct ChainPair {
     static let amount = SimulatedNetwork.klay(5)
     private static let timeMax = Duration.seconds(60)
 
-    init(relayers count: Int, checkpointInterval: Height = 1_000) async throws {
+    init(relayers count: Int, checkpointInterval: Height = 1_000, injecting fault: Injection? = nil) async throws {
         var scenario = SimulatedScenario(seed: Seed(1))
         (scenario.council, scenario.rangers, scenario.transfers) = (1, 0, 0)
-        let genesis = SimulatedNetwork.parentGenesis(council: 1, accounts: [:], fortune: SimulatedNetwork.klay(1_000))
+        var rules = SimulatedNetwork.parentGenesis(council: 1, accounts: [:], fortune: 1).rules
+        if !rules.hasStagedProofs { rules.features.append(.stagedProofs) }
+        let wallets = (0..<4).map {
+            GenesisAccount(address: SimulatedNetwork.wallet($0).address, balance: SimulatedNetwork.klay(1_000))
+        }
+        let genesis = SimulatedNetwork.genesis(council: 1, rules, wallets)
         parent = World(scenario, on: SimulatedNetwork.Origin(genesis))
-        child = World(scenario, on: SimulatedNetwork.Origin(SimulatedNetwork.childGenesis(council: 1, below: genesis)))
+        if let fault { (scenario.council, scenario.rangers, scenario.injections) = (4, 1, [fault]) }
+        let childGenesis = SimulatedNetwork.childGenesis(council: scenario.council, below: genesis)
+        child = World(scenario, on: SimulatedNetwork.Origin(childGenesis))
         try await run { $0.parent.sight().height > 0 && $0.child.sight().height > 0 }
         let call = ContractCall.registry(
             RegistryCall.register(child.genesis, window: 2), value: SimulatedNetwork.klay(400))
@@ -97,13 +125,16 @@ private struct ChainPair {
     mutating func step(
         parentBaseFee: UInt256 = 0, losingTransactions: Bool = false
     ) async throws -> (parent: [Transaction], child: [Transaction]) {
-        let (above, below) = try (#require(parent.view()), #require(child.view()))
+        let (above, below) = try (#require(parent.view()), #require(child.reportingView()))
         let chains = ChainLineage(
             ancestors: [FixedFeeView(base: above, baseFee: parentBaseFee)], child: FixedFeeView(base: below, baseFee: 0)
         )
         for index in relayers.indices {
             let lines = await relayers[index].step(on: chains, at: now)
             log += lines
+        }
+        uploads += above.submitted.count {
+            $0.transaction.data.starts(with: ProofStaging.upload.data((.zero, 0, [])).prefix(4))
         }
         if !losingTransactions {
             parent.accept(above)

@@ -10,6 +10,18 @@ extension FaultProof {
     ///
     /// - Parameter byteCount: The length of its encoding.
     public func verificationGas(ofBytes byteCount: Int) -> Gas {
+        verificationGas(ofBytes: byteCount, executionGasMax: .max)
+    }
+
+    /// The same, but a block's transactions count for no more than the block can hold. Refunds let them do a quarter
+    /// more work than its gas limit (EIP-3529).
+    public var cappedVerificationGas: Gas {
+        guard case .execution(let evidence) = evidence else { return verificationGas(ofBytes: rlp.count) }
+        let limit = evidence.block.header.gasLimit
+        return verificationGas(ofBytes: rlp.count, executionGasMax: limit.addingSaturating(limit / 4))
+    }
+
+    private func verificationGas(ofBytes byteCount: Int, executionGasMax: Gas) -> Gas {
         var gas = Gas((byteCount + 31) / 32) * WorkPrice.word
         switch evidence {
         case .pair: gas += 2 * WorkPrice.signature
@@ -23,10 +35,10 @@ extension FaultProof {
             gas += Gas(seals + evidence.votes.count) * WorkPrice.signature
         case .transaction(let evidence): gas = (gas + evidence.accusation.gas).addingSaturating(evidence.replayGas)
         case .execution(let evidence):
-            gas += evidence.accusation.gas + WorkPrice.blockFrame
-            for transaction in evidence.block.transactions {
-                gas = gas.addingSaturating(WorkPrice.sender).addingSaturating(transaction.gasLimit)
-            }
+            let transactions = evidence.block.transactions
+            gas += evidence.accusation.gas + WorkPrice.blockFrame + Gas(transactions.count) * WorkPrice.sender
+            let limits = transactions.reduce(Gas(0)) { $0.addingSaturating($1.gasLimit) }
+            gas = gas.addingSaturating(min(limits, executionGasMax))
         }
         return gas
     }

@@ -5,6 +5,7 @@ extension ChainFeature {
     /// own, so every program knows them. New networks get them by default, and older chains keep their rules.
     package static let amendments: [ChainFeature] = [
         amendment(FeatureEntry.safeSlashing.name),
+        amendment(FeatureEntry.stagedProofs.name),
         amendment(ChainTreeRules.featureName) { $0.tree == nil ? "its parameters are invalid" : nil },
     ]
 

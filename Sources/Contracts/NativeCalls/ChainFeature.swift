@@ -128,6 +128,8 @@ package struct ChainContext: Sendable {
     package let scheme: any SignatureScheme
     /// The features that `rules.features` names.
     package let features: [ChainFeature]
+    /// Nil unless a contract has assembled this chain to replay its transactions.
+    private(set) var replay: ReplayMonitor?
     private let assemble: @Sendable (ChainContext) -> ChainSpec
 
     package var rules: ChainRules { genesis.rules }
@@ -148,9 +150,12 @@ package struct ChainContext: Sendable {
     /// Assembles a whole chain, for contracts that check proofs.
     ///
     /// - Precondition: `other` is this chain's genesis or a result of `SystemCall.genesis(_:on:)`.
-    package func spec(of other: Genesis, verifying scheme: any SignatureScheme) -> ChainSpec {
+    package func replayedChain(of other: Genesis, verifying scheme: any SignatureScheme) -> ReplayedChain {
         let shared = features.filter { $0.isEnabled(other.rules) }
         precondition(shared.count == other.rules.features.count, "a chain judges only chains whose features it has")
-        return assemble(ChainContext(other, features: shared, scheme: scheme, assemble: assemble))
+        let monitor = ReplayMonitor()
+        var context = ChainContext(other, features: shared, scheme: scheme, assemble: assemble)
+        context.replay = monitor
+        return ReplayedChain(spec: assemble(context), monitor: monitor)
     }
 }

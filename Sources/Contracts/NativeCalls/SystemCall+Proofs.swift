@@ -48,11 +48,19 @@ extension SystemCall {
         return try verify(proof, on: chain, councils: councils, scheme: scheme)
     }
 
-    /// The same for a proof that is decoded already.
+    /// The same for a proof that is decoded already, about a chain that `ChainContext` has assembled.
     package mutating func verify(
-        _ proof: FaultProof, on chain: ChainSpec, councils: ProvenCouncils? = nil, scheme: some SignatureScheme
+        _ proof: FaultProof, on chain: ReplayedChain, councils: ProvenCouncils, scheme: some SignatureScheme
     ) throws(Failure) -> Result<ProvenFault, ProofRejection> {
-        try charge(proof.verificationGas(ofBytes: proof.rlp.count))
+        let outcome = try verify(proof, on: chain.spec, councils: councils, scheme: scheme)
+        try requireFaithfulReplay(on: chain)
+        return outcome
+    }
+
+    private mutating func verify(
+        _ proof: FaultProof, on chain: ChainSpec, councils: ProvenCouncils?, scheme: some SignatureScheme
+    ) throws(Failure) -> Result<ProvenFault, ProofRejection> {
+        try payForVerifying(proof)
         do throws(ProofRejection) {
             return .success(try FaultProofs.verify(proof, on: chain, councils: councils, scheme: scheme))
         } catch {

@@ -20,6 +20,8 @@ package struct SystemCall<State: StateReader>: ~Copyable {
     var isStatic: Bool
     var journal: Journal<State>
     var gas: GasMeter
+    /// Set during `withStagedProof`.
+    var stagedPayment: StagedPayment?
 
     init(_ call: NativeCall, of contract: String, journal: consuming Journal<State>, gas: GasMeter) {
         self.contract = contract
@@ -43,6 +45,8 @@ package struct SystemCall<State: StateReader>: ~Copyable {
     }
 
     package var block: BlockEnvironment { environment.block }
+    /// The sender of the transaction.
+    var origin: Address { environment.origin }
 
     // MARK: Ending it
 

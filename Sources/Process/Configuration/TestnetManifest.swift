@@ -74,6 +74,8 @@ public struct TestnetManifest: Hashable, Sendable {
     public var parent: ParentTerms?
     /// What a new child needs to follow its root's rollbacks. It comes from the parent chain, not from the file.
     public var treeRoot: ChainTreeRules.Root?
+    /// The entries of the parent chain's rules, for a new child. They do not come from the file either.
+    public var parentFeatures: [FeatureEntry] = []
     /// JSON-RPC of a node there: nodes follow how it judges this chain.
     public var parentNode: String?
     /// A later version of the chain's rules, which the council takes up at a height; nil: none.

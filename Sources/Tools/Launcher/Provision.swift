@@ -202,6 +202,7 @@ public struct Provision: Sendable {
         let recoveryKey = decisionKey.flatMap { try? NodeKey($0) }?.publicKey
         if let tree = manifest.treeRules(recoveryKey: recoveryKey) { rules.features.append(tree.entry) }
         if rules.economy != nil, !rules.hasSafeSlashing { rules.features.append(.safeSlashing) }
+        if manifest.takesStagedProofs { rules.features.append(.stagedProofs) }
         (rules.canHaveChildren, rules.parent) = (manifest.children, manifest.parent)
         rules.isForDevelopment = manifest.isForDevelopment
         rules.codeBytesMax = manifest.codeBytesMax ?? rules.codeBytesMax

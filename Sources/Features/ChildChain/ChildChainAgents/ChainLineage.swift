@@ -1,6 +1,7 @@
 import Chain
 package import ChainAccess
 import ChildChainContracts
+import NativeCalls
 import Primitives
 
 /// Views of a child chain and of all its ancestors.
@@ -48,6 +49,7 @@ package struct LineageGenesis: Sendable {
     /// Nil if the child was created without the `chainTree` amendment.
     let tree: ChainTreeRules?
     let parentHasTreeRules: Bool
+    let parentHasStagedProofs: Bool
 
     /// - Throws: If the child's genesis names another parent.
     package init(of chains: ChainLineage<some ChainView>) async throws(ChainError) {
@@ -61,7 +63,9 @@ package struct LineageGenesis: Sendable {
         }
         (self.child, childIdentity, self.terms) = (child, child.identity, terms)
         rootIdentity = try await chains.root.genesis().identity
-        (tree, parentHasTreeRules) = (child.rules.tree, try await chains.parent.genesis().rules.hasTreeRules)
+        let parentRules = try await chains.parent.genesis().rules
+        (tree, parentHasTreeRules) = (child.rules.tree, parentRules.hasTreeRules)
+        parentHasStagedProofs = parentRules.hasStagedProofs
     }
 
     /// The hash that the child's votes are signed for in the era of `recovery`.

@@ -52,9 +52,7 @@ struct RelayPlanner<View: ChainView> {
         if last + 1 < proof.height, try await child.council(sealing: .height(last + 1)).hash != council.hash {
             return try await checkpoint(after: last, through: proof.height - 1)
         }
-        return RelayAction(
-            duty: .refute, call: .registry(RegistryCall.refute(genesis.child, proof, judging: council)),
-            logLine: "chain \(id) sealed invalid block \(proof.height): the parent chain is rolling it back")
+        return try await nextStep(inRefuting: proof, judging: council, by: reporter)
     }
 
     func checkpoint(every interval: Height) async throws(ChainError) -> RelayAction? {

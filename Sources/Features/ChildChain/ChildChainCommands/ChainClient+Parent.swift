@@ -44,10 +44,12 @@ extension ChainClient {
                 "chain \(chainID) cannot have child chains",
                 reason: "it has \(terms.line.count.counted("ancestor")), and the maximum is \(ParentTerms.lineMax)")
         }
-        guard try await self.genesis().rules.hasTreeRules else { return Placement(parent: terms, chainID: child) }
+        let rules = try await self.genesis().rules
         let treeRoot = ChainTreeRules.Root(
             genesis: genesis.hash, era: recovery?.era ?? 0, recoveryKey: genesis.rules.tree?.recoveryKey)
-        return Placement(parent: terms, chainID: child, treeRoot: treeRoot)
+        return Placement(
+            parent: terms, chainID: child, treeRoot: rules.hasTreeRules ? treeRoot : nil, parentFeatures: rules.features
+        )
     }
 
     /// The chain ids of all descendants, as far as their nodes respond: a stopped child must not prevent a new one.

@@ -51,10 +51,12 @@ struct ChainRegistry: SystemContract {
             SystemFunction(RegistryABI.refute, body: refute),
             SystemFunction(RegistryABI.close, body: close),
         ] + views() + demands() + (rules.hasTreeRules ? endorsements() + recoveries() : [])
+            + (rules.hasStagedProofs ? stagedRefutation() : [])
     }
 
     var amendedEvents: [ABIEvent] {
-        rules.hasTreeRules ? [Self.rangersSet.declaration, Self.endorsed.declaration, Self.resumed.declaration] : []
+        (rules.hasTreeRules ? [Self.rangersSet.declaration, Self.endorsed.declaration, Self.resumed.declaration] : [])
+            + (rules.hasStagedProofs ? [ProofStaging.rejected.declaration] : [])
     }
 
     private func views<State: StateReader>() -> [SystemFunction<State>] {
@@ -190,7 +192,7 @@ struct ChainRegistry: SystemContract {
         try call.emit(Self.announced, call.caller, hash)
     }
 
-    private func refute<State: StateReader>(
+    func refute<State: StateReader>(
         _ call: inout SystemCall<State>, _ id: UInt64, _ genesis: Bytes, _ encoded: Bytes, _ council: Bytes
     ) throws(NativeFailure<State.Failure>) {
         var child = try ChildChain(id, &call)
@@ -244,7 +246,7 @@ struct ChainRegistry: SystemContract {
             throw call.reverted("this is not the council of height \(proof.height)")
         }
         let outcome = try call.verify(
-            proof, on: context.spec(of: genesis, verifying: scheme),
+            proof, on: context.replayedChain(of: genesis, verifying: scheme),
             councils: ProvenCouncils(of: judged, in: proof.continuation),
             scheme: scheme)
         switch outcome {

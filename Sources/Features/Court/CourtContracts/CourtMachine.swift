@@ -80,9 +80,10 @@ private struct TransactionJudge: CourtMachine {
         let found = start(on: ABIValue.encode([evidence.header.hash.abiValue, UInt64(evidence.position).abiValue]))
         try call.require(found == pre, "\(WitnessFlaw.ofAnotherState(expected: pre, found: found))")
         try call.charge(evidence.replayGas)
-        guard let replay = try call.attempt({ try evidence.replayed(on: chain.spec(of: genesis, verifying: P256())) }),
-            case .success(let outcome) = replay.outcome
-        else { return (RunEnding(status: 1).root, 1) }
+        let replayed = chain.replayedChain(of: genesis, verifying: P256())
+        let replay = try call.attempt { try evidence.replayed(on: replayed.spec) }
+        try call.requireFaithfulReplay(on: replayed)
+        guard let replay, case .success(let outcome) = replay.outcome else { return (RunEnding(status: 1).root, 1) }
         let writes = keccak256(replay.writes.flatMap(\.rlp))
         let output = ABIValue.encode([outcome.succeeded.abiValue, outcome.gasUsed.abiValue, writes.abiValue])
         return (RunEnding(output: output).root, 1)

@@ -1,12 +1,15 @@
 import Chain
 import EconomyContracts
 import FaultProofs
+import NativeCalls
 import Primitives
 
 /// A fault that a ranger knows of, on its way to the chain.
 struct ClaimableFind {
     let proof: Bytes
     let council: Bytes
+    /// Set if a quorum is at fault and the proof needs several transactions.
+    let staged: StagedProof?
     let accused: [CouncilMember]
     /// Whose hashes they have signed.
     let blocks: [Hash32]
@@ -27,6 +30,7 @@ struct ClaimableFind {
         _ proof: FaultProof, showing fault: ProvenFault, judgedBy council: Council, isOwn: Bool, patience: UInt64
     ) {
         self.patience = patience
+        staged = fault.isSealed ? StagedProof(proof) : nil
         mayBeDrill = isOwn && !fault.isSealed && fault.kind == .execution
         (self.proof, self.council) = (proof.rlp, council.rlp)
         (self.fault, blocks) = (fault, proof.accusedBlocks)
@@ -39,6 +43,6 @@ struct ClaimableFind {
     func isLike(_ other: ClaimableFind) -> Bool {
         let (own, new) = (fault, other.fault)
         return (own.era, own.height, own.kind, own.isSealed) == (new.era, new.height, new.kind, new.isSealed)
-            && Set(accused).isSuperset(of: other.accused)
+            && Set(accused).isSuperset(of: other.accused) && (staged == nil || other.staged != nil)
     }
 }

@@ -26,6 +26,7 @@ extension StakingAgent {
             let find = finds[index]
             finds[index].attempts += 1
             guard !sandbox.chain.eras.hasUndone(find.fault, among: finds.lazy.map(\.fault)) else { continue }
+            guard find.proof.count <= Self.claimBytesMax || sandbox.chain.rules.hasStagedProofs else { continue }
             guard let first = find.claimableFrom else {
                 let hash = RangerCommitment.hash(of: keccak256(find.proof), by: address)
                 // It may have committed to it before this process was started.
@@ -42,8 +43,11 @@ extension StakingAgent {
                 return order
             }
             guard head + 1 >= first, !find.isOver else { continue }
-            if let order = try ifPossible(.claim(find.proof, council: find.council), in: sandbox) {
-                finds[index].isSent = true
+            let (call, isClaim) = try nextCall(for: find, in: sandbox)
+            // Staging succeeds even if another ranger has been faster.
+            let isDue = find.staged == nil ? true : try isWorthIt(find, in: sandbox)
+            if isDue, let order = try ifPossible(call, in: sandbox) {
+                if isClaim { finds[index].isSent = true } else { finds[index].attempts = 0 }
                 return order
             }
             let isWorthIt = try isWorthIt(find, in: sandbox)

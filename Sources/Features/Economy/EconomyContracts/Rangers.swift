@@ -55,7 +55,7 @@ struct Rangers: SystemContract {
             },
             SystemFunction(RangersABI.commit, body: commit),
             SystemFunction(RangersABI.claim, body: claim),
-        ] + drillFunctions() + watchFunctions()
+        ] + drillFunctions() + watchFunctions() + stagingFunctions()
     }
 
     // MARK: The register
@@ -131,7 +131,7 @@ struct Rangers: SystemContract {
         return height
     }
 
-    private func claim<State: StateReader>(
+    func claim<State: StateReader>(
         _ call: inout SystemCall<State>, with encoded: Bytes, council: Bytes
     ) throws(NativeFailure<State.Failure>) {
         let ranger = call.caller
@@ -196,8 +196,8 @@ struct Rangers: SystemContract {
             throw call.reverted("this is not the council of height \(proof.height)")
         }
         let councils = ProvenCouncils(of: judged, in: proof.continuation)
-        let spec = context.spec(of: genesis, verifying: scheme)
-        switch try call.verify(proof, on: spec, councils: councils, scheme: scheme) {
+        let replayed = context.replayedChain(of: genesis, verifying: scheme)
+        switch try call.verify(proof, on: replayed, councils: councils, scheme: scheme) {
         case .success(let fault): return (fault, proof, judged)
         case .failure(let reason): throw call.reverted("the proof shows nothing: \(reason.revertText)")
         }

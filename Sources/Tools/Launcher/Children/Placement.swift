@@ -2,6 +2,7 @@ public import Chain
 public import Configuration
 internal import Crypto
 internal import JSON
+internal import NativeCalls
 internal import Primitives
 
 /// Where a new chain is to stand: below which one, and by which chain id nobody is known there yet.
@@ -10,9 +11,13 @@ public struct Placement: Sendable, Hashable {
     public let chainID: UInt64
     /// Nil if the parent does not have the `chainTree` amendment, and so accepts no child with it.
     public let treeRoot: ChainTreeRules.Root?
+    /// The entries of the parent's rules. It accepts no child with any other.
+    public let parentFeatures: [FeatureEntry]
 
-    package init(parent: ParentTerms, chainID: UInt64, treeRoot: ChainTreeRules.Root? = nil) {
-        (self.parent, self.chainID, self.treeRoot) = (parent, chainID, treeRoot)
+    package init(
+        parent: ParentTerms, chainID: UInt64, treeRoot: ChainTreeRules.Root? = nil, parentFeatures: [FeatureEntry]
+    ) {
+        (self.parent, self.chainID, self.treeRoot, self.parentFeatures) = (parent, chainID, treeRoot, parentFeatures)
     }
 }
 
@@ -38,13 +43,19 @@ extension TestnetManifest {
         return ChainTreeRules(recoveryKey: recoveryKey, root: treeRoot)
     }
 
+    /// Whether a new chain gets the `stagedProofs` amendment: if it judges faults, and its parent does not prevent it.
+    var takesStagedProofs: Bool {
+        (children || economy != nil) && (parent == nil || parentFeatures.contains(.stagedProofs))
+            && document["features"]?[FeatureEntry.stagedProofs.name] != false
+    }
+
     /// Makes it that of a child. What the file names itself stays as it is.
     ///
     /// All KLAY of a child comes from above. So nothing is made in its genesis or its blocks, and there are no fees, for
     /// nobody could pay them at the beginning.
     mutating func stand(below placement: Placement) {
         parent = parent ?? placement.parent
-        if parent == placement.parent { treeRoot = placement.treeRoot }
+        if parent == placement.parent { (treeRoot, parentFeatures) = (placement.treeRoot, placement.parentFeatures) }
         if document["chainId"] == nil { chainID = placement.chainID }
         if document["accountBalance"] == nil { accountBalance = 0 }
         (baseFeePerGas, blockReward) = (baseFeePerGas ?? 0, blockReward ?? 0)
