@@ -198,11 +198,8 @@ public struct Provision: Sendable {
         rules.economy = manifest.economy
         rules.hasKlaytnTransactions = manifest.klaytnTransactions
         rules.hasCourt = manifest.court
-        rules.features = manifest.features
         let recoveryKey = decisionKey.flatMap { try? NodeKey($0) }?.publicKey
-        if let tree = manifest.treeRules(recoveryKey: recoveryKey) { rules.features.append(tree.entry) }
-        if rules.economy != nil, !rules.hasSafeSlashing { rules.features.append(.safeSlashing) }
-        if manifest.takesStagedProofs { rules.features.append(.stagedProofs) }
+        rules.features = manifest.features + manifest.amendments(recoveryKey: recoveryKey)
         (rules.canHaveChildren, rules.parent) = (manifest.children, manifest.parent)
         rules.isForDevelopment = manifest.isForDevelopment
         rules.codeBytesMax = manifest.codeBytesMax ?? rules.codeBytesMax

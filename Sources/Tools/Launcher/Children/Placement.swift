@@ -36,17 +36,13 @@ extension TestnetManifest {
         if alloc.contains(where: { !$0.balance.isZero }) { throw refuse("alloc") }
     }
 
-    /// The `chainTree` amendment of a new chain. Nil if the chain stands alone, or cannot or shall not have it.
-    func treeRules(recoveryKey: NodePublicKey?) -> ChainTreeRules? {
-        guard parent == nil ? children : treeRoot != nil, document["features"]?[ChainTreeRules.featureName] != false
-        else { return nil }
-        return ChainTreeRules(recoveryKey: recoveryKey, root: treeRoot)
-    }
-
-    /// Whether a new chain gets the `stagedProofs` amendment: if it judges faults, and its parent does not prevent it.
-    var takesStagedProofs: Bool {
-        (children || economy != nil) && (parent == nil || parentFeatures.contains(.stagedProofs))
-            && document["features"]?[FeatureEntry.stagedProofs.name] != false
+    /// The amendments of a new chain: all that the manifest does not turn off, and that its parent has too.
+    func amendments(recoveryKey: NodePublicKey?) -> [FeatureEntry] {
+        let tree = ChainTreeRules(recoveryKey: recoveryKey, root: treeRoot).entry
+        return ChainFeature.amendments.map(\.name)
+            .filter { name in parent == nil || parentFeatures.contains { $0.name == name } }
+            .filter { document["features"]?[$0] != false }
+            .map { $0 == tree.name ? tree : FeatureEntry(name: $0) }
     }
 
     /// Makes it that of a child. What the file names itself stays as it is.
