@@ -104,6 +104,38 @@ extension Processes {
             }
         }
 
+        @Test func `keeps a child's council through a rollback, and restores a ranger that has missed it`() async throws
+        {
+            try await withTree { tree, root in
+                try await tree.create("shop")
+                let snapshot = try await root.call(root.node("cn1"), "evm_snapshot")
+                try await tree.send(5_000, from: "", to: "shop")
+                try await tree.wait(for: 6_000, on: "shop")
+                try await tree.run("add", "validator", on: "shop")
+                try await tree.run("remove", "cn1", on: "shop")
+                try await tree.run("stop", "rn1", on: "shop")
+                #expect(try await root.call(root.node("cn1"), "evm_revert", snapshot) == true)
+                try await tree.run("snapshot", "save", "after")
+                try await tree.run("snapshot", "restore", "after")
+                try await tree.send(1_000, from: "shop", to: "")
+                try await tree.wait(for: 10_000, on: "")
+            }
+        }
+
+        @Test func `withdraws nothing to a root that has sealed an invalid block, until that has recovered`()
+            async throws
+        {
+            try await TestNetwork.run(council: 1, rangers: 1) { root in
+                let tree = Tree(folder: root.folder)
+                try await tree.create("shop")
+                try await tree.run("inject", "wrong-state-root", "--wait", "30s")
+                try await tree.run("reset", on: "shop", succeeds: false)
+                try await tree.run("recover", "--keep")
+                try await tree.run("reset", on: "shop")
+                #expect(try await tree.klay(on: "") == 10_000)
+            }
+        }
+
         @Test func `is saved, restored, stopped and started as a whole`() async throws {
             try await withTree { tree, root in
                 try await tree.create("shop")
@@ -142,7 +174,9 @@ extension Processes {
                 try await tree.run("rewind", "1", succeeds: false)
                 try await tree.run("snapshot", "restore", "before", succeeds: false)
                 #expect(try await root.network.chainClient().latestRecovery() == nil)
+                let height = try await root.network.chainClient().height()
                 try await tree.run("reset", on: "shop")
+                try await tree.run("rewind", "\(height)", succeeds: false)
                 try await tree.run("rewind", "1")
             }
         }

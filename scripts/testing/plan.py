@@ -26,7 +26,7 @@ PROCESS_SHARDS = [
     ],
     [
         "ProcessTests.Processes/`A stored network`", "ProcessTests.Processes/`An answer for a test`",
-        "ProcessTests.Processes/`A council that votes`",
+        "ProcessTests.Processes/`A council that votes`", "ProcessTests.Processes/`A chain tree`",
     ],
 ]
 # With more tests in flight, each waits so long for a thread that its peers time out.

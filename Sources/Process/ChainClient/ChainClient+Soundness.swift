@@ -9,14 +9,18 @@ extension ChainClient {
     /// All nodes are asked, because validators that have sealed an invalid block continue to respond as usual. A node
     /// that does not respond is ignored.
     public static func requireSoundChain(at nodes: [RPCAddress]) async throws(ChainError) {
-        let hasFault = await withTaskGroup(of: Bool.self) { group in
-            for node in nodes { group.addTask { await hasStopped(node) } }
-            return await group.contains(true)
-        }
-        guard hasFault else { return }
+        guard await hasHalted(at: nodes) else { return }
         throw .failed(
             "the council has sealed an invalid block, so results on this chain cannot be trusted",
             reason: "`firetower status` shows the fault, and `firetower recover` resumes from the last valid block")
+    }
+
+    /// Whether one of `nodes` has stopped for a proven fault.
+    public static func hasHalted(at nodes: [RPCAddress]) async -> Bool {
+        await withTaskGroup(of: Bool.self) { group in
+            for node in nodes { group.addTask { await hasStopped(node) } }
+            return await group.contains(true)
+        }
     }
 
     private static func hasStopped(_ node: RPCAddress) async -> Bool {

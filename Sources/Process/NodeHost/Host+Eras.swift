@@ -70,7 +70,7 @@ struct HostEras: EraService {
 
     func goOn(by order: ContinuationOrder) async -> Result<Continuation, FaultRefusal> {
         for objection in extensions.compactMap(\.rollbackObjection) {
-            if let reason = await objection() { return .failure(FaultRefusal(reason)) }
+            if let reason = await objection(order.height) { return .failure(FaultRefusal(reason)) }
         }
         let result = await rollBack(by: order)
         if case .success = result {

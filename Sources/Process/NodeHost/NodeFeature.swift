@@ -22,8 +22,8 @@ package struct NodeExtension: Sendable {
     package var agents: [@Sendable () async -> Void]
     /// Runs for `council_health` and `/metrics`, and must return within a few seconds. It never affects `/ready`.
     package var healthChecks: (@Sendable (RPCContext) async -> [HealthCheck])?
-    /// Runs when this node is asked to roll back the network. It returns the reason if that must not happen.
-    package var rollbackObjection: (@Sendable () async -> String?)?
+    /// Runs when this node is asked to roll the network back to a block. It returns the reason if that must not happen.
+    package var rollbackObjection: (@Sendable (Height) async -> String?)?
     /// Runs after such a rollback, before the caller gets the response.
     package var afterRollback: (@Sendable () async -> Void)?
 

@@ -30,12 +30,12 @@ struct NewEra {
             disks.append((try NodeDisk.open(settings, chain: genesis, key: key, log: log), key))
         }
         // A root keeps what all its nodes have. A child keeps everything, because its parent may have a checkpoint of it.
-        let sorted = disks.map(\.disk).sorted { $0.store.head.height < $1.store.head.height }
+        // A node that has missed a rollback may have discarded blocks.
+        let era = disks.map { $0.disk.chain.eras.latest?.era ?? 0 }.max()
+        let sorted = disks.map(\.disk).filter { $0.chain.eras.latest?.era ?? 0 == era }
+            .sorted { $0.store.head.height < $1.store.head.height }
         guard let last = sorted.first?.chain.rules.parent == nil ? sorted.first : sorted.last else { return 0 }
-        // Somebody may have been a step behind when the chain went on by another decision.
-        let chain =
-            disks.map(\.disk.chain).max { ($0.eras.latest?.era ?? 0) < ($1.eras.latest?.era ?? 0) } ?? last.chain
-        let head = last.store.head
+        let (chain, head) = (last.chain, last.store.head)
         let council = last.memory.councils?.council(at: head.height + 1) ?? chain.genesis.council
         let continuation = chain.eras.next(
             from: head.height, head.hash, council, decidedAt: WallClock.milliseconds, keepsTransactions: false)

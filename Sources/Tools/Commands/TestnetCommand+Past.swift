@@ -1,4 +1,5 @@
 import ArgumentParser
+import Chain
 import Configuration
 import Launcher
 import Primitives
@@ -36,6 +37,11 @@ struct RecoverCommand: AsyncParsableCommand {
         }
         let guilty = keep ? [] : fault.signers
         say("rolling back to block \(fault.lastGood)\(guilty.isEmpty ? "" : " and removing \(names) from the council")")
+        for (name, child) in network.folder.descendants where try !LocalNetwork(child).genesis().rules.hasTreeRules {
+            Console.complain(
+                "warning: the child chain \(name) has the rules of an older version, and will receive no more "
+                    + "messages. Withdraw its funds afterwards with \(Invocation.testnet("reset", in: child.path))\n")
+        }
         guard !dryRun else { return }
         let outcome = try await interruptible { () throws(TestnetError) in
             try await way.goOn(from: fault.lastGood, without: guilty, keepsTransactions: true)

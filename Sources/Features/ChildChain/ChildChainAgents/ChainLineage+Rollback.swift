@@ -39,9 +39,10 @@ extension ChainLineage {
             let inbox = try await Inbox(of: child, from: parent.chainID, at: middle)
             if try await hasSent(inbox, by: reference) { good = middle } else { bad = middle }
         }
-        // Kept transactions would include the delivery of the discarded messages.
+        // The council stays as it is, because validators that have left may no longer exist. Kept transactions would
+        // include the delivery of the discarded messages.
         return try await recoveryRecord(
-            after: own, era: (own?.era ?? 0) + 1, keeping: good, council: child.council(sealing: .height(good + 1)),
+            after: own, era: (own?.era ?? 0) + 1, keeping: good, council: child.council(sealing: .pending),
             decidedAt: recovery.decidedAt, keepsTransactions: false, genesis)
     }
 

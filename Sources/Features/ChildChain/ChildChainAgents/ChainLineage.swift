@@ -22,7 +22,15 @@ package struct ChainLineage<View: ChainView>: Sendable {
     func finalHeights() async throws(ChainError) -> [Height] {
         var heights = [try await root.height()]
         for (upper, lower) in zip(ancestors, ancestors.dropFirst()) {
-            heights.append(try await upper.finalizedHeight(of: lower.chainID, at: .height(heights[heights.count - 1])))
+            let block = BlockID.height(heights[heights.count - 1])
+            do throws(ChainError) {
+                heights.append(try await upper.finalizedHeight(of: lower.chainID, at: block))
+            } catch {
+                guard error.rejection == .reverted else { throw error }
+                throw .failed(
+                    "the ancestor chain \(lower.chainID) is not registered on its parent chain",
+                    reason: "a rollback may have discarded that. `firetower up` registers it again")
+            }
         }
         return heights
     }

@@ -12,7 +12,13 @@ extension RelayPlanner {
     func endorsement(by ranger: Address) async throws(ChainError) -> RelayAction? {
         guard genesis.parentHasTreeRules else { return nil }
         let (heights, blocks) = try await parent.read(RegistryABI.unendorsed, id, of: SystemAddress.chainRegistry)
-        guard !heights.isEmpty, try await parent.rangers(of: id).contains(ranger) else { return nil }
+        guard !heights.isEmpty else { return nil }
+        guard try await parent.rangers(of: id).contains(ranger) else {
+            throw .failed(
+                "this ranger cannot endorse checkpoints",
+                reason: "\(ranger) is not among the registered rangers, as after a rollback to before it was added. "
+                    + "`firetower up` registers and funds it")
+        }
         let fault = try await child.haltProof()?.height ?? .max
         var count = 0
         for (height, block) in zip(heights, blocks) {

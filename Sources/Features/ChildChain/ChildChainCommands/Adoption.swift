@@ -112,7 +112,7 @@ extension LocalNetwork {
             throw TestnetError.operation(
                 "chain id \(record.chainID) is already in use",
                 reason: "the parent chain has registered a different chain with this id. Remove this chain with "
-                    + "`\(command("reset"))` and create it again")
+                    + "\(command("reset")) and create it again")
         }
         return true
     }

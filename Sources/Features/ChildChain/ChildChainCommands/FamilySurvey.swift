@@ -20,7 +20,7 @@ package enum FamilySurvey {
             let own = launched.first { $0.record.chainID == child["chainId"]?.unsigned }
             lines += below(
                 child,
-                advice: own.map { "`\($0.command("reset"))` withdraws its users' KLAY and then removes it" }
+                advice: own.map { "\($0.command("reset")) withdraws its users' KLAY and then removes it" }
                     ?? "Users can withdraw their KLAY with `\(Invocation.testnet("exit"))`")
         }
         return lines

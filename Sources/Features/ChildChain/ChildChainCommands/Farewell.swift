@@ -18,6 +18,7 @@ extension NetworkFolder {
         for (name, child) in children { try await child.goHome { report("\(name): \($0)") } }
         let network = try LocalNetwork(self)
         guard let farewell = try await Farewell(network) else { return }
+        try await farewell.requireSoundAncestors()
         try await farewell.requireNoTokens()
         if try await farewell.hasFrozenAncestor() {
             report("withdrawing all KLAY from chain \(network.record.chainID), whose ancestor is frozen")
@@ -75,6 +76,15 @@ struct Farewell {
 
     func hasFrozenAncestor() async throws -> Bool { try await parent.withAncestors().firstFrozenChain() != nil }
 
+    /// A recovery would discard the withdrawals. A frozen ancestor is not recovered, and its parent pays instead.
+    func requireSoundAncestors() async throws {
+        let ancestors = try await parent.withAncestors()
+        let frozen = try await ancestors.firstFrozenChain()
+        for ancestor in ancestors.prefix(while: { $0.chainID != frozen }) {
+            try await ChainClient.requireSoundChain(at: ancestor.addresses)
+        }
+    }
+
     /// Before anything is moved or stopped.
     func requireNoTokens() async throws {
         let id = network.record.chainID
@@ -102,7 +112,7 @@ struct Farewell {
     func bringHome() async throws {
         guard !network.runningNodes.isEmpty else {
             throw TestnetError.operation(
-                "none of its nodes is running", reason: "start them with `\(network.command("up"))`")
+                "none of its nodes is running", reason: "start them with \(network.command("up"))")
         }
         var trouble = "balances on the child chain keep changing"
         let end = ContinuousClock.now + Self.patience

@@ -1,18 +1,22 @@
+import ABI
 import Chain
 import ChainAccess
 import ChainClient
 import ChildChainAgents
+import ChildChainContracts
 import Configuration
+import EthRPC
 import JSON
 import Logging
 package import NodeHost
-import Primitives
+package import Primitives
 import Validation
 
 /// The part of a root chain's node in a rollback of the whole tree (docs/chain-trees.md).
 package struct TreeRollback: Sendable {
     private let host: NodeContext
     private let network: any LaunchedNetwork
+    private let own: ChainClient
 
     /// A node that takes longer, such as a paused one, follows by itself later.
     private static let timeout = Duration.seconds(3)
@@ -21,26 +25,52 @@ package struct TreeRollback: Sendable {
     package init?(in node: NodeContext) {
         guard let network = node.network, node.chain.rules.canHaveChildren else { return nil }
         (host, self.network) = (node, network)
+        own = ChainClient([RPCAddress(node.settings.rpc)], chainID: node.chain.rules.chainID)
     }
 
-    /// Why a rollback would strand funds. Nil if every descendant that has any can follow.
-    package func objection() async -> String? {
-        let own = ChainClient([RPCAddress(host.settings.rpc)], chainID: host.chain.rules.chainID)
+    /// Why a rollback to block `height` would strand funds. Nil if it would not, or if it is a halted chain's only way
+    /// to continue.
+    package func objection(toKeeping height: Height) async -> String? {
+        do throws(ChainError) {
+            guard let reason = try await strandedFunds(after: height) else { return nil }
+            let nodes = await network.nodes().compactMap { try? RPCAddress(parsing: $0.url) }
+            guard await ChainClient.hasHalted(at: nodes) else { return "a rollback to block \(height) \(reason)" }
+            host.log.warning("the recovery \(reason)")
+            return nil
+        } catch {
+            return "cannot check whether the child chains can follow a rollback: \(error)"
+        }
+    }
+
+    private func strandedFunds(after height: Height) async throws(ChainError) -> String? {
+        let children = try await own.read(RegistryABI.children, 0, of: SystemAddress.chainRegistry)
+        guard !children.isEmpty else { return nil }
+        for id in children {
+            // Only a closed chain is frozen with nothing left.
+            guard try await own.registration(of: id)?.isFrozen == true, try await funds(of: id, at: .latest).isZero,
+                case let then = try await funds(of: id, at: .height(height)), !then.isZero
+            else { continue }
+            return "would put \(then.formattedKLAY) back on the child chain \(id), which has been closed since. "
+                + "Restore a snapshot that includes that chain instead"
+        }
         for chain in network.descendants where chain.rules.tree?.recoveryKey == nil {
-            let child = chain.rules.parent?.line.first ?? chain.rules.chainID
-            do throws(ChainError) {
-                guard try await !own.messageCounts(with: child).held.isZero else { continue }
-            } catch {
-                return "cannot read the deposits on the child chain \(chain.name): \(error)"
+            let id = chain.rules.parent?.line.first ?? chain.rules.chainID
+            let (now, then) = try await (own.messageCounts(with: id), own.messageCounts(with: id, at: .height(height)))
+            // With the amendment, a chain needs its key only to discard blocks.
+            guard chain.rules.hasTreeRules ? then.sent < now.sent : !now.held.isZero || !then.held.isZero else {
+                continue
             }
-            let cause =
-                chain.rules.hasTreeRules
-                ? "it was created without a recovery key" : "it has the rules of an older version"
-            return "a rollback would strand the funds on the child chain \(chain.name), which cannot follow because "
-                + "\(cause). Withdraw them and delete the chain first with `reset --child \(chain.name)`, or give them "
-                + "up with `reset --child \(chain.name) --force`"
+            let cause = chain.rules.hasTreeRules ? "has no recovery key" : "has the rules of an older version"
+            return "would strand the funds on the child chain \(chain.name), which \(cause) and cannot follow. "
+                + "Delete the chain first with `reset --child \(chain.name)`"
         }
         return nil
+    }
+
+    /// The deposits and the stake of a child.
+    private func funds(of child: UInt64, at block: BlockID) async throws(ChainError) -> UInt256 {
+        let bond = try await own.registration(of: child, at: block)?.bond ?? 0
+        return try await bond + own.messageCounts(with: child, at: block).held
     }
 
     /// Returns when all running nodes of the descendants have followed. A chain can do that only after its parent.
