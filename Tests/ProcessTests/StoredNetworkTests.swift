@@ -1,3 +1,4 @@
+import Chain
 import ChainClient
 import Compression
 import Configuration
@@ -73,18 +74,23 @@ extension Processes {
             await TestNetwork.remove(place)
         }
 
-        /// This network has an economy, a rollback with slashing, fee-delegated transfers, a task and a child chain.
-        @Test
-        func `of 1259834 returns the recorded answers and resumes, with its child chain`() async throws {
-            let release = Release(commit: "1259834", storeVersion: nil, isFixture: true)
+        /// The first network has an economy, a rollback with slashing, fee-delegated transfers, a task and a child chain.
+        /// The second has the amendments, and a child that has followed a rollback. The answers are filed under the
+        /// JSON-RPC port of the ranger that gave them.
+        @Test(arguments: [
+            (Release(commit: "1259834", storeVersion: nil, isFixture: true), ["28204", "28302"]),
+            (Release(commit: "a156e17", storeVersion: nil, isFixture: false), ["28401", "28421"]),
+        ])
+        func `returns the recorded answers and resumes, with its child chain`(release: Release, ports: [String])
+            async throws
+        {
             let folder = try TemporaryFolder()
             let parent = NetworkFolder("\(folder.path)/net")
             let child = try parent.child("shop")
             do {
                 try Self.unpack(release, to: folder, parent)
                 let expected = try Self.expected(release)
-                // The answers are filed under the JSON-RPC port of the ranger that gave them.
-                for (place, port, options) in [(parent, "28204", []), (child, "28302", ["--child", "shop"])] {
+                for (place, port, options) in [(parent, ports[0], []), (child, ports[1], ["--child", "shop"])] {
                     let up = try await NodeProgram.run(["testnet", "up", "--dir", parent.path] + options)
                     try #require(up.succeeded, "\(up.testDescription)")
                     let network = TestNetwork(network: try LocalNetwork(place), executable: try NodeProgram.path())
@@ -93,7 +99,8 @@ extension Processes {
                     try await network.nobodyIsPenalised()
                 }
                 let rewind = try await NodeProgram.run("rewind", "1", "--dir", parent.path)
-                #expect(!rewind.succeeded, "its child holds funds, and has no rules by which it could follow")
+                let canFollow = try LocalNetwork(child).genesis().rules.hasTreeRules
+                #expect(rewind.succeeded == canFollow, "\(rewind.testDescription)")
             } catch {
                 for place in [child, parent] { await TestNetwork.remove(place) }
                 throw error
