@@ -263,6 +263,7 @@ class Transfers(Networks):
         self.firetower("down")
         self.assertIn("parent chain is not running", self.firetower("bridge", "status", code=NOT_SENT)[1])
         self.firetower("up")
+        self.firetower("down", "--child", "game")
         self.refused("up --child game", "send", token.address, 1, "--to", "child")
         self.firetower("up", "--child", "game")
         self.settled()
