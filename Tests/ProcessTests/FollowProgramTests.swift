@@ -19,7 +19,7 @@ struct FollowProgramTests {
     private static func withServer(
         of chain: String = allForks, _ body: (_ port: Int, _ genesis: String, _ head: UInt64) async throws -> Void
     ) async throws {
-        let port = 20_000 + Int.random(in: 0..<10_000)
+        let port = try FreePorts.base(nodes: 2)
         let genesis = try path("\(chain)/genesis.json")
         let job = try NodeProgram.Job([
             "import", "--trust-seals", try path("\(chain)/chain.rlp"), "--genesis", genesis, "--rpc",
@@ -114,7 +114,7 @@ struct FollowProgramTests {
     @Test func `an audit that cannot end says why and exits with 2`() async throws {
         let folder = try TemporaryFolder()
         defer { withExtendedLifetime(folder) {} }
-        let port = 20_000 + Int.random(in: 0..<10_000)
+        let port = try FreePorts.base(nodes: 2)
         let genesis = try Self.path("\(Self.allForks)/genesis.json")
         let run = try await NodeProgram.run(
             "follow", "http://user:secret@127.0.0.1:\(port)/v3/0123456789", "--genesis", genesis, "--dir",

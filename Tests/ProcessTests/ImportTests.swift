@@ -59,7 +59,7 @@ struct ImportTests {
 
     /// Imports the chain and waits until its last block is served.
     private static func serve(_ arguments: String...) async throws -> (NodeProgram.Job, RPCClient) {
-        let port = 20_000 + Int.random(in: 0..<10_000)
+        let port = try FreePorts.base(nodes: 2)
         let job = try NodeProgram.Job(
             ["import", "--trust-seals", try path(chain), "--genesis", try path(genesis)] + arguments
                 + ["--rpc", "127.0.0.1:\(port)"])
