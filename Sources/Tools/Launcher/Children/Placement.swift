@@ -38,6 +38,8 @@ extension TestnetManifest {
 
     /// The amendments of a new chain: all that the manifest does not turn off, and that its parent has too.
     func amendments(recoveryKey: NodePublicKey?) -> [FeatureEntry] {
+        // None of them concerns a chain that stands alone and has no economy.
+        guard children || parent != nil || economy != nil else { return [] }
         let tree = ChainTreeRules(recoveryKey: recoveryKey, root: treeRoot).entry
         return ChainFeature.amendments.map(\.name)
             .filter { name in parent == nil || parentFeatures.contains { $0.name == name } }
