@@ -55,7 +55,9 @@ extension Ports {
     /// A base port for `nodes` nodes at whose ports nobody listens, below those that the system gives to outgoing
     /// connections. Nobody else is given the same one while this process runs.
     package static func freeBase(nodes: Int) throws(TestnetError) -> Int {
-        let (first, step) = (22_000, max(16, nodes))
+        // 20 divides the distance between a node's ports. So no other network's ports begin within these 20, and `add`
+        // finds the next ones free.
+        let (first, step) = (22_000, 20 * ((max(1, nodes) + 19) / 20))
         let count = 8_000 / step
         let search = searches.withLock { searches in
             searches += 1
