@@ -76,7 +76,7 @@ class Plan:
         swift = [self._swift_cpu(options("--filter", cpu))] if cpu else []
         swift += [self._swift_sockets(options("--filter", sockets))] if sockets else []
         swift += [self._swift_processes(short_name(suite), options("--filter", [suite])) for suite in processes]
-        return self._with_needs(swift, [entry for entry in entries if not is_swift(entry)])
+        return builds_first(self._with_needs(swift, [entry for entry in entries if not is_swift(entry)]))
 
     def script_names(self) -> list[str]:
         return [part.name for part in self._scripts()]
@@ -203,6 +203,15 @@ class Plan:
                 "simulated-networks", Lane.CPU, [STEPS, "run_simulations", self._program, str(self._simulations)],
                 needs=release),
         ]
+
+
+def builds_first(parts: list[Part]) -> list[Part]:
+    """In a short run the debug build precedes all tests. Beside them, at the lowest priority, even one with nothing to do
+    takes minutes."""
+    builds = [part.name for part in parts if part.name == "build-debug"]
+    return [
+        replace(part, needs=[*part.needs, *builds]) if part.lane is Lane.TIMED and not part.uses_swiftpm else part
+        for part in parts]
 
 
 def unless_debian() -> str | None:
