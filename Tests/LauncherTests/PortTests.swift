@@ -58,6 +58,14 @@ struct `A network's ports` {
     }
 
     #if os(Linux)
+        /// A port that can be bound without `SO_REUSEADDR`. One that is free for a node may still be in TIME_WAIT.
+        private func unusedPort() throws -> Int {
+            // `freeBase` returns no port twice and throws when it has none left.
+            var port = try Ports.freeBase(nodes: 1)
+            while !PortHolder.sockets(port: port).isEmpty { port = try Ports.freeBase(nodes: 1) }
+            return port
+        }
+
         @Test
         func `are said to be whose they are`() async throws {
             let base = try Ports.freeBase(nodes: 1)
@@ -81,7 +89,7 @@ struct `A network's ports` {
         /// A process that was killed keeps its ports for a moment, when nobody can be seen who has them any more.
         @Test
         func `are waited for while whoever had them is ending`() async throws {
-            let endpoint = Ports(base: try Ports.freeBase(nodes: 1)).rpc(0)
+            let endpoint = Ports(base: try unusedPort()).rpc(0)
             // Bound and not listening: in no list of the system.
             let ending = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
             var address = sockaddr_in()
@@ -104,7 +112,7 @@ struct `A network's ports` {
 
         @Test(arguments: [true, false])
         func `are not taken by a connection that was closed`(isReusable: Bool) async throws {
-            let base = try Ports.freeBase(nodes: 1)
+            let base = try unusedPort()
             let server = try await StubServer.start { _ in .ok("") }
             let client = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
                 .channelOption(.socketOption(.so_reuseaddr), value: isReusable ? 1 : 0)
