@@ -107,4 +107,21 @@ struct `The answer to a fault` {
             #expect(two.isNoticed == isNoticed)
         }
     }
+
+    @Test(arguments: [("applied", true), ("bystander", false)])
+    func `asks an accused node about injections that the last poll missed`(status: String, isNoticed: Bool) async throws
+    {
+        let server = try await StubServer.start { _ in
+            .ok(#"{"jsonrpc":"2.0","id":1,"result":[{"fault":"amnesia","height":"0x9","status":"\#(status)"}]}"#)
+        }
+        let accused = NodeRecord(
+            name: "cn2", role: .council, address: Self.address("cn2"), rewardAddress: nil, rpc: server.endpoint,
+            listen: server.endpoint)
+        let notices = [(by: "rn1", after: 5, guilty: "cn1"), (by: "rn1", after: 6, guilty: "cn2")]
+        var seen = Observations(nodes: [])
+        #expect(!answer(noticed: notices) { seen = $0 }.isNoticed)
+        await seen.readOtherInjections(from: [accused])
+        #expect(answer(noticed: notices) { $0 = seen }.isNoticed == isNoticed)
+        try await server.stop()
+    }
 }

@@ -57,7 +57,8 @@ public struct FaultTrial: Sendable {
                 ordered(scheduled)
                 let isStuck = await watch(scenario(scheduled, seenBy: observers[0]), network, notebook)
                 let isInterrupted = Task.isCancelled
-                let seen = await ProofReader(network: network, notebook: notebook, check: check).run()
+                var seen = await ProofReader(network: network, notebook: notebook, check: check).run()
+                await seen.readOtherInjections(from: nodes)
                 return .success(
                     FaultAnswer(
                         self, scheduled, seen, rangers: network.record.rangers.map(\.name), isStuck: isStuck,

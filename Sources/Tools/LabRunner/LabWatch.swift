@@ -29,7 +29,7 @@ struct LabWatch: Sendable {
     /// Memory, scores and log are read every so many rounds.
     private static let slowEvery = 8
     /// A node that is silent for longer has nothing to say this time.
-    private static let patience = Duration.seconds(2)
+    static let patience = Duration.seconds(2)
     /// Blocks that are asked for with one request.
     private static let blocksMax: Height = 32
 
@@ -181,19 +181,7 @@ struct LabWatch: Sendable {
         let answers = try await client.batch([
             RPCRequest("ranger_status"), RPCRequest("council_scores"), RPCRequest("testnet_injections"),
         ])
-        for order in try answers[2].value().items ?? [] {
-            guard let fault = order["fault"]?.text, let height = order["height"]?.unsigned else { continue }
-            let outcome: Observations.Part.Outcome
-            switch order["status"]?.text {
-            case "applied": outcome = .applied
-            case "missed": outcome = .missed(order["reason"]?.text ?? "unknown reason")
-            case "bystander": outcome = .bystander
-            default: continue
-            }
-            notebook.heard(
-                Observations.Part(
-                    node: node.name, fault: fault, height: height, actor: order["node"]?.address, outcome: outcome))
-        }
+        for part in Observations.Part.all(in: try answers[2].value(), of: node.name) { notebook.heard(part) }
         let status = try answers[0].value()
         notebook.tell { seen in
             if let reports = status["rejectedReports"]?.unsigned, let peers = status["penalisedPeers"]?.unsigned {
