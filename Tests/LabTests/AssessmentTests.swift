@@ -259,6 +259,34 @@ struct AssessmentTests {
         #expect(run.assessment.reasons == [] && run.assessment.all == .seconds(3))
     }
 
+    /// Before the fault at height 300, the count is 5 and the newest miss is at height 280.
+    @Test(
+        arguments: [
+            // An old miss leaves the window while the new one enters it, or before.
+            ([(5, 300)], 1, true), ([(4, 280), (5, 300)], 1, true), ([(5, 300), (4, 301)], 2, true),
+            ([(5, 300), (4, 300)], 2, false),
+            // A miss below the fault's height is not caused by the fault.
+            ([(6, 299)], 1, false),
+            // The vote for block 301 was only late.
+            ([(6, 301), (5, 280), (6, 302)], 2, false),
+        ] as [([(UInt64, Height)], UInt64, Bool)])
+    func `misses are recognized by their height, although the counts cover a sliding window`(
+        readings: [(UInt64, Height)], least: UInt64, isGreen: Bool
+    ) {
+        let score = Expectation(.score(.unheard, of: .culprits, atLeast: least), within: .seconds(4))
+        var run = Run(injection, [score], culprits: ["cn4"], height: 300)
+        for (index, (count, last)) in ([(5, 280)] + readings).enumerated() {
+            for ranger in ["rn1", "rn2"] {
+                run.seen.tell(
+                    Observations.Score(
+                        node: ranger, at: .milliseconds(2_500 + 1_000 * index), score: .unheard,
+                        about: Run.address("cn4"), count: count, last: last))
+            }
+        }
+        run.readAll()
+        #expect(run.assessment.isGreen == isGreen, "\(run.assessment.reasons)")
+    }
+
     @Test
     func `a restarted ranger must show its proof again, and the others need not`() {
         var run = goodRun()

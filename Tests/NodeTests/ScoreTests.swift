@@ -35,6 +35,7 @@ import Testing
         ])
         let scores = RangerState(seals: seals).scores(of: council.members.map(\.address), committee: committee)
         #expect(scores.map(\.sealsMissed) == [1, 0, 0, 2])
+        #expect(scores.map(\.lastSealMissed) == [3, nil, nil, 2])
         #expect(scores.allSatisfy { $0.heights == 3 && $0.heightsHeard == 0 && $0.unheard == 0 })
         let late = (0..<2 as Range<UInt64>).map { committee(2, .zero).proposer(height: 2, round: $0).address }
         for score in scores {

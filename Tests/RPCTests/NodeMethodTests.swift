@@ -192,15 +192,15 @@ import Testing
             world.node.set { contents in
                 contents.scores = [
                     ValidatorScore(
-                        validator: members[0], heights: 9, sealsMissed: 4, unheard: 2, heightsHeard: 8, lastUnheard: 7,
-                        proposalsMissed: 1, lastProposalMissed: nil, equivocations: 1)
+                        validator: members[0], heights: 9, sealsMissed: 4, lastSealMissed: 8, unheard: 2,
+                        heightsHeard: 8, lastUnheard: 7, proposalsMissed: 1, lastProposalMissed: nil, equivocations: 1)
                 ]
             }
             let scores = try await world.result("council_scores")
             let score = try #require(scores.array?.first)
             #expect(try score.address("validator") == members[0] && score.integer("sealsMissed") == 4)
             #expect(try score.integer("unheard") == 2 && score.integer("lastUnheard") == 7)
-            #expect(score["lastProposalMissed"] == .null)
+            #expect(try score.integer("lastSealMissed") == 8 && score["lastProposalMissed"] == .null)
             #expect(try await world.result("ranger_status")["scores"] == scores)
         }
     }

@@ -52,6 +52,8 @@ public struct ValidatorScore: Sendable, Hashable {
     public let heights: Int
     /// Certificates without its seal. A certificate needs a quorum only, so whoever is last misses some.
     public let sealsMissed: Int
+    /// The newest height whose certificate lacks its seal.
+    public let lastSealMissed: Height?
     /// Heights at which no commit of it was heard at all, in time or late, of `heightsHeard`.
     public let unheard: Int
     /// Heights whose votes this node has heard itself, apart from the newest, whose votes may still come.
@@ -81,6 +83,7 @@ extension RangerState {
         of validator: Address, _ sealed: [(header: SealedHeader, committee: Committee)]
     ) -> ValidatorScore {
         var (heights, sealsMissed, unheard, heightsHeard, proposalsMissed) = (0, 0, 0, 0, 0)
+        var lastSealMissed: Height?
         var lastUnheard: Height?
         var lastProposalMissed: Height?
         let newest = sealed.last?.header.height
@@ -88,7 +91,7 @@ extension RangerState {
             heights += 1
             let certificate = header.certificate
             let hasSealed = certificate.signers.contains(validator)
-            if !hasSealed { sealsMissed += 1 }
+            if !hasSealed { (sealsMissed, lastSealMissed) = (sealsMissed + 1, header.height) }
             if header.height != newest,
                 let isHeard = archive.hasCommit(by: validator, to: header.hash, at: header.height)
             {
@@ -103,8 +106,8 @@ extension RangerState {
         }
         let first = sealed.first?.header.height ?? 0
         return ValidatorScore(
-            validator: validator, heights: heights, sealsMissed: sealsMissed, unheard: unheard,
-            heightsHeard: heightsHeard, lastUnheard: lastUnheard, proposalsMissed: proposalsMissed,
+            validator: validator, heights: heights, sealsMissed: sealsMissed, lastSealMissed: lastSealMissed,
+            unheard: unheard, heightsHeard: heightsHeard, lastUnheard: lastUnheard, proposalsMissed: proposalsMissed,
             lastProposalMissed: lastProposalMissed, equivocations: desk.equivocations(of: validator, from: first))
     }
 }

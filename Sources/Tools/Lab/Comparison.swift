@@ -181,14 +181,33 @@ extension Comparison {
                     $0.node == name && $0.score == score && $0.about == address && lifetime.contains($0.at)
                 }
                 // A restarted node computes some scores from its stored blocks, so it does not start at 0.
-                let before = (all.last { $0.at < act.at } ?? (lifetime.start == nil ? nil : all.first))?.count ?? 0
-                guard let hit = all.first(where: { $0.at >= act.at && $0.count >= before + least }) else {
-                    let count = (all.last?.count ?? 0) - before
-                    return .notYet("\(name) counts \(count) \(score.rawValue), expected \(least)")
+                let before = all.last { $0.at < act.at } ?? (lifetime.start == nil ? nil : all.first)
+                let rises = Self.rises(all.filter { $0.at >= act.at }, since: before, faultHeight: act.height)
+                guard let hit = rises.first(where: { $0.count >= least }) else {
+                    return .notYet("\(name) counts \(rises.last?.count ?? 0) \(score.rawValue), expected \(least)")
                 }
                 latest = max(latest, hit.at)
             }
             return .at(latest)
+        }
+    }
+
+    /// For each reading, a lower bound of the misses since `before`.
+    ///
+    /// The count alone is not enough: an old miss can leave the node's window while a new one enters it.
+    private static func rises(
+        _ readings: [Observations.Score], since before: Observations.Score?, faultHeight: Height?
+    ) -> [(at: Duration, count: UInt64)] {
+        let (baseline, first) = (before?.count ?? 0, faultHeight ?? before?.last.map { $0 + 1 } ?? 0)
+        var missed: [Height] = []
+        return readings.map { reading in
+            let growth = reading.count - min(reading.count, baseline)
+            guard let last = reading.last else { return (reading.at, growth) }
+            // A node takes a miss back if the vote arrives late.
+            while let newest = missed.last, newest >= last { missed.removeLast() }
+            guard last >= first else { return (reading.at, 0) }
+            missed.append(last)
+            return (reading.at, max(growth, UInt64(missed.count)))
         }
     }
 

@@ -138,10 +138,16 @@ public struct Observations: Sendable, Hashable {
         public let at: Duration
         public let score: Expectation.Score
         public let about: Address
+        /// Over a sliding window of blocks, so it can also fall.
         public let count: UInt64
+        /// The newest height that is counted. Nil if there is none, or the node does not report it.
+        public let last: Height?
 
-        public init(node: String, at: Duration, score: Expectation.Score, about: Address, count: UInt64) {
-            (self.node, self.at, self.score, self.about, self.count) = (node, at, score, about, count)
+        public init(
+            node: String, at: Duration, score: Expectation.Score, about: Address, count: UInt64, last: Height? = nil
+        ) {
+            (self.node, self.at, self.score, self.about) = (node, at, score, about)
+            (self.count, self.last) = (count, last)
         }
     }
 
@@ -309,10 +315,15 @@ extension Observations {
         add(block, to: \.blocks)
     }
 
-    /// Keeps the counts that grew.
+    /// Keeps the scores that changed, except during the wait for an injected fault, which can be long.
     public mutating func tell(_ score: Score) {
+        if let act = acts.last, act.effect == nil { return }
         let known = scores.last { $0.node == score.node && $0.score == score.score && $0.about == score.about }
-        if let known, known.count >= score.count, lifetime(of: score.node).contains(known.at) { return }
+        if let known, (known.count, known.last) == (score.count, score.last),
+            lifetime(of: score.node).contains(known.at)
+        {
+            return
+        }
         add(score, to: \.scores)
     }
 

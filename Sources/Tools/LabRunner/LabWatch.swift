@@ -200,13 +200,15 @@ struct LabWatch: Sendable {
             for entry in entries {
                 let subject = (entry["validator"] ?? entry["address"])?.address
                 guard let subject else { continue }
-                for (key, score) in [
-                    ("sealsMissed", Expectation.Score.missingSeals), ("unheard", .unheard),
-                    ("proposalsMissed", .missedProposals),
+                for (key, lastKey, score) in [
+                    ("sealsMissed", "lastSealMissed", Expectation.Score.missingSeals),
+                    ("unheard", "lastUnheard", .unheard), ("proposalsMissed", "lastProposalMissed", .missedProposals),
                 ] {
                     guard let count = entry[key]?.unsigned else { continue }
                     seen.tell(
-                        Observations.Score(node: node.name, at: seen.now, score: score, about: subject, count: count))
+                        Observations.Score(
+                            node: node.name, at: seen.now, score: score, about: subject, count: count,
+                            last: entry[lastKey]?.unsigned))
                 }
             }
             seen.tellReading(of: .scores, at: node.name)

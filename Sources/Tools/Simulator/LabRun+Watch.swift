@@ -90,13 +90,15 @@ extension LabRun {
     private mutating func readScores(of node: Node<SimulatedScheme>, _ name: String) {
         for score in node.scores {
             let counts = [
-                (Expectation.Score.missingSeals, score.sealsMissed), (Expectation.Score.unheard, score.unheard),
-                (Expectation.Score.missedProposals, score.proposalsMissed),
+                (Expectation.Score.missingSeals, score.sealsMissed, score.lastSealMissed),
+                (Expectation.Score.unheard, score.unheard, score.lastUnheard),
+                (Expectation.Score.missedProposals, score.proposalsMissed, score.lastProposalMissed),
             ]
-            for (kind, count) in counts {
+            for (kind, count, last) in counts {
                 seen.tell(
                     Observations.Score(
-                        node: name, at: seen.now, score: kind, about: score.validator, count: UInt64(count)))
+                        node: name, at: seen.now, score: kind, about: score.validator, count: UInt64(count), last: last)
+                )
             }
         }
     }

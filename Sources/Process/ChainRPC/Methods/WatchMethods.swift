@@ -126,6 +126,8 @@ extension JSONWriter {
         quantity(score.heights)
         name("sealsMissed")
         quantity(score.sealsMissed)
+        name("lastSealMissed")
+        optionalQuantity(score.lastSealMissed)
         name("unheard")
         quantity(score.unheard)
         name("heightsHeard")
