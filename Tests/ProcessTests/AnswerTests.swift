@@ -62,6 +62,29 @@ extension Processes {
         }
 
         @Test
+        func `does not count a fault that a rollback has undone, but one that was recovered from`() async throws {
+            try await TestNetwork.run(rangers: 1) { network in
+                func check(_ cases: [(arguments: [String], status: Int32)]) async throws {
+                    for (arguments, status) in cases {
+                        let run = try await NodeProgram.run(
+                            ["faults", "--dir", network.folder.path, "--expect"] + arguments)
+                        #expect(run.status == status, "\(arguments): \(run.testDescription)")
+                    }
+                }
+                let snapshot = try await network.call(network.node("cn1"), "evm_snapshot")
+                try #require(try await run(network, "inject", "double-commit", "--wait", "10s").succeeded)
+                try #require(try await network.call(network.node("cn1"), "evm_revert", snapshot) == true)
+                try await check([
+                    (["none"], 0), (["double-commit"], 0), (["double-commit", "--undone", "ignore"], 1),
+                    (["none", "--undone", "count"], 1),
+                ])
+                try #require(try await run(network, "inject", "wrong-state-root", "--wait", "10s").succeeded)
+                try #require(try await run(network, "recover", "--keep").succeeded)
+                try await check([(["none"], 1), (["wrong-state-root", "--undone", "ignore"], 0)])
+            }
+        }
+
+        @Test
         func `counts validators whether the rangers are partitioned or dead, unless a ranger is required`() async throws
         {
             try await TestNetwork.run { network in

@@ -23,6 +23,11 @@ struct FaultListCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp("With --expect: how long to wait for the expected faults, such as 10s.", valueName: "time"))
     var wait: DurationArgument?
+    @Option(
+        help: ArgumentHelp(
+            "With --expect: how to treat faults that a rollback has undone (default: optional, which lets them match "
+                + "an expected name, and otherwise ignores them).", valueName: "mode"))
+    var undone: UndoneFaults?
     @Option(help: ArgumentHelp("List only faults at this height or above.", valueName: "height"))
     var since: UInt64 = 0
     @Flag(help: "Print a JSON array with one object per fault and ranger. The field \"ranger\" names the ranger.")
@@ -52,6 +57,7 @@ struct FaultListCommand: AsyncParsableCommand {
 
     func validate() throws {
         let wanted = try self.wanted
+        guard undone == nil || !expect.isEmpty else { throw ValidationError("--undone requires --expect") }
         guard wait == nil || !wanted.isEmpty else {
             throw ValidationError("--wait requires --expect with at least one fault name")
         }
@@ -85,11 +91,20 @@ struct FaultListCommand: AsyncParsableCommand {
         let begin = ContinuousClock.now
         while true {
             let flags = try await flags(of: lab)
-            let verdict = FaultVerdict(wanted, flags)
+            let verdict = FaultVerdict(wanted, flags, undone: undone ?? .optional)
             if verdict.isFinal || ContinuousClock.now - begin >= wait?.duration ?? .zero { return (verdict, flags) }
             try await Task.sleep(for: .milliseconds(100))
         }
     }
+}
+
+/// How `--expect` treats the faults that a rollback has undone.
+enum UndoneFaults: String, CaseIterable, ExpressibleByArgument {
+    /// They may be expected, as scripts for earlier releases had to, but need not be.
+    case optional
+    case ignore
+    /// They count like all other faults.
+    case count
 }
 
 /// Whether the faults that are known are those that a test expects.
@@ -98,13 +113,17 @@ struct FaultVerdict {
     let missing: [String]
     /// Proofs that belong to none of the faults, each once.
     let surplus: [String]
+    /// The expected faults in words.
     private let expected: [String]
 
-    init(_ wanted: [Injection.Fault], _ flags: [FaultLab.Flag]) {
-        expected = wanted.map(\.rawValue)
-        missing = wanted.filter { fault in !flags.contains { fault.fits($0) } }.map(\.rawValue)
+    init(_ wanted: [Injection.Fault], _ flags: [FaultLab.Flag], undone mode: UndoneFaults) {
+        // A ranger that was down during the rollback may not know of it yet.
+        let undone = Set(flags.filter(\.isUndone).map(\.id))
+        let standing = flags.filter { !undone.contains($0.id) }
+        expected = wanted.map { $0.rawValue + (standing.contains(where: $0.fits) ? "" : " (undone by a rollback)") }
+        missing = wanted.filter { !(mode == .ignore ? standing : flags).contains(where: $0.fits) }.map(\.rawValue)
         var surplus: [String] = []
-        for flag in flags where !wanted.contains(where: { $0.fits(flag) }) {
+        for flag in mode == .count ? flags : standing where !wanted.contains(where: { $0.fits(flag) }) {
             let name = "\(flag.kind) \(flag.rule) at height \(flag.height)"
             if !surplus.contains(name) { surplus.append(name) }
         }
@@ -113,7 +132,7 @@ struct FaultVerdict {
 
     var isMet: Bool { missing.isEmpty && surplus.isEmpty }
 
-    /// Whether time changes nothing any more: faults come, and never go.
+    /// Whether waiting for more faults cannot change the verdict.
     var isFinal: Bool { missing.isEmpty || !surplus.isEmpty }
 
     var text: String {

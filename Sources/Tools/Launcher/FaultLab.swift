@@ -237,8 +237,8 @@ public struct FaultLab: Sendable {
         /// Whether the block was wrong on purpose, and its author has said so.
         public var isDrill: Bool { fault["drill"] == true }
 
-        /// Whether a rollback has undone the fault, so that nobody is slashed for it. False without an economy.
-        private var isUndone: Bool { fault["undone"] == true }
+        /// Whether a rollback has undone the fault, so that nobody is slashed for it.
+        package var isUndone: Bool { fault["undone"] == true }
 
         /// One line for people: who did what. A node of an earlier version has no words for it.
         var summary: String {
@@ -253,10 +253,21 @@ public struct FaultLab: Sendable {
     public func flags() async throws(TestnetError) -> [Flag] {
         let observers = observers
         guard !observers.isEmpty else { throw network.isDown }
-        let answers = try await call("ranger_getFaults", on: observers)
-        return zip(observers, answers).flatMap { node, answer in
-            (answer.items ?? []).map { Flag(ranger: node.name, fault: $0) }
+        return try await together(observers) { node throws(TestnetError) in try await flags(of: node) }.flatMap(\.self)
+    }
+
+    /// A response has a limited number of faults.
+    private static let faultPagesMax = 1_000
+
+    private func flags(of node: NodeRecord) async throws(TestnetError) -> [Flag] {
+        var flags: [Flag] = []
+        for _ in 0..<Self.faultPagesMax {
+            let page =
+                try await call("ranger_getFaults", .string(UInt64(flags.count).quantity), on: [node])[0].items ?? []
+            guard !page.isEmpty else { return flags }
+            flags += page.map { Flag(ranger: node.name, fault: $0) }
         }
+        throw .operation("cannot list the faults", reason: "\(node.name) has more than \(flags.count.grouped)")
     }
 
     /// What the fault means whose id begins with `id`, or the gravest one, in lines for people, from a ranger that has

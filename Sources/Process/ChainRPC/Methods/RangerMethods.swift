@@ -86,12 +86,18 @@ extension RPCContext {
         }
     }
 
-    /// Tests whether a rollback has undone a fault; nil on a chain without an economy.
+    /// Tests whether a rollback has undone a fault; nil on a chain that others run.
     fileprivate func undoneFaults() async -> ((ProvenFault) -> Bool)? {
-        guard case .own(let chain) = profile.rules, chain.rules.economy != nil, let eras = await node.watchReport().eras
-        else { return nil }
+        guard case .own(let chain) = profile.rules, let eras = await node.watchReport().eras else { return nil }
         let sealed = await node.faults(from: 0, limit: limits.faultsListedMax).map(\.fault).filter(\.isSealed)
-        return { eras.hasUndone($0, among: sealed + [$0]) }
+        let isChild = chain.rules.parent != nil
+        return { fault in
+            let known = sealed + [fault]
+            // A parent that punishes a child rolls it back to a checkpoint, which can be far below the invalid block.
+            let isPunished =
+                isChild && known.contains { $0.isSealed && ($0.era, $0.height) == (fault.era, fault.height) }
+            return !isPunished && eras.hasUndone(fault, among: known)
+        }
     }
 
     /// Which part of a list two arguments mean: where it begins, and how many at most.
@@ -103,7 +109,7 @@ extension RPCContext {
 }
 
 extension JSONWriter {
-    /// `isDrill` and `isUndone` are nil on a chain without an economy.
+    /// `isDrill` is nil on a chain without an economy.
     mutating func fault(_ record: FaultRecord, isDrill: Bool? = nil, isUndone: Bool? = nil, evidence: Bytes? = nil) {
         beginObject()
         if let isDrill {
