@@ -1,5 +1,7 @@
 import ABI
 import Chain
+import ChainAccess
+import ChainClient
 import Configuration
 import Crypto
 import JSON
@@ -65,6 +67,20 @@ extension Processes {
                 for node in now.record.nodes {
                     #expect(try await now.call(node, "ranger_getFaults").items == [], "by \(node.name)")
                 }
+            }
+        }
+
+        /// No validator can pay for its vote, and without a vote there is no block to earn from.
+        @Test
+        func `grows on a chain without empty blocks`() async throws {
+            var manifest = TestnetManifest()
+            manifest.blockReward = 1
+            try await TestNetwork.run(council: 2, rangers: 0, manifest) { network in
+                _ = try await network.call(network.node("cn1"), "evm_setAutomine", true)
+                let grown = try await run(["add", "council", "--dir", network.folder.path])
+                #expect(grown.succeeded, "\(grown.testDescription)")
+                // The new council has not sealed a block yet.
+                #expect(try await network.network.chainClient().council(sealing: .pending).members.count == 3)
             }
         }
 

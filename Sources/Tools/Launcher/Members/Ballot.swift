@@ -5,6 +5,7 @@ internal import ChainClient
 internal import Configuration
 internal import Crypto
 internal import Governance
+internal import JSON
 internal import Primitives
 
 /// Casts the votes of the validators whose keys the launcher has: those of the network's mnemonic.
@@ -25,11 +26,14 @@ struct Ballot: Sendable {
     private static let interval = Duration.milliseconds(200)
     /// Every member has had so many turns to earn its vote before nobody waits for it any more.
     private static let turnsMax = 3
+    /// With a longer idle period, validators would take minutes to earn what their votes cost.
+    private static let idlePeriodMax = Duration.seconds(10)
+    private static let miningAdvice = "automine is off, so the votes wait for a mining call such as evm_mine"
 
     /// Votes for `decision` with every key that is here, and returns once it is in force.
     ///
     /// A validator pays for its vote from its block rewards, and votes as soon as it has earned enough. If blocks pay no
-    /// reward, the development accounts pay.
+    /// reward, the development accounts pay. If there are no empty blocks to earn from, its account is funded.
     ///
     /// - Parameter deadline: How long no new block and no new vote may come.
     func decide(_ decision: CouncilDecision, within deadline: Duration) async throws(TestnetError) {
@@ -51,7 +55,7 @@ struct Ballot: Sendable {
                     reason: "no new block or vote within \(deadline.text); see \(network.command("status"))")
             }
             guard !Task.isCancelled else { throw .waitGivenUp }
-            await notice.reportIfDue()
+            await notice.reportIfDue(try await miningMode() == "byHand" ? Self.miningAdvice : nil)
             await pause(Self.interval)
         }
     }
@@ -99,7 +103,11 @@ struct Ballot: Sendable {
         let cost = Self.fees.offer(at: level, balance: .max).cap * UInt256(Self.gas)
         let able = zip(keys, balances).filter { $1 >= cost }.map(\.0)
         let poor = zip(keys, balances).filter { $1 < cost }.map(\.0)
-        if !poor.isEmpty, try isUnpaid() { try await Faucet(network, on: chain).pay(poor.map { ($0.address, cost) }) }
+        if !poor.isEmpty, try isUnpaid() {
+            try await Faucet(network, on: chain).pay(poor.map { ($0.address, cost) })
+        } else if able.isEmpty, try await waitsForTransactions() {
+            for key in poor { _ = try await network.fund(key.address, with: cost) }
+        }
 
         let call = ContractCall(to: SystemAddress.council, data: decision.vote(agrees: true))
         var (accepted, objection): ([AccountKey], String?) = ([], nil)
@@ -148,6 +156,19 @@ struct Ballot: Sendable {
         let wallet = HDWallet(mnemonic: network.record.mnemonic)
         for key in try network.rewardKeys(wallet) + network.developmentKeys() { keys[key.address] = key }
         return keys
+    }
+
+    private func miningMode() async throws(TestnetError) -> String? {
+        try await onChain { () throws(ChainError) in
+            try await chain.request(RPCRequest("council_status"))["clock"]?["blocks"]?.text
+        }
+    }
+
+    /// Whether the chain makes no empty blocks, or hardly any.
+    private func waitsForTransactions() async throws(TestnetError) -> Bool {
+        if try await miningMode() == "onDemand" { return true }
+        let idlePeriod = try network.blockIntervalMax()
+        return network.record.blockTime == .zero && idlePeriod > Self.idlePeriodMax
     }
 
     private func isUnpaid() throws(TestnetError) -> Bool {
