@@ -252,6 +252,17 @@ def chain_is_repaired(page, node):
     page.picture(PICTURES / "repaired.png")
 
 
+def badge_follows_the_health_reports(page, node):
+    """A proven fault that the chain has tolerated is an incident, but the network is healthy."""
+    page.wait("the earlier faults are over", lambda: not page.text(".card.fault"))
+    page.run("document.querySelector('#fault').value = 'double-commit'")
+    page.click("#inject")
+    page.wait("the incident", lambda: page.text(".card.fault h3"))
+    node.reach(node.eth.block_number + 2)
+    node.wait("a healthy report", lambda: node.ask("council_health")["status"] == "healthy")
+    page.wait("a healthy badge", lambda: page.text(".pulse.good"))
+
+
 def run(nodes, network, options):
     account = Account.from_key(network["accounts"][8]["privateKey"])
     ranger = next(node for node in nodes if node.url == next(
@@ -271,6 +282,8 @@ def run(nodes, network, options):
         seen_from_outside(page, nodes, options.network)
         standstill_keeps_its_age(page, ranger)
         chain_is_repaired(page, ranger)
+        if "economy" not in ranger.ask("rpc_modules"):
+            badge_follows_the_health_reports(page, ranger)
         expect(not page.complaints, "the console has errors:\n" + "\n".join(page.complaints))
     print("the page shows blocks, votes, transactions and faults, and names the guilty")
 

@@ -1,8 +1,9 @@
-// The health reports of the nodes (council_health), for the badge in the header.
+// The health reports of the nodes (council_health), which decide whether the chain has halted or is at fault.
 
-import { ask, network } from "./nodes.js";
+import { ask, network, redraw } from "./nodes.js";
 
 const askEvery = 3000;
+const askEveryInTrouble = 1000;
 /** @type {{node: string, status: string, summary: string, findings: any[]}[]} */
 let reports = [];
 
@@ -14,10 +15,24 @@ async function askAll() {
   // The other nodes report one that does not respond.
   reports = answers.flatMap((answer, index) =>
     (answer.status === "fulfilled" && answer.value[0] ? [{ ...answer.value[0], node: nodes[index].name }] : []));
-  setTimeout(askAll, nodes.length ? askEvery : askEvery / 10);
+  setTimeout(askAll, !nodes.length ? askEvery / 10 : problem() ? askEveryInTrouble : askEvery);
+  if (nodes.length) redraw();
 }
 
 export const start = askAll;
+
+/**
+ * How many nodes report one of these findings.
+ * @param {string[]} codes
+ */
+const reporting = (...codes) => reports.filter(({ findings }) => findings.some(({ code }) => codes.includes(code))).length;
+
+/** Whether honest nodes have stopped at a sealed invalid block or a fork. */
+export const isAtFault = () => reporting("chain.fault") > 0;
+
+/** Whether no node sees a live chain. A single node that reports a stall may only be cut off. */
+export const isHalted = () => reporting("chain.stalled", "chain.fault", "node.halted") > 0
+  && reporting("chain.stalled", "chain.fault", "node.halted", "node.syncing") === reports.length;
 
 /** The most severe problem as {text, details, isCritical}, or null if every report is healthy. */
 export function problem() {

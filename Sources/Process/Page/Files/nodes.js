@@ -15,7 +15,6 @@ export const network = {
   genesis: null, // its hash: which chain this is
   head: null, // {number, hash, timestamp, miner, gasUsed, gasLimit}: the newest block that the connected node trusts
   latest: { number: 0, seen: 0 }, // the newest block that any node has, and when it was first seen
-  intervals: [], // seconds between the latest blocks
   faults: new Map(), // id → the fault, and `goesOnFrom`: the last block that stayed where the chain has left the fault behind
   isForeign: false, // whether others run the chain, and this node alone looks at it from outside
   findings: [], // what does not agree on it
@@ -26,7 +25,7 @@ export const network = {
 };
 
 const faultsMax = 500;
-const intervalsMax = 10;
+const pastBlocksMax = 10;
 const answerTimeout = 8000;
 const signOfLifeTimeout = 4000;
 const orderTimeout = 30000;
@@ -128,29 +127,23 @@ async function greet() {
   // Where the network was made anew, nothing that this page knows is true any more.
   if (network.genesis && network.genesis !== genesis.hash) return location.reload();
   [network.client, network.chain, network.genesis] = [client, number(chain), genesis.hash];
-  await readIntervals(number(head.number));
+  await readPast(number(head.number));
   hear("head", head);
   look();
 }
 
-/** How far apart the latest blocks are: what is slow for this chain. */
-async function readIntervals(height) {
-  const first = Math.max(1, height - intervalsMax);
+/** Publishes the latest blocks up to `height` under the topic "past". */
+async function readPast(height) {
+  const first = Math.max(1, height - pastBlocksMax);
   const heights = Array.from({ length: height - first + 1 }, (_, index) => first + index);
   const headers = await Promise.all(heights.map((at) => call("eth_getHeaderByNumber", hex(at))));
   for (const header of headers.filter(Boolean)) tell("past", { ...header, number: number(header.number), seen: number(header.timestamp) });
-  const times = headers.filter(Boolean).map((header) => number(header.timestamp));
-  network.intervals = times.slice(1).map((time, index) => time - times[index]);
 }
 
 function hear(topic, result) {
   if (topic !== "head") return tell(topic, result);
   const seen = now();
   const [height, timestamp] = [number(result.number), number(result.timestamp)];
-  if (network.head && height > network.head.number) {
-    network.intervals.push((timestamp - network.head.timestamp) / (height - network.head.number));
-    if (network.intervals.length > intervalsMax) network.intervals.shift();
-  }
   // The clock of a block counts whole seconds, ours does not.
   progress(height, network.head ? seen : Math.min(seen, timestamp));
   network.head = { ...result, number: height, timestamp, seen };
@@ -164,19 +157,13 @@ function progress(height, seen, era = wentBackAt) {
   if (era !== null && era > (wentBackAt ?? era)) { // What was left then is not the newest any more.
     network.latest = { number: 0, seen };
     tell("back");
-    readIntervals(height).catch(() => {}); // Later blocks tell the same.
+    readPast(height).catch(() => {}); // Later blocks tell the same.
   }
   if (era !== null) wentBackAt = Math.max(wentBackAt ?? 0, era);
   if (era === wentBackAt && height > network.latest.number) network.latest = { number: height, seen };
 }
 
 // MARK: All nodes
-
-/** The usual time between two blocks, in seconds. */
-export function blockTime() {
-  const sorted = [...network.intervals].sort((one, other) => one - other);
-  return Math.max(0.2, sorted[Math.floor(sorted.length / 2)] ?? 1);
-}
 
 export const byAddress = (address) => network.nodes.find((node) => node.address === address?.toLowerCase());
 const nodeAt = (url) => network.nodes.find((node) => node.url === url);

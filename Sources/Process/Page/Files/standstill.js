@@ -1,6 +1,8 @@
-// Why no block comes, or who is missing although blocks come, and what to do about it.
+// Why no block comes, or who is missing although blocks come, and what to do about it. Whether the chain has halted is
+// decided by the nodes' health reports.
 
-import { blockTime, network } from "./nodes.js";
+import { isAtFault, isHalted } from "./health.js";
+import { network } from "./nodes.js";
 import { list, plural } from "./text.js";
 
 /**
@@ -10,14 +12,14 @@ import { list, plural } from "./text.js";
 export function standstill() {
   const council = network.nodes.filter((node) => network.committee.members.includes(node.address));
   if (!network.head || !council.length) return null;
-  const waits = council.some((node) => ["onDemand", "byHand"].includes(node.status?.clock?.blocks));
-  const isLate = !waits && Date.now() / 1000 - network.latest.seen > 3 + 3 * blockTime();
+  // If no node is left to report, the chain is down.
+  const stands = isHalted() || network.nodes.every(isOff);
   const present = council.filter((node) => !isOff(node));
   const sides = sidesOf(present);
-  if (sides.length > 1) return parted(sides, council, isLate);
-  if (present.length < council.length) return absent(council.filter(isOff), council, isLate);
-  if (!isLate) return unchecked(council);
-  if (council.some((node) => node.status?.stopped)) {
+  if (sides.length > 1) return parted(sides, council, stands);
+  if (present.length < council.length) return absent(council.filter(isOff), council, stands);
+  if (!stands) return unchecked(council);
+  if (isAtFault()) {
     return { stands: true, isConsequence: true, cures: [], title: "The chain has halted because honest nodes refuse to build on a faulty block.",
       after: "The validators' operators must agree on a recovery. On a test network, run firetower recover." };
   }
@@ -40,11 +42,10 @@ function sidesOf(members) {
   return groups;
 }
 
-function parted(sides, council, isLate) {
+function parted(sides, council, stands) {
   const isHopeless = sides.every((side) => side.length < network.committee.quorum);
   const [first, ...others] = sides.map((side) => list(side.map((node) => node.name)));
   const cause = `the network is partitioned into ${sides.length} groups: ${first} cannot reach ${others.join(", or ")}.`;
-  const stands = isLate || isHopeless;
   return { stands, title: stands ? `The chain has halted because ${cause}` : cause.replace("the", "The"), cures: [["Heal the partition", ["heal"]]],
     after: isHopeless ? `${needs(council)}, and no group has that many. No validator is at fault and nothing is lost: the chain resumes when the partition is healed.`
       : `${needs(council)}. The group with a quorum keeps producing blocks, and the other validators wait.` };
@@ -64,12 +65,11 @@ const curesOf = (missing) => [
   ...(missing.some((node) => !isOff(node)) ? [["Heal the partition", ["heal"]]] : []),
 ];
 
-function absent(missing, council, isLate) {
+function absent(missing, council, stands) {
   const present = council.length - missing.length;
-  const stands = isLate || present < network.committee.quorum;
   return { stands, title: `${stands ? "The chain has halted because " : ""}${plight(missing)}.`, cures: network.isConnected ? curesOf(missing) : [],
     after: !present ? "The whole network appears to be down. Run firetower up to restart it with the same chain."
-      : stands ? `${needs(council)}, and ${plural(present, "validator")} can sign. The chain resumes when a quorum is back online.`
+      : stands || present < network.committee.quorum ? `${needs(council)}, and ${plural(present, "validator")} can sign. The chain resumes when a quorum is back online.`
       : `${needs(council)}, so the chain is still live.` };
 }
 

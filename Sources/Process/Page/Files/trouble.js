@@ -1,6 +1,7 @@
 // What went wrong, in words that need no knowledge of the protocol: who did it, who noticed, what to do. A way leads
 // down to the evidence.
 
+import { isAtFault } from "./health.js";
 import { act } from "./lab.js";
 import { ask, call, goOn, isSettled, moved, named, nameOf, names, network, redraw } from "./nodes.js";
 import { standstill } from "./standstill.js";
@@ -180,8 +181,7 @@ export function drawTrouble(place) {
   const shown = new Set(wanted);
   for (const [id, { element }] of cards) if (!shown.has(element)) cards.delete(id);
   if (wanted.some((element, index) => place.children[index] !== element) || place.children.length !== wanted.length) place.replaceChildren(...wanted);
-  const isWrong = [...network.faults.values()].some((fault) => !fault.drill && !isSettled(fault));
-  return missing?.stands ? "stands" : isWrong || network.findings.length ? "false" : "";
+  return missing?.stands ? "stands" : isAtFault() || network.findings.length ? "false" : "";
 }
 
 /** The element of an incident, made anew only where something about it is: what is open stays open. */
