@@ -227,7 +227,7 @@ let tools: [Target] = [
         "LabRunner",
         uses: [
             "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "Network", "Configuration", "ChainClient", "Lab",
-            "Launcher", "Load", .nioPosix,
+            "Scenarios", "Launcher", "Load", .nioPosix,
         ]),
     // The sample programs and contracts that `firetower example` gives.
     shell("Examples", uses: [], plugins: ["EmbedFiles"]),
@@ -249,15 +249,15 @@ let featureCommands: [Target] = [
         uses: [
             "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "Calls", "ChainAccess", "NativeCalls",
             "EconomyContracts", "SystemContracts", "Storage", "Configuration", "ChainClient", "NodeHost",
-            "EconomyService", "Launcher", "Commands", .arguments,
+            "EconomyService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
         ]),
 
     shell(
         "ChildChainCommands",
         uses: [
             "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "ChildChainContracts",
-            "ChildChainAgents", "Configuration", "ChainClient", "NodeHost", "ChildChainService",
-            "Launcher", "Commands", .arguments,
+            "ChildChainAgents", "Misconduct", "Configuration", "ChainClient", "NodeHost", "ChildChainService",
+            "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
         ]),
     // Deploys the token bridge between a chain and its child, and moves tokens over it.
     shell(
@@ -272,7 +272,8 @@ let featureCommands: [Target] = [
         "CourtCommands",
         uses: [
             "Primitives", "Crypto", "JSON", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts", "CourtAgents",
-            "Configuration", "ChainClient", "NodeHost", "CourtService", "Launcher", "Commands", .arguments,
+            "Configuration", "ChainClient", "NodeHost", "CourtService", "Scenarios", "Launcher", "LabRunner",
+            "Commands", .arguments,
         ]),
 ]
 

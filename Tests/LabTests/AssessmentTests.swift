@@ -370,6 +370,28 @@ struct AssessmentTests {
         #expect(findings(ofStep: 0, of: run.scenario, run.seen).allSatisfy { $0.outcome == .met })
     }
 
+    /// Each check is its start in milliseconds after the step, and whether the condition held. The span is two seconds.
+    @Test(
+        arguments: [
+            (false, [(0, false), (1_500, true)], true), (false, [(0, false), (2_500, true)], false),
+            (false, [(-500, true)], false), (false, [], false), (true, [(0, true), (2_000, true)], true),
+            (true, [(0, true), (1_000, false), (2_000, true)], false), (true, [(0, true), (1_999, true)], false),
+        ] as [(Bool, [(Int, Bool)], Bool)])
+    func `a feature's condition must be seen in time, or throughout`(
+        isHolding: Bool, checks: [(Int, Bool)], isGreen: Bool
+    ) {
+        let term = FeatureTerm(name: "sample", summary: "a sample", body: 0)
+        var run = Run([Expectation(.feature(term, isHolding: isHolding), within: .seconds(2))])
+        for (start, holds) in checks {
+            let time = Duration.milliseconds(3_000 + start)
+            run.seen.tell(
+                Observations.Check(
+                    step: 0, expectation: 0, time: time...time + .milliseconds(5), problem: holds ? nil : "no"))
+        }
+        run.readAll()
+        #expect(run.assessment.isGreen == isGreen, "\(run.assessment.reasons)")
+    }
+
     @Test
     func `a false report counts only where its sender is penalised too`() {
         let rejected = Expectation(.reportRejected(by: .nodes(["cn1"])), within: .seconds(2))

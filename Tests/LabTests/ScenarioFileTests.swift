@@ -14,7 +14,7 @@ struct ScenarioFileTests {
     @Test
     func `the scenario files show every fault of the catalogue at each of its levels, once`() throws {
         let scenarios = try Scenario.all(in: Self.directory)
-        let shown = scenarios.map { "\($0.fault) \($0.level.rawValue)" }
+        let shown = scenarios.map { "\($0.fault ?? "") \($0.level?.rawValue ?? "")" }
         let wanted = Catalogue.faults.flatMap { fault in fault.levels.map { "\(fault.name) \($0.rawValue)" } }
         #expect(shown.sorted() == wanted.sorted())
         #expect(Set(scenarios.map(\.name)).count == scenarios.count)
@@ -84,6 +84,27 @@ struct ScenarioFileTests {
         #expect(step(["do": "partition", "sides": [["cn1"]]]).contains("at least two sides"))
         #expect(step(["do": "heal"]).contains("no step has an expectation"))
         #expect(step(["do": "kill", "nodes": ["cn7"], "expect": []]).contains("no step has an expectation"))
+    }
+
+    @Test(arguments: [
+        (#"{"do": "kill"}"#, "steps[1].nodes is missing"), (#"{"do": "kill", "nodes": ["cn9"]}"#, "unknown node cn9"),
+        (#"{"do": "revert"}"#, "no snapshot"), (#"{"do": "inject"}"#, "steps[1].fault is missing"),
+        (#"{"do": "heal", "expect": [{"see": "fork"}]}"#, "steps[1].expect[0].within is missing"),
+    ])
+    func `a mistake in a step is reported with its line`(step: String, reason: String) throws {
+        let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        let file = folder.appending(path: "sample.json")
+        try Data(
+            """
+            {"name": "sample", "summary": "", "steps": [
+                {"do": "heal", "expect": [{"see": "fork", "within": "1s"}]},
+                \(step)]}
+            """.utf8
+        ).write(to: file)
+        let error = try #require(throws: ConfigurationError.self) { try Scenario(file: file.path) }
+        #expect(error.description.contains(": line 3, ") && error.description.contains(reason), "\(error)")
     }
 
     @Test

@@ -11,11 +11,12 @@ struct `The files in the program` {
 
     @Test
     func `are those of the folder configs`() throws {
-        for (isScenario, folder) in [(false, Self.configs), (true, Self.configs.appending(path: "scenarios"))] {
+        for directory in ["", "scenarios", "scenarios/features"] {
+            let folder = Self.configs.appending(path: directory)
             let names = try FileManager.default.contentsOfDirectory(atPath: folder.path).filter {
                 $0.hasSuffix(".json")
             }
-            let shipped = ShippedFile.all.filter { $0.isScenario == isScenario }
+            let shipped = ShippedFile.all.filter { $0.directory == directory }
             #expect(shipped.map { "\($0.name).json" } == names.sorted())
             for file in shipped {
                 let written = try String(contentsOf: folder.appending(path: "\(file.name).json"), encoding: .utf8)

@@ -165,7 +165,17 @@ private typealias Expectation = Lab.Expectation
             expecting: [flagged("EXEC", "stateRoot", .sealers), stopped])
     }
 
+    private static var faultWithoutHeight: Scenario.Step {
+        var step = sealedFault(at: 1)
+        step.moment = .afterwards()
+        return step
+    }
+
     @Test(arguments: [
+        [
+            then(.snapshot), faultWithoutHeight, then(.recover(keepsValidators: true), progress),
+            then(.rewind(to: nil)), faultWithoutHeight,
+        ],
         [sealedFault(at: 4), then(.recover(keepsValidators: false), progress, quiet)],
         [sealedFault(at: 4), then(.recover(keepsValidators: true), progress, quiet), sealedFault(at: 12)],
         [Scenario.Step(.height(30), .rewind(to: 2), expecting: [progress, quiet])],
@@ -193,6 +203,8 @@ private typealias Expectation = Lab.Expectation
         [then(.partition([["cn1"], ["cn2"]])), then(.rewind(to: 1), progress)],
         [sealedFault(at: 4), then(.recover(keepsValidators: false)), sealedFault(at: 12)],
         [sealedFault(at: 8), then(.rewind(to: 1)), sealedFault(at: 8)],
+        [faultWithoutHeight, then(.rewind(to: 1)), sealedFault(at: 8)],
+        [then(.snapshot), then(.rewind(to: 0)), then(.rewind(to: nil), progress)],
     ])
     func `steps that cannot be judged around a rollback are refused`(steps: [Scenario.Step]) {
         let problem = Self.scenario("wrong-state-root", .sealed, steps).problem
@@ -212,6 +224,19 @@ private typealias Expectation = Lab.Expectation
         scenario.steps[0].expectations = [Self.flagged("PAIR", "E2", .culprits)]
         let assessment = try Simulation.run(scenario)
         #expect(!assessment.isGreen)
+    }
+
+    @Test func `a scenario that uses a feature is refused`() {
+        let term = FeatureTerm(name: "sample", summary: "a sample", body: 0)
+        var (action, condition, setting) = (Self.faults[0], Self.faults[0], Self.faults[0])
+        action.steps.append(Self.then(.feature(term)))
+        condition.steps.append(Self.then(.nothing, Expectation(.feature(term, isHolding: true), within: .zero)))
+        setting.manifest = Array(#"{"economy": true}"#.utf8)
+        for scenario in [action, condition, setting] {
+            let refusal = #expect(throws: LabRefusal.self) { try Simulation.run(scenario) }
+            let isAboutFeature = if case .feature = refusal { true } else { false }
+            #expect(isAboutFeature)
+        }
     }
 
     @Test func `a disruption that takes sockets is refused before anything starts`() {

@@ -46,6 +46,7 @@ FEATURES = {
     "rpc": [
         "RPCTests", "ProcessTests.Processes/`A node over WebSocket`", "rpc-conversations", "klaytn-rpc",
     ],
+    "scenarios": ["ProcessTests.Processes/FeatureScenarioTests"],
     "simulator": ["SimulatorTests"],
     "storage": [
         "StorageTests", "ProcessTests.Processes/`A stored network`", "ProcessTests.Processes/`A node and its disk`",

@@ -5,7 +5,9 @@ public import Primitives
 public struct ShippedFile: Sendable {
     /// Without its folder and `.json`: "default", "overspend".
     public let name: String
-    public let isScenario: Bool
+    /// Below `configs`: "", "scenarios" or "scenarios/features".
+    public let directory: String
+    public var isScenario: Bool { directory.hasPrefix("scenarios") }
     /// What stands in it.
     public let text: String
 
@@ -13,7 +15,8 @@ public struct ShippedFile: Sendable {
     public static let all: [ShippedFile] = embeddedFiles.filter { !isCompiled($0.path) }.map { path, text in
         let parts = path.split(separator: "/")
         return ShippedFile(
-            name: String(parts.last?.dropLast(".json".count) ?? ""), isScenario: parts.first == "scenarios", text: text)
+            name: String(parts.last?.dropLast(".json".count) ?? ""), directory: parts.dropLast().joined(separator: "/"),
+            text: text)
     }
 
     private static func isCompiled(_ path: String) -> Bool { path.hasPrefix("court/") || path.hasPrefix("bridge/") }

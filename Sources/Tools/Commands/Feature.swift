@@ -3,10 +3,12 @@ import Configuration
 package import EthRPC
 package import Health
 package import JSON
+package import LabRunner
 package import Launcher
 package import NativeCalls
 package import NodeHost
 package import RPCServer
+import Scenarios
 import Synchronization
 
 /// Everything that one feature adds to the program, as plain values.
@@ -33,6 +35,9 @@ package struct Feature: Sendable {
     package var statusFields: (@Sendable (LocalNetwork) async -> [String: JSONTree])?
     /// What `add` does for a new node.
     package var membership: MembershipHooks?
+    /// The steps and expectations that it adds to scenario files.
+    package var scenarioActions: [any ScenarioAction.Type] = []
+    package var scenarioConditions: [any ScenarioCondition.Type] = []
 
     package init(
         chain: ChainFeature? = nil, node: NodeFeature? = nil,
@@ -51,6 +56,12 @@ package struct Feature: Sendable {
     static func install(_ features: [Feature]) {
         list.withLock { $0 = features }
         InstalledFeatures.install(features.compactMap(\.chain))
+    }
+
+    /// What the installed features add to scenario files.
+    static var scenarioVocabulary: ScenarioVocabulary {
+        ScenarioVocabulary(
+            actions: installed.flatMap { $0.scenarioActions }, conditions: installed.flatMap { $0.scenarioConditions })
     }
 
     /// The installed features' commands in one section of `--help`.

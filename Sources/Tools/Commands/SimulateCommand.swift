@@ -147,7 +147,7 @@ struct SimulateCommand: AsyncParsableCommand {
     }
 
     private func runLab(_ file: String) throws {
-        var scenario = try Scenario(at: file)
+        var scenario = try Scenario(at: file, vocabulary: Feature.scenarioVocabulary)
         if let chosenSeed { scenario.seed = chosenSeed }
         let (assessment, events) = try Simulation.run(scenario, keepsTrace: trace)
         events.forEach { say($0) }

@@ -31,7 +31,7 @@ struct RunScenarioCommand: AsyncParsableCommand {
     @OptionGroup var program: ExecutableOptions
 
     func run() async throws {
-        let scenario = try Scenario(at: file)
+        let scenario = try Scenario(at: file, vocabulary: Feature.scenarioVocabulary)
         if !json { say("\(scenario.name): \(scenario.summary)") }
         let session = LabSession(
             [scenario], executable: try program.path(), keeps: keep, check: LabProofs.check)
@@ -79,7 +79,8 @@ struct LabCommand: AsyncParsableCommand {
 
     func run() async throws {
         let folder = scenarios ?? (FileManager.default.fileExists(atPath: Self.usualFolder) ? Self.usualFolder : nil)
-        let all = try folder.map { try Scenario.all(in: $0) } ?? Scenario.shipped()
+        let all =
+            try folder.map { try Scenario.all(in: $0, vocabulary: Feature.scenarioVocabulary) } ?? Scenario.shipped()
         let chosen = try choose(from: all)
         let session = LabSession(chosen, executable: try program.path(), keeps: keep, check: LabProofs.check)
         let isQuiet = json
@@ -100,7 +101,7 @@ struct LabCommand: AsyncParsableCommand {
         guard !only.isEmpty else { return all }
         func matches(_ scenario: Scenario, _ name: String) -> Bool {
             scenario.name == name || scenario.fault == name
-                || Catalogue.fault(named: scenario.fault)?.id == name.uppercased()
+                || scenario.faultID == name.uppercased()
         }
         if let stranger = only.first(where: { name in !all.contains { matches($0, name) } }) {
             let known = all.map(\.name).joined(separator: ", ")

@@ -92,7 +92,7 @@ public struct Finding: Sendable, Hashable {
         guard outcome == .met else { return false }
         return switch expectation.what {
         case .flagged, .reportRejected, .score, .roundChange, .dropped, .refused, .notice, .standstill: true
-        case .nothingFlagged, .progress, .fork, .alive: false
+        case .nothingFlagged, .progress, .fork, .alive, .feature: false
         }
     }
 }

@@ -67,6 +67,14 @@ extension Comparison {
         return Answer(.met)
     }
 
+    func held(_ checks: [Observations.Check], from effect: Duration, for span: Duration) -> Answer {
+        for check in checks {
+            if let problem = check.problem { return Answer(.failed(problem)) }
+            if check.time.lowerBound >= effect + span { return Answer(.met) }
+        }
+        return Answer(.open("not observed for the full \(span.lab)"))
+    }
+
     /// A node has so long to answer after what must hold has held.
     static let readingGrace = Duration.seconds(5)
     /// A fault can be detected before the faulty nodes confirm it. They have this long to do so.

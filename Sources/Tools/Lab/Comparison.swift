@@ -3,16 +3,16 @@ import Primitives
 // One expectation after the other.
 extension Comparison {
     func findings(ofStep step: Int) -> [Finding] {
-        scenario.steps[step].expectations.map { finding($0, ofStep: step) }
+        scenario.steps[step].expectations.enumerated().map { finding($1, at: $0, ofStep: step) }
     }
 
-    private func finding(_ expectation: Expectation, ofStep step: Int) -> Finding {
+    private func finding(_ expectation: Expectation, at index: Int, ofStep step: Int) -> Finding {
         let answer: Answer
         if let act = seen.act(of: step) {
             if let refusal = act.refusal {
                 answer = Answer(.failed(refusal))
             } else if let effect = act.effect {
-                answer = self.answer(expectation, act, from: effect)
+                answer = self.answer(expectation, at: index, act, from: effect)
             } else {
                 answer = Answer(.open("the step had no effect"))
             }
@@ -42,7 +42,9 @@ extension Comparison {
         case wrong(String)
     }
 
-    private func answer(_ expectation: Expectation, _ act: Observations.Act, from effect: Duration) -> Answer {
+    private func answer(_ expectation: Expectation, at index: Int, _ act: Observations.Act, from effect: Duration)
+        -> Answer
+    {
         let span = expectation.span
         switch expectation.what {
         case .flagged(let flagging): return flagged(flagging, act, from: effect, within: span)
@@ -68,6 +70,11 @@ extension Comparison {
                 return changed.map { .at($0.at) } ?? .notYet("\(name) saw no block sealed after a round change")
             }
         case .dropped, .refused: return turnedAway(expectation.what, act.step, from: effect, within: span)
+        case .feature(_, let isHolding):
+            let checks = seen.checks.filter {
+                $0.step == act.step && $0.expectation == index && $0.time.lowerBound >= effect
+            }
+            return isHolding ? held(checks, from: effect, for: span) : reached(checks, from: effect, within: span)
         case .alive(let node, let growthMax): return alive(node, growthMax, act, from: effect, for: span)
         case .notice(let notice, let scope, let subject):
             let subjects = addresses(of: subject, act)
@@ -116,6 +123,12 @@ extension Comparison {
     /// Not seen so far: it may still be, until the span is over.
     func late(_ why: String, from effect: Duration, within span: Duration) -> Answer {
         Answer(seen.now < effect + span ? .open(why) : .failed(why))
+    }
+
+    private func reached(_ checks: [Observations.Check], from effect: Duration, within span: Duration) -> Answer {
+        let timely = checks.filter { $0.time.upperBound <= effect + span }
+        guard !timely.contains(where: { $0.problem == nil }) else { return Answer(.met) }
+        return late(timely.last?.problem ?? "no node responded in time", from: effect, within: span)
     }
 
     /// Each of `scope` (or one, for `.someone`) must show it within `span` of `effect`.

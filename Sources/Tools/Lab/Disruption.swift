@@ -41,9 +41,13 @@ public enum Disruption: Sendable, Hashable {
     /// Rolls back to the last good block after a fault, as `firetower recover` does.
     case recover(keepsValidators: Bool)
     /// Rolls back to this block and discards the later transactions, as `firetower rewind` and `evm_revert` do.
-    case rewind(to: Height)
+    /// Nil for the block of the latest snapshot.
+    case rewind(to: Height?)
+    /// Remembers the latest block, as `evm_snapshot` does.
+    case snapshot
     /// Sends a transaction from a development account and waits until it has succeeded. No recipient creates a contract.
     case send(to: Address?, value: UInt256, data: Bytes)
+    case feature(FeatureTerm)
 
     /// Links between nodes, by name.
     public enum Links: Sendable, Hashable {
@@ -86,10 +90,12 @@ public enum Disruption: Sendable, Hashable {
         case hugeRequest = "huge-request"
         case recover
         case rewind
+        case snapshot
         case send
     }
 
-    public var kind: Kind {
+    /// Nil for an action of a feature.
+    public var kind: Kind? {
         switch self {
         case .nothing: .nothing
         case .inject: .inject
@@ -110,7 +116,9 @@ public enum Disruption: Sendable, Hashable {
         case .hugeRequest: .hugeRequest
         case .recover: .recover
         case .rewind: .rewind
+        case .snapshot: .snapshot
         case .send: .send
+        case .feature: nil
         }
     }
 
@@ -123,7 +131,8 @@ public enum Disruption: Sendable, Hashable {
     public var names: [String] {
         switch self {
         case .nothing, .heal, .inject(_, _, by: .proposer), .inject(_, _, by: .nextProposer),
-            .inject(_, _, by: .first), .delay(.all, _, _), .lose(.all, _), .recover, .rewind, .send:
+            .inject(_, _, by: .first), .delay(.all, _, _), .lose(.all, _), .recover, .rewind, .snapshot, .send,
+            .feature:
             []
         case .inject(_, _, by: .node(let name)), .tearVoteLog(let name), .twin(of: let name),
             .garbageFrames(to: let name, _), .oversizeFrame(to: let name, _, _), .flood(let name, _, _),
@@ -167,7 +176,9 @@ extension Disruption: CustomStringConvertible {
             "flood \(node) over \(connections.counted("connection")) for \(lasting.lab)"
         case .hugeRequest(let node, let bytes, _, _): "send \(node) a request of \(bytes.counted("byte"))"
         case .recover(let keepsValidators): keepsValidators ? "recover and keep all validators" : "recover"
-        case .rewind(let height): "rewind to block \(height)"
+        case .rewind(let height): height.map { "rewind to block \($0)" } ?? "revert to the snapshot"
+        case .snapshot: "take a snapshot"
+        case .feature(let term): term.summary
         case .send(let recipient, _, _): recipient.map { "send a transaction to \($0)" } ?? "create a contract"
         }
     }

@@ -36,6 +36,8 @@ public struct Expectation: Sendable, Hashable {
         case refused(codes: [Int64])
         /// These nodes say so.
         case notice(Notice, by: Scope, about: Subject)
+        /// A condition that a feature checks. It must hold for the whole span if `isHolding`, and otherwise once.
+        case feature(FeatureTerm, isHolding: Bool)
     }
 
     /// Which fault, against whom.
@@ -118,6 +120,7 @@ public struct Expectation: Sendable, Hashable {
     public var isHolding: Bool {
         switch what {
         case .nothingFlagged, .standstill, .alive: true
+        case .feature(_, let isHolding): isHolding
         default: false
         }
     }
@@ -147,6 +150,7 @@ extension Expectation.What: CustomStringConvertible {
             "\(node) responds and its memory grows by at most \((growth >> 20).grouped) MiB"
         case .refused(let codes): "requests are rejected with \(codes.map { "\($0)" }.joined(separator: ", "))"
         case .notice(let notice, let scope, _): "\(scope) reported \(notice.rawValue)"
+        case .feature(let term, _): term.summary
         }
     }
 }

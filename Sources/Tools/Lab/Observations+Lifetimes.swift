@@ -46,6 +46,20 @@ extension Observations {
         return blocks.lazy.filter { $0.era == era && $0.at <= time }.map(\.height).max() ?? kept
     }
 
+    /// The block of the latest snapshot.
+    public var snapshotHeight: Height? { acts.compactMap(\.head).last }
+
+    /// How many blocks ahead a fault is injected if its step has no height.
+    public static let faultLead: Height = 3
+
+    /// The height for such a fault, and whether an earlier fault forces it. Faults are told apart by their heights, also
+    /// across a rollback.
+    public var nextFaultHeight: (height: Height, isForced: Bool) {
+        let soon = highest(atStep: .max, until: now) + Self.faultLead
+        guard let last = acts.compactMap(\.height).max(), last >= soon else { return (soon, false) }
+        return (last + 1, true)
+    }
+
     /// How often steps have restarted `node` or rolled it back.
     public func startCount(of node: String) -> Int { starts.count { $0.node == node } }
 }

@@ -39,6 +39,8 @@ public struct Observations: Sendable, Hashable {
         public var isConfirmed: Bool
         /// What a node says about why it did not do its part.
         public var missed: String?
+        /// For a snapshot: the latest block.
+        public var head: Height?
 
         public init(
             step: Int, at: Duration, refusal: String? = nil, height: Height? = nil, round: UInt64? = nil,
@@ -207,6 +209,21 @@ public struct Observations: Sendable, Hashable {
         }
     }
 
+    /// One check of a feature's condition.
+    public struct Check: Sendable, Hashable {
+        let step: Int
+        /// The index of the expectation in its step.
+        let expectation: Int
+        /// From the first request to the last response.
+        let time: ClosedRange<Duration>
+        /// What was found instead, or why it could not be checked. Nil if the condition held.
+        let problem: String?
+
+        public init(step: Int, expectation: Int, time: ClosedRange<Duration>, problem: String?) {
+            (self.step, self.expectation, self.time, self.problem) = (step, expectation, time, problem)
+        }
+    }
+
     /// What is read from nodes, each by itself: an oracle that was not asked has nothing to say.
     public enum Oracle: String, Sendable, Hashable, CaseIterable {
         case blocks
@@ -237,6 +254,7 @@ public struct Observations: Sendable, Hashable {
     public private(set) var clients: [Clients] = []
     public private(set) var memory: [Memory] = []
     public private(set) var readings: [Reading] = []
+    private(set) var checks: [Check] = []
     private(set) var starts: [Start] = []
     public private(set) var rollbacks: [Rollback] = []
     /// What went wrong with the run itself: each makes it red.
@@ -353,6 +371,8 @@ extension Observations {
             add(report, to: \.clients)
         }
     }
+
+    public mutating func tell(_ check: Check) { add(check, to: \.checks) }
 
     /// Keeps the first measurement of each node and every new highest.
     public mutating func tell(_ measured: Memory) {

@@ -9,9 +9,9 @@ public struct Scenario: Sendable, Hashable {
     public var name: String
     /// One sentence for people.
     public var summary: String
-    /// The fault of the catalogue that is shown, and at which of its levels.
-    public var fault: String
-    public var level: Level
+    /// The fault of the catalogue that is shown, and at which of its levels. Nil if it is about no single fault.
+    public var fault: String?
+    public var level: Level?
     public var council: Int
     public var rangers: Int
     /// The least time between two blocks.
@@ -23,9 +23,11 @@ public struct Scenario: Sendable, Hashable {
     public var steps: [Step]
     /// A run that takes longer, from the network's first block on, is red.
     public var patience: Duration
+    /// Further settings of the network, as a manifest in JSON. Nil if there are none.
+    public var manifest: Bytes?
 
     public init(
-        name: String, summary: String, fault: String, level: Level, council: Int = 4, rangers: Int = 2,
+        name: String, summary: String, fault: String?, level: Level?, council: Int = 4, rangers: Int = 2,
         blockTime: Duration = .seconds(1), seed: UInt64 = 1, traffic: Traffic = .none, steps: [Step],
         patience: Duration = Self.usualPatience
     ) {
@@ -84,7 +86,8 @@ public struct Scenario: Sendable, Hashable {
         /// Faults inside nodes happen at this height and round (nil: from round 0 on); every other disruption is done
         /// once some node has the block.
         case height(Height, round: UInt64? = nil)
-        /// So long after the expectations of the step before were decided, or after the start.
+        /// So long after the expectations of the step before were decided, or after the start. A fault inside nodes
+        /// happens a few blocks later.
         case afterwards(Duration = .zero)
     }
 
@@ -101,6 +104,9 @@ public struct Scenario: Sendable, Hashable {
         }
         return stopped
     }
+
+    /// The row of its fault in faults.md.
+    public var faultID: String? { fault.flatMap(Catalogue.fault)?.id }
 
     /// The names of all nodes, the council first.
     public var nodeNames: [String] { councilNames + rangerNames }

@@ -2,12 +2,22 @@
 public enum ScenarioProblem: Error, Sendable, Hashable, CustomStringConvertible {
     case unknownFault(String)
     case levelNotOfFault(level: Level, fault: String, known: [Level])
-    case unknownNode(String, known: [String])
+    case unknownNode(String, step: Int, known: [String])
     case outOfRange(what: String, expected: ClosedRange<Int>, found: Int)
     /// Nothing would be shown.
     case noExpectation
     /// The step with this index cannot follow the ones before it.
     case impossibleStep(Int, reason: String)
+
+    /// The place in a scenario file that it is about.
+    public var keyPath: String {
+        switch self {
+        case .unknownFault: "fault"
+        case .levelNotOfFault: "level"
+        case .unknownNode(_, let step, _), .impossibleStep(let step, _): "steps[\(step)]"
+        case .outOfRange, .noExpectation: "steps"
+        }
+    }
 
     public var description: String {
         switch self {
@@ -15,8 +25,8 @@ public enum ScenarioProblem: Error, Sendable, Hashable, CustomStringConvertible 
             "unknown fault \(name): expected one of \(Catalogue.faults.map(\.name).joined(separator: ", "))"
         case .levelNotOfFault(let level, let fault, let known):
             "\(fault) supports level \(known.map(\.rawValue).joined(separator: ", ")), not \(level.rawValue)"
-        case .unknownNode(let name, let known):
-            "unknown node \(name): expected one of \(known.joined(separator: ", "))"
+        case .unknownNode(let name, let step, let known):
+            "steps[\(step)]: unknown node \(name): expected one of \(known.joined(separator: ", "))"
         case .outOfRange(let what, let expected, let found):
             "\(what): expected \(expected.lowerBound) to \(expected.upperBound), found \(found)"
         case .noExpectation: "no step has an expectation: add \"expect\" to at least one step"
@@ -28,9 +38,11 @@ public enum ScenarioProblem: Error, Sendable, Hashable, CustomStringConvertible 
 extension Scenario {
     /// What is wrong with it, or nil.
     public var problem: ScenarioProblem? {
-        guard let known = Catalogue.fault(named: fault) else { return .unknownFault(fault) }
-        guard known.levels.contains(level) else {
-            return .levelNotOfFault(level: level, fault: fault, known: known.levels)
+        if let fault {
+            guard let known = Catalogue.fault(named: fault) else { return .unknownFault(fault) }
+            if let level, !known.levels.contains(level) {
+                return .levelNotOfFault(level: level, fault: fault, known: known.levels)
+            }
         }
         for (what, range, found) in [
             ("council", 1...Self.councilMax, council), ("rangers", 1...Self.rangersMax, rangers),
@@ -41,10 +53,10 @@ extension Scenario {
         }
         guard steps.contains(where: { !$0.expectations.isEmpty }) else { return .noExpectation }
         let names = nodeNames
-        for step in steps {
+        for (index, step) in steps.enumerated() {
             let named = step.disruption.names + step.expectations.flatMap(\.names)
             if let stranger = named.first(where: { !names.contains($0) }) {
-                return .unknownNode(stranger, known: names)
+                return .unknownNode(stranger, step: index, known: names)
             }
         }
         for index in steps.indices {
@@ -55,21 +67,33 @@ extension Scenario {
 
     private func rollbackProblem(atStep index: Int) -> String? {
         let (step, earlier) = (steps[index], steps[..<index])
+        if step.disruption == .rewind(to: nil) {
+            // A rollback to a given block may discard the block of the snapshot.
+            let latest = earlier.map(\.disruption).last {
+                $0 == .snapshot || ($0.kind == .rewind && $0 != step.disruption)
+            }
+            guard latest == .snapshot else {
+                return "there is no snapshot to revert to: add a snapshot step, or set \"to\""
+            }
+        }
         if step.disruption.rollsBack {
             let kinds = earlier.map(\.disruption.kind)
             let isPartitioned = kinds.last { $0 == .partition || $0 == .heal } == .partition
             guard isPartitioned || !stopped(afterStep: index).isEmpty else { return nil }
             return "a rollback needs every node running and connected: start, resume or heal first"
         }
-        guard case .height(let height, _) = step.moment, step.disruption.kind == .inject,
-            let rollback = earlier.lastIndex(where: \.disruption.rollsBack)
+        guard step.disruption.kind == .inject, let rollback = earlier.lastIndex(where: \.disruption.rollsBack)
         else { return nil }
         // Faulty nodes are derived from the initial council, and faults are told apart by their height.
         if earlier.contains(where: { $0.disruption == .recover(keepsValidators: false) }) {
             return "a fault cannot be injected after validators were removed: recover with \"keep\": true"
         }
+        guard case .height(let height, _) = step.moment else { return nil }
         for before in earlier[..<rollback] where before.disruption.kind == .inject {
-            guard case .height(let other, _) = before.moment, other >= height else { continue }
+            guard case .height(let other, _) = before.moment else {
+                return "a fault after a rollback cannot have a height, because an earlier fault has none"
+            }
+            guard other >= height else { continue }
             return "a fault after a rollback needs a height above \(other), where an earlier step injects one"
         }
         return nil
@@ -90,7 +114,7 @@ extension Expectation {
         case .score(_, let subject, _): names(subject)
         case .alive(let name, _): [name]
         case .notice(_, let scope, let subject): names(scope) + names(subject)
-        case .flagged, .nothingFlagged, .fork, .roundChange, .dropped, .refused: []
+        case .flagged, .nothingFlagged, .fork, .roundChange, .dropped, .refused, .feature: []
         }
     }
 }

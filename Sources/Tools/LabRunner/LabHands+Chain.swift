@@ -11,8 +11,6 @@ extension LabHands {
     /// After a rollback, every node has this long to get the first new block.
     private static let rollbackTimeout = Duration.seconds(30)
     private static let pollInterval = Duration.milliseconds(20)
-    /// The development account that sends. Traffic uses others.
-    private static let sender = 9
 
     func recover(keepingValidators: Bool, _ step: Int) async throws(TestnetError) {
         guard let fault = await WayBack(network).fault() else {
@@ -46,22 +44,43 @@ extension LabHands {
         notebook.endRollback(to: height, byStep: step)
     }
 
+    /// The highest block of the running nodes.
+    func head() async throws(TestnetError) -> Height {
+        let heights = try await together(network.record.nodes.filter(network.isRunning)) { node throws(TestnetError) in
+            let client = network.client(node)
+            defer { client.close() }
+            do throws(RPCClientError) { return try await client.height() } catch {
+                throw .unanswered(node: node.name, error)
+            }
+        }
+        guard let head = heights.max() else { throw .operation("cannot take a snapshot", reason: "no node is running") }
+        return head
+    }
+
     /// Waits for the receipt until the scenario's timeout.
     func send(to recipient: Address?, value: UInt256, data: Bytes) async throws(TestnetError) {
-        let (key, chain) = (try network.developmentKeys()[Self.sender], network.chainClient())
+        let (key, chain) = (try network.developmentKeys()[ScenarioNetwork.sender], try shared.client())
         let call = ContractCall(to: recipient, data: data, value: value)
-        let failure = await withTaskGroup(of: String?.self) { group in
+        if let failure = await failure(of: { try await chain.send(call, from: key) }) {
+            throw .operation("the transaction did not succeed", reason: failure)
+        }
+    }
+
+    /// Runs `work` until the scenario's timeout.
+    ///
+    /// - Returns: Why it did not succeed, or nil.
+    func failure(of work: @escaping @Sendable () async throws -> Void) async -> String? {
+        await withTaskGroup(of: String?.self) { group in
             group.addTask {
-                do throws(ChainError) { try await chain.send(call, from: key) } catch { return error.description }
+                do { try await work() } catch { return error.readableDescription }
                 return nil
             }
             group.addTask {
                 await pause(max(.zero, scenario.patience - notebook.now))
-                return "no block included it within the scenario's timeout"
+                return "it did not finish within the scenario's timeout"
             }
             defer { group.cancelAll() }
             return await group.next() ?? nil
         }
-        if let failure { throw .operation("the transaction did not succeed", reason: failure) }
     }
 }

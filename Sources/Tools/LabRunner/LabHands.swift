@@ -1,4 +1,6 @@
 internal import Chain
+internal import ChainAccess
+internal import ChainClient
 internal import Configuration
 internal import Lab
 internal import Launcher
@@ -17,6 +19,8 @@ struct LabHands: Sendable {
     let scenario: Scenario
     let genesis: Genesis
     let notebook: LabNotebook
+    /// What the steps share with the actions and conditions of features.
+    let shared: ScenarioNetwork
 
     /// Nodes have so long to answer after a start.
     private static let startDeadline = Duration.seconds(20)
@@ -34,6 +38,7 @@ struct LabHands: Sendable {
         }
         let done = act
         notebook.tell { $0.tell(done) }
+        startChecks(ofStep: step, &background)
     }
 
     private func perform(
@@ -59,7 +64,13 @@ struct LabHands: Sendable {
             _ = try await Links(network).lose(links.choice, percent: percent, seed: scenario.seed)
         case .heal: try await Links(network).heal()
         case .recover(let keepsValidators): try await recover(keepingValidators: keepsValidators, number)
-        case .rewind(let height): try await rollBack(to: height, number)
+        case .rewind(let height):
+            guard let height = height ?? notebook.observations.snapshotHeight else {
+                throw .operation("cannot revert", reason: "there is no snapshot")
+            }
+            try await rollBack(to: height, number)
+        case .snapshot: act.head = try await head()
+        case .feature(let term): try await perform(term, &act, &background)
         case .send(let recipient, let value, let data): try await send(to: recipient, value: value, data: data)
         case .nothing: break
         default: try await process(step.disruption, number)
@@ -158,25 +169,32 @@ struct LabHands: Sendable {
         _ fault: String, _ level: Lab.Level, by culprit: Disruption.Culprit, at moment: Scenario.Moment,
         _ act: inout Observations.Act
     ) async throws(TestnetError) {
-        guard case .height(let height, let round) = moment else {
-            throw .operation("cannot inject \(fault)", reason: "the step must specify a height")
-        }
+        let next = notebook.observations.nextFaultHeight
         var order = FaultOrder(
-            fault: fault, level: level.rawValue, node: nil, height: .absolute(height), round: round,
-            seed: scenario.seed)
+            fault: fault, level: level.rawValue, node: nil,
+            height: next.isForced ? .absolute(next.height) : .ahead(Observations.faultLead), seed: scenario.seed)
+        if case .height(let height, let round) = moment { (order.height, order.round) = (.absolute(height), round) }
+        let council = try await council()
         if case .node(let name) = culprit { order.node = name }
         let scheduled = try await FaultLab(network).inject(order)
-        (act.fault, act.height, act.round, act.isConfirmed) = (fault, scheduled.height, round, false)
-        act.culprits = try culprits(culprit, level, at: scheduled.height, scheduled.round)
+        (act.fault, act.height, act.round, act.isConfirmed) = (fault, scheduled.height, order.round, false)
+        act.culprits = try culprits(culprit, level, in: council, at: scheduled.height, scheduled.round)
         // A ranger needs no turn: it lies at once.
         if case .node(let name) = culprit, try network.record.node(name).role == .ranger { act.effect = notebook.now }
     }
 
+    /// Slashing removes validators.
+    private func council() async throws(TestnetError) -> Council {
+        guard genesis.rules.economy != nil else { return genesis.council }
+        let chain = try shared.client()
+        return try await onChain { () throws(ChainError) in try await chain.council(sealing: .pending) }
+    }
+
     /// By name, all who misbehave, by the same rule as the nodes': those who follow in rotation.
     private func culprits(
-        _ culprit: Disruption.Culprit, _ level: Lab.Level, at height: Height, _ round: UInt64
+        _ culprit: Disruption.Culprit, _ level: Lab.Level, in council: Council, at height: Height, _ round: UInt64
     ) throws(TestnetError) -> [String] {
-        let committee = genesis.council.committee(
+        let committee = council.committee(
             at: height, parent: .zero, sizeMax: genesis.rules.committeeSizeMax)
         func first(_ count: Int) -> [String] {
             (0..<UInt64(min(count, committee.members.count))).map {

@@ -39,7 +39,7 @@ public struct LabReport: Sendable {
 
     /// Faults all of whose scenarios are green, of those that were run.
     private var faults: (green: Int, all: Int) {
-        let names = Set(rows.map(\.scenario.fault))
+        let names = Set(rows.compactMap(\.scenario.fault))
         let green = names.filter { name in rows.filter { $0.scenario.fault == name }.allSatisfy(\.isGreen) }
         return (green.count, names.count)
     }
@@ -88,7 +88,7 @@ public struct LabReport: Sendable {
         }
         let verifying = proofs.compactMap(\.verifying).max()
         return [
-            row.scenario.fault, Catalogue.fault(named: row.scenario.fault)?.id ?? "-", row.scenario.level.rawValue,
+            row.scenario.fault ?? row.scenario.name, row.scenario.faultID ?? "-", row.scenario.level?.rawValue ?? "-",
             detectedBy(row), assessment?.first.map(Self.milliseconds) ?? "-",
             assessment?.all.map(Self.milliseconds) ?? "-",
             kinds.isEmpty ? "-" : kinds.joined(separator: ", "), Self.range(proofs.map(\.byteCount)),
@@ -155,9 +155,9 @@ public struct LabReport: Sendable {
         func time(_ duration: Duration?) -> JSONTree { duration.map { .integer($0.milliseconds) } ?? .null }
         let assessment = row.assessment
         return [
-            "name": .string(row.scenario.name), "fault": .string(row.scenario.fault),
-            "id": .string(Catalogue.fault(named: row.scenario.fault)?.id ?? ""),
-            "level": .string(row.scenario.level.rawValue), "green": .bool(row.isGreen),
+            "name": .string(row.scenario.name), "fault": .string(row.scenario.fault ?? ""),
+            "id": .string(row.scenario.faultID ?? ""),
+            "level": .string(row.scenario.level?.rawValue ?? ""), "green": .bool(row.isGreen),
             "reasons": .array(row.reasons.map { .string($0) }),
             "detectedBy": .array((assessment?.detectors ?? []).map { .string($0) }),
             "first": time(assessment?.first), "all": time(assessment?.all), "took": time(row.took),

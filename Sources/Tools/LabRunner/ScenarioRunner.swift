@@ -1,5 +1,6 @@
 internal import ChainClient
 internal import Configuration
+internal import JSON
 public import Lab
 public import Launcher
 import Primitives
@@ -56,6 +57,11 @@ public struct ScenarioRunner: Sendable {
         in folder: NetworkFolder, _ report: @Sendable @escaping (String) -> Void
     ) async throws(TestnetError) -> Assessment {
         var wishes = Up.Wishes()
+        if let settings = scenario.manifest {
+            wishes.manifest = try configured { () throws(ConfigurationError) in
+                try TestnetManifest(document: JSONTree(parsing: settings, file: scenario.name), file: scenario.name)
+            }
+        }
         (wishes.council, wishes.rangers) = (scenario.council, scenario.rangers)
         wishes.blockTime = scenario.blockTime
         // One more for a twin.
@@ -68,7 +74,8 @@ public struct ScenarioRunner: Sendable {
                 Observations.Node(name: $0.name, isRanger: $0.role == .ranger, address: $0.address)
             })
         let hands = LabHands(
-            network: network, executable: executable, scenario: scenario, genesis: genesis, notebook: notebook)
+            network: network, executable: executable, scenario: scenario, genesis: genesis, notebook: notebook,
+            shared: ScenarioNetwork(network, executable: executable, notebook: notebook))
         let proofs = ProofReader(network: network, notebook: notebook, check: check)
         await withTaskGroup(of: Void.self) { group in
             group.addTask { await LabWatch(network, notebook).run() }
@@ -127,8 +134,9 @@ public struct ScenarioRunner: Sendable {
 
     // MARK: End
 
-    /// Ends every process of the network, twins too.
+    /// Ends every process of the network, twins and child chains too.
     static func end(_ folder: NetworkFolder, removing: Bool) async {
+        for (_, child) in folder.children { await end(child, removing: false) }
         let names = System.names(in: folder.path).filter { System.exists("\(folder.path)/\($0)/pid") }
         await withTaskGroup(of: Void.self) { group in
             for name in names { group.addTask { _ = try? await NodeProcess(name, in: folder).kill() } }

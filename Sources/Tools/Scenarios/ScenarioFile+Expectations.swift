@@ -1,4 +1,4 @@
-internal import Configuration
+package import Configuration
 internal import FaultProofs
 internal import JSON
 internal import Lab
@@ -33,8 +33,20 @@ private enum Sort: String, CaseIterable {
 }
 
 extension JSONField {
-    func expectation() throws(ConfigurationError) -> Expectation {
-        let sort = try self["see"].choice(Sort.self, aliases: ["stall": .standstill])
+    func expectation(in outline: ScenarioOutline) throws(ConfigurationError) -> Expectation {
+        let aliases: KeyValuePairs<String, Sort> = ["stall": .standstill]
+        let term = try outline.term(
+            self, namedBy: "see", among: outline.vocabulary.conditions,
+            builtIn: Sort.allCases.map(\.rawValue) + aliases.map(\.key), commonKeys: ["see", "within", "for"])
+        if let term {
+            let isHolding = self["for"].value != nil
+            guard !isHolding || self["within"].value == nil else {
+                throw self["for"].fault("either \"within\" or \"for\", not both")
+            }
+            return Expectation(
+                .feature(term, isHolding: isHolding), within: try self[isHolding ? "for" : "within"].duration())
+        }
+        let sort = try self["see"].choice(Sort.self, aliases: aliases)
         let what = try what(sort)
         // What must hold has a length, what must come about has a deadline.
         let key = Expectation(what, within: .zero).isHolding ? "for" : "within"
@@ -86,7 +98,7 @@ extension JSONField {
     }
 
     /// A list of some of the `known` names.
-    private func choices(of known: [String]) throws(ConfigurationError) -> [String] {
+    package func choices(of known: [String]) throws(ConfigurationError) -> [String] {
         var choices: [String] = []
         for field in try array(max: known.count) { choices.append(try field.choice(among: known, by: \.self)) }
         guard !choices.isEmpty else { throw fault("one or more of \(known.joined(separator: ", "))") }

@@ -1,6 +1,6 @@
-public import Configuration
-public import JSON
-public import Lab
+package import Configuration
+package import JSON
+package import Lab
 internal import Primitives
 
 #if canImport(FoundationEssentials)
@@ -11,50 +11,85 @@ internal import Primitives
 
 // Scenarios of the lab as files: `configs/scenarios/*.json`.
 extension Scenario {
-    private static let keys = [
-        "name", "summary", "fault", "level", "council", "rangers", "blockTime", "seed", "traffic", "timeout",
-        "patience", "steps",
-    ]
+    /// The keys that mean the same as in a manifest.
+    private static let manifestKeys = ["economy", "rangersChallenge"]
+    private static let keys =
+        [
+            "name", "summary", "fault", "level", "council", "rangers", "blockTime", "seed", "traffic", "timeout",
+            "patience", "steps",
+        ] + manifestKeys
 
     /// Reads `file`, whose name must be the scenario's.
-    public init(file: String) throws(ConfigurationError) {
+    package init(file: String, vocabulary: ScenarioVocabulary = .init()) throws(ConfigurationError) {
         self = try JSONTree.reading(file) { (document) throws(ConfigurationError) in
-            try Scenario(document: document, file: file)
+            let scenario: Scenario
+            do throws(ConfigurationError) {
+                scenario = try Scenario(unchecked: JSONField(document, file: file), file: file, vocabulary)
+            } catch {
+                guard case .missing(_, let keyPath, let expected) = error, let dot = keyPath.lastIndex(of: ".") else {
+                    throw error
+                }
+                let place = try Self.place(of: String(keyPath[..<dot]), in: file)
+                throw .missing(file: place, keyPath: keyPath, expected: expected)
+            }
+            if let problem = scenario.problem {
+                throw .senseless(file: try Self.place(of: problem.keyPath, in: file), reason: problem.description)
+            }
+            let (base, name) = (file.split(separator: "/").last.map { String($0) } ?? file, scenario.name)
+            guard base == "\(name).json" else {
+                throw .wrong(
+                    file: file, keyPath: "name", expected: "the file's name without .json", found: "\"\(name)\"")
+            }
+            return scenario
         }
-        let base = file.split(separator: "/").last.map { String($0) } ?? file
-        guard base == "\(name).json" else {
-            throw .wrong(file: file, keyPath: "name", expected: "the file's name without .json", found: "\"\(name)\"")
-        }
+    }
+
+    /// The name of the file with the line and column of a key.
+    private static func place(of keyPath: String, in file: String) throws(ConfigurationError) -> String {
+        JSONTree.place(of: keyPath, in: try SettingsFile.read(file)).map {
+            "\(file): line \($0.line), column \($0.column)"
+        } ?? file
     }
 
     /// Reads a parsed document; `file` names it in errors.
-    ///
-    /// Optional keys: council (4), rangers (2), blockTime ("1s"), seed (1), traffic ("none"), timeout ("60s"),
-    /// which is also called patience.
-    public init(document: JSONTree, file: String) throws(ConfigurationError) {
-        let root = JSONField(document, file: file)
-        try root.object(Self.keys)
-        let (fault, level) = (try root["fault"].string(), try root["level"].choice(Level.self))
-        guard root["timeout"].value == nil || root["patience"].value == nil else {
-            throw .senseless(file: file, reason: "timeout and patience are two names for one setting: set only timeout")
-        }
-        var steps: [Step] = []
-        for field in try root["steps"].array(max: Self.stepsMax) {
-            steps.append(try field.step(fault: fault, level: level))
-        }
-        self.init(
-            name: try root["name"].string(), summary: try root["summary"].string(), fault: fault, level: level,
-            council: try root["council"].present?.integer(1...Self.councilMax) ?? 4,
-            rangers: try root["rangers"].present?.integer(1...Self.rangersMax) ?? 2,
-            blockTime: try root["blockTime"].present?.duration() ?? .seconds(1),
-            seed: try root["seed"].present?.unsigned() ?? 1,
-            traffic: try root["traffic"].present?.choice(Traffic.self) ?? .none, steps: steps,
-            patience: try (root["timeout"].present ?? root["patience"].present)?.duration() ?? Self.usualPatience)
+    package init(
+        document: JSONTree, file: String, vocabulary: ScenarioVocabulary = .init()
+    ) throws(ConfigurationError) {
+        try self.init(unchecked: JSONField(document, file: file), file: file, vocabulary)
         if let problem { throw .senseless(file: file, reason: problem.description) }
     }
 
+    private init(unchecked root: JSONField, file: String, _ vocabulary: ScenarioVocabulary) throws(ConfigurationError) {
+        try root.object(Self.keys)
+        let hasFault = root["fault"].value != nil || root["level"].value != nil
+        let (fault, level) = hasFault ? (try root["fault"].string(), try root["level"].choice(Level.self)) : (nil, nil)
+        guard root["timeout"].value == nil || root["patience"].value == nil else {
+            throw .senseless(file: file, reason: "timeout and patience are two names for one setting: set only timeout")
+        }
+        var settings: [String: JSONTree] = [:]
+        for key in Self.manifestKeys { settings[key] = root[key].value }
+        var manifest = try TestnetManifest(document: .object(settings), file: file)
+        manifest.council = try root["council"].present?.integer(1...Self.councilMax) ?? 4
+        manifest.rangers = try root["rangers"].present?.integer(1...Self.rangersMax) ?? 2
+        manifest.blockTime = try root["blockTime"].present?.duration() ?? .seconds(1)
+        var outline = ScenarioOutline(file: file, manifest: manifest, vocabulary: vocabulary)
+        var steps: [Step] = []
+        for field in try root["steps"].array(max: Self.stepsMax) {
+            steps.append(try field.step(fault: fault, level: level, in: &outline))
+        }
+        self.init(
+            name: try root["name"].string(), summary: try root["summary"].string(), fault: fault, level: level,
+            council: manifest.council, rangers: manifest.rangers, blockTime: manifest.blockTime,
+            seed: try root["seed"].present?.unsigned() ?? 1,
+            traffic: try root["traffic"].present?.choice(Traffic.self) ?? .none, steps: steps,
+            patience: try (root["timeout"].present ?? root["patience"].present)?.duration() ?? Self.usualPatience)
+        if !settings.isEmpty { self.manifest = JSONTree.object(settings).json() }
+    }
+
     /// Every scenario in a folder's files, in the order of the catalogue.
-    public static func all(in directory: String) throws(ConfigurationError) -> [Scenario] {
+    package static func all(
+        in directory: String, vocabulary: ScenarioVocabulary = .init()
+    ) throws(ConfigurationError) -> [Scenario] {
         let names: [String]
         do {
             names = try FileManager.default.contentsOfDirectory(atPath: directory)
@@ -64,7 +99,7 @@ extension Scenario {
         }
         var scenarios: [Scenario] = []
         for name in names.sorted() where name.hasSuffix(".json") {
-            scenarios.append(try Scenario(file: "\(directory)/\(name)"))
+            scenarios.append(try Scenario(file: "\(directory)/\(name)", vocabulary: vocabulary))
         }
         return inOrder(scenarios)
     }
@@ -72,7 +107,7 @@ extension Scenario {
     static func inOrder(_ scenarios: [Scenario]) -> [Scenario] {
         let order = Catalogue.faults.map(\.name)
         return scenarios.enumerated().sorted { one, other in
-            let ranks = [one, other].map { order.firstIndex(of: $0.element.fault) ?? order.count }
+            let ranks = [one, other].map { $0.element.fault.flatMap(order.firstIndex) ?? order.count }
             return ranks[0] == ranks[1] ? one.offset < other.offset : ranks[0] < ranks[1]
         }.map(\.element)
     }
@@ -81,9 +116,13 @@ extension Scenario {
 extension JSONField {
     private static let momentKeys = ["height", "round", "after", "do", "expect"]
 
-    fileprivate func step(fault: String, level: Level) throws(ConfigurationError) -> Scenario.Step {
-        let kind = try self["do"].choice(Disruption.Kind.self, aliases: ["duplicate": .twin, "revert": .rewind])
-        try object(Self.momentKeys + kind.keys)
+    private static let actionAliases: KeyValuePairs<String, Disruption.Kind> = ["duplicate": .twin, "revert": .rewind]
+
+    fileprivate func step(
+        fault: String?, level: Level?, in outline: inout ScenarioOutline
+    ) throws(ConfigurationError) -> Scenario.Step {
+        let action = try action(fault: fault, level: level, in: outline)
+        outline.disruptions.append(action)
         let moment: Scenario.Moment
         if self["height"].value != nil {
             guard self["after"].value == nil else {
@@ -97,21 +136,37 @@ extension JSONField {
         }
         var expectations: [Expectation] = []
         for field in try self["expect"].present?.array(max: Scenario.expectationsMax) ?? [] {
-            expectations.append(try field.expectation())
+            expectations.append(try field.expectation(in: outline))
         }
-        return Scenario.Step(moment, try disruption(kind, fault: fault, level: level), expecting: expectations)
+        return Scenario.Step(moment, action, expecting: expectations)
     }
 
-    private func disruption(_ kind: Disruption.Kind, fault: String, level: Level) throws(ConfigurationError)
+    private func action(
+        fault: String?, level: Level?, in outline: ScenarioOutline
+    ) throws(ConfigurationError) -> Disruption {
+        let term = try outline.term(
+            self, namedBy: "do", among: outline.vocabulary.actions,
+            builtIn: Disruption.Kind.allCases.map(\.rawValue) + Self.actionAliases.map(\.key),
+            commonKeys: Self.momentKeys)
+        if let term { return .feature(term) }
+        let kind = try self["do"].choice(Disruption.Kind.self, aliases: Self.actionAliases)
+        try object(Self.momentKeys + kind.keys)
+        return try disruption(kind, fault: fault, level: level)
+    }
+
+    private func disruption(_ kind: Disruption.Kind, fault: String?, level: Level?) throws(ConfigurationError)
         -> Disruption
     {
         switch kind {
         case .nothing: return .nothing
         case .inject:
-            return .inject(
-                fault: try self["fault"].present?.string() ?? fault,
-                level: try self["level"].present?.choice(Level.self) ?? level,
-                by: try self["by"].present?.culprit() ?? .proposer)
+            guard let fault = try self["fault"].present?.string() ?? fault else {
+                throw self["fault"].fault("the name of a fault, because the scenario has none")
+            }
+            guard let level = try self["level"].present?.choice(Level.self) ?? level else {
+                throw self["level"].fault("the level of the fault, because the scenario has none")
+            }
+            return .inject(fault: fault, level: level, by: try self["by"].present?.culprit() ?? .proposer)
         case .kill: return .kill(try self["nodes"].names())
         case .start: return .start(try self["nodes"].names())
         case .pause: return .pause(try self["nodes"].names())
@@ -143,7 +198,8 @@ extension JSONField {
                 to: try self["node"].string(), bytes: try self["bytes"].integer(1...Disruption.requestBytesMax),
                 calls: try self["calls"].integer(1...1_000_000), depth: try self["depth"].integer(1...1_000_000))
         case .recover: return .recover(keepsValidators: try self["keep"].present?.bool() ?? false)
-        case .rewind: return .rewind(to: try self["to"].unsigned(0...(1 << 32)))
+        case .rewind: return .rewind(to: try self["to"].present?.unsigned(0...(1 << 32)))
+        case .snapshot: return .snapshot
         case .send:
             return .send(
                 to: try self["to"].present?.address(), value: try self["value"].present?.amount() ?? 0,
@@ -198,7 +254,7 @@ extension Disruption.Kind {
     /// The keys of a step that describe such a disruption.
     fileprivate var keys: [String] {
         switch self {
-        case .nothing, .heal: []
+        case .nothing, .heal, .snapshot: []
         case .inject: ["fault", "level", "by"]
         case .kill, .start, .pause, .resume, .restart: ["nodes"]
         case .partition: ["sides"]

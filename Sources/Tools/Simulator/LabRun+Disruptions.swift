@@ -39,9 +39,13 @@ extension LabRun {
             torn.append(named[0])
         case .recover(let keepsValidators):
             if let refusal = recover(keepingValidators: keepsValidators, act.step) { return refusal }
+        case .snapshot: act.head = indices.map { world.machines[$0].disk.store.tail.height }.max()
         case .rewind(let height):
+            guard let height = height ?? seen.snapshotHeight else { return "there is no snapshot" }
             if let refusal = rollBack(to: height, by: indices[0], act.step) { return refusal }
-        case .nothing, .twin, .garbageFrames, .oversizeFrame, .flood, .hugeRequest, .send: break
+        case .nothing: break
+        case .twin, .garbageFrames, .oversizeFrame, .flood, .hugeRequest, .send, .feature:
+            return "the simulator cannot run it"
         }
         act.effect = seen.now
         return nil
@@ -126,7 +130,8 @@ extension LabRun {
         _ fault: String, _ level: Lab.Level, by culprit: Disruption.Culprit, at moment: Scenario.Moment,
         _ act: inout Observations.Act
     ) -> String? {
-        guard case .height(let height, let round) = moment else { return "an inject step needs a height" }
+        var (height, round) = (seen.nextFaultHeight.height, UInt64?.none)
+        if case .height(let given, let givenRound) = moment { (height, round) = (given, givenRound) }
         guard let kind = Injection.Fault(rawValue: fault), let place = Injection.Level(rawValue: level.rawValue) else {
             return "\(fault) cannot be injected into a node"
         }

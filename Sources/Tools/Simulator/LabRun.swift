@@ -14,6 +14,8 @@ public enum LabRefusal: Error, Hashable, Sendable, CustomStringConvertible {
     case disruption(Disruption.Kind)
     /// What is expected is not there to be seen without processes.
     case expectation(String)
+    /// The scenario uses something that a feature defines.
+    case feature(String)
     /// The nodes know no such fault.
     case unknownFault(String)
 
@@ -23,6 +25,7 @@ public enum LabRefusal: Error, Hashable, Sendable, CustomStringConvertible {
         case .disruption(let kind):
             "the simulator has no sockets or processes, so it cannot run this step: \(kind.rawValue)"
         case .expectation(let what): "the simulator has no sockets or processes, so it cannot check that \(what)"
+        case .feature(let what): "the simulator does not support \(what); run the scenario with run-scenario"
         case .unknownFault(let name): "the fault \(name) cannot be injected into a node"
         }
     }
@@ -76,6 +79,7 @@ struct LabRun {
     init(_ scenario: Scenario) throws(LabRefusal) {
         if let problem = scenario.problem { throw .problem(problem) }
         for step in scenario.steps { try Self.check(step) }
+        guard scenario.manifest == nil else { throw .feature("the keys economy and rangersChallenge") }
         self.scenario = scenario
         var setting = SimulatedScenario(seed: Seed(scenario.seed))
         (setting.council, setting.rangers) = (scenario.council, scenario.rangers)
@@ -103,7 +107,9 @@ struct LabRun {
 
     private static func check(_ step: Scenario.Step) throws(LabRefusal) {
         switch step.disruption {
-        case .twin, .garbageFrames, .oversizeFrame, .flood, .hugeRequest, .send: throw .disruption(step.disruption.kind)
+        case .twin, .garbageFrames, .oversizeFrame, .flood, .hugeRequest, .send:
+            if let kind = step.disruption.kind { throw .disruption(kind) }
+        case .feature(let term): throw .feature("the action \(term.name)")
         case .inject(let fault, let level, _):
             guard Injection.Fault(rawValue: fault) != nil, Injection.Level(rawValue: level.rawValue) != nil else {
                 throw .unknownFault(fault)
@@ -113,6 +119,7 @@ struct LabRun {
         for expectation in step.expectations {
             switch expectation.what {
             case .dropped, .refused, .alive, .notice(.keyClash, _, _): throw .expectation("\(expectation.what)")
+            case .feature(let term, _): throw .feature("the expectation \(term.name)")
             default: break
             }
         }

@@ -44,6 +44,8 @@ extension Feature {
         feature.afterUp = { try await connectToParent($0, isNew: $1) }
         feature.beforeChildReset = { try await withdrawFunds(of: $0) }
         feature.membership = .childChains
+        feature.scenarioActions = [CreateChildAction.self, DepositAction.self, WithdrawAction.self, ForgeAction.self]
+        feature.scenarioConditions = [BalanceCondition.self, RefutedCheckpointCondition.self]
         feature.healthChecks = { FamilySurvey.healthChecks(of: $0) }
         feature.statusLines = { await FamilySurvey.lines(of: $0) }
         feature.statusFields = { await FamilySurvey.above($0).map { ["parent": $0] } ?? [:] }

@@ -100,6 +100,16 @@ package struct TaskMarket: Sendable {
         return try await !chain.allLogs(matching: query, in: task.postedAt...height).isEmpty
     }
 
+    /// Whether the court has refuted a claim for the task, even if another claim has replaced it since.
+    package func hasRefutedClaim(for task: MarketTask, on chain: some ChainView) async throws(ChainError) -> Bool {
+        let height = try await chain.height()
+        guard task.claim != 0, task.postedAt <= height else { return false }
+        let query = LogQuery(contract: address, topics: [[TaskMarketABI.solved.topic], [UInt256(task.id).hash]])
+        // A task takes another claim only after the previous one was refuted.
+        if try await chain.allLogs(matching: query, in: task.postedAt...height).count > 1 { return true }
+        return try await chain.courtMoves([task.claim], at: height)[0].verdict == .fallen
+    }
+
     // MARK: Calls
 
     /// The call that posts a task now. The court must have the program.

@@ -5,25 +5,30 @@ import NodeHost
 
 extension Feature {
     /// Off-chain computation, with disputes decided on chain.
-    package static let court = Feature(
-        node: { node in
-            var result = RangerChallenger.nodeExtension(for: node)
-            let health = try TaskHealth(in: node)
-            result.healthChecks = { await health.checks($0) }
-            return result
-        },
-        commands: [
-            FeatureCommand(TaskCommand.self, in: "Court"), FeatureCommand(SolverCommand.self, in: "Court"),
-            FeatureCommand(ChallengerCommand.self, in: "Court"),
-        ],
-        demos: [
-            Demo(
-                "truebit",
-                summary: "False off-chain results are refuted by replay and by a bisection game. About a minute."
-            ) { stage in
-                try await TruebitDemo(
-                    stage.folder, executable: stage.executable, basePort: stage.basePort, narrator: stage.narrator
-                ).run()
-            }
-        ])
+    package static var court: Feature {
+        var feature = Feature(
+            node: { node in
+                var result = RangerChallenger.nodeExtension(for: node)
+                let health = try TaskHealth(in: node)
+                result.healthChecks = { await health.checks($0) }
+                return result
+            },
+            commands: [
+                FeatureCommand(TaskCommand.self, in: "Court"), FeatureCommand(SolverCommand.self, in: "Court"),
+                FeatureCommand(ChallengerCommand.self, in: "Court"),
+            ],
+            demos: [
+                Demo(
+                    "truebit",
+                    summary: "False off-chain results are refuted by replay and by a bisection game. About a minute."
+                ) { stage in
+                    try await TruebitDemo(
+                        stage.folder, executable: stage.executable, basePort: stage.basePort, narrator: stage.narrator
+                    ).run()
+                }
+            ])
+        feature.scenarioActions = [PostTaskAction.self, StartSolverAction.self, StartChallengerAction.self]
+        feature.scenarioConditions = [RefutedClaimCondition.self, FinishedTaskCondition.self]
+        return feature
+    }
 }

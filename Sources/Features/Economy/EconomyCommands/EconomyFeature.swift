@@ -33,6 +33,8 @@ extension Feature {
             return lines.isEmpty ? [] : [""] + lines
         }
         feature.membership = .economy
+        feature.scenarioActions = [DrillAction.self]
+        feature.scenarioConditions = [DrillFlaggedCondition.self, SlashedCondition.self]
         return feature
     }
 }

@@ -1,0 +1,182 @@
+import Chain
+import ChainAccess
+import ChainClient
+import ChildChainAgents
+import ChildChainContracts
+import Configuration
+import JSON
+import LabRunner
+import Launcher
+import Misconduct
+import Primitives
+import Scenarios
+
+/// A child chain that a step of the scenario creates.
+struct ScenarioChild: Sendable, Equatable {
+    /// "shop", or "shop/till" for a child of that chain.
+    let name: String
+
+    /// Nil for a child of the root.
+    var parent: String? { name.lastIndex(of: "/").map { String(name[..<$0]) } }
+}
+
+extension ScenarioChild {
+    /// One that an earlier step has created.
+    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
+        name = try field.string()
+        guard outline.earlier(CreateChildAction.self).map(\.child).contains(self) else {
+            throw field.fault("the name of a chain that an earlier create-child step creates")
+        }
+    }
+}
+
+/// Does what `up --child` does, and waits for the first deposits.
+struct CreateChildAction: ScenarioAction {
+    static let name = "create-child"
+    static let keys = ["child", "council", "rangers", "blockTime"]
+
+    let child: ScenarioChild
+    private let council, rangers: Int
+    private let blockTime: Duration
+
+    private static let depositTimeout = Duration.seconds(120)
+
+    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
+        let child = ScenarioChild(name: try field["child"].string())
+        let known = outline.earlier(Self.self).map(\.child.name)
+        let parts = child.name.split(separator: "/", omittingEmptySubsequences: false)
+        guard parts.allSatisfy({ PlainName.isOne(String($0)) }) else { throw field["child"].fault(PlainName.words) }
+        guard !known.contains(child.name) else { throw field["child"].fault("a name that no earlier step has used") }
+        if let parent = child.parent, !known.contains(parent) {
+            throw field["child"].fault("an earlier step that creates \(parent)")
+        }
+        self.child = child
+        council = try field["council"].present?.integer(1...TestnetManifest.councilMax) ?? 4
+        rangers = try field["rangers"].present?.integer(0...TestnetManifest.rangersMax) ?? 1
+        blockTime = try field["blockTime"].present?.duration() ?? outline.manifest.blockTime
+    }
+
+    var description: String { "create the child chain \(child.name)" }
+
+    func perform(on network: ScenarioNetwork) async throws {
+        let parent = try network.chain(child.parent)
+        guard let node = parent.record.nodes.first(where: parent.isRunning) else { throw parent.isDown }
+        var wishes = Up.Wishes()
+        (wishes.council, wishes.rangers, wishes.blockTime, wishes.basePort) = (council, rangers, blockTime, 0)
+        wishes.parentNode = node.url
+        wishes.parent = try await network.client(of: child.parent).placement()
+        let up = Up(try network.root.folder.child(child.name), executable: network.executable)
+        let created = try await up.run(wishes) { _ in }.network
+        _ = try await created.settle()
+        let (client, accounts) = (try network.client(of: child.name), created.record.accounts.map(\.address))
+        try await created.wait(
+            within: Self.depositTimeout, orSay: "\(child.name) has no KLAY", "the first deposits did not arrive"
+        ) { () throws(TestnetError) in
+            try await onChain { () throws(ChainError) in try await !client.balances(of: accounts).contains(0) }
+        }
+    }
+}
+
+/// Makes a quorum of a child's validators seal an invalid block, and waits until they have.
+struct ForgeAction: ScenarioAction {
+    static let name = "forge"
+    static let keys = ["child", "fault"]
+
+    /// The child's state before the forgery.
+    fileprivate struct Forgery: Sendable {
+        let child: ScenarioChild
+        /// What its votes were signed for.
+        let identity: Hash32
+    }
+
+    let child: ScenarioChild
+    private let fault: String
+
+    private static let blocksAhead: UInt64 = 3
+    private static let timeout = Duration.seconds(120)
+
+    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
+        child = try ScenarioChild(field["child"], in: outline)
+        let known = Injection.Fault.allCases.filter { $0.levels.contains(.sealed) }
+        fault = (try field["fault"].present?.choice(among: known, by: \.rawValue) ?? .hiddenMint).rawValue
+    }
+
+    var description: String { "seal a block with \(fault) on \(child.name)" }
+
+    func perform(on network: ScenarioNetwork) async throws {
+        let chain = try network.chain(child.name)
+        let standing = try await network.client(of: child.parent).registration(of: chain.record.chainID)
+        guard let standing, !standing.isFrozen else {
+            throw TestnetError.operation(
+                "cannot forge a block on \(child.name)", reason: "it is frozen or not registered")
+        }
+        network.note(Forgery(child: child, identity: standing.identity))
+        let order = FaultOrder(fault: fault, level: "S", node: nil, height: .ahead(Self.blocksAhead), seed: 1)
+        let height = try await FaultLab(chain).inject(order).height
+        let parent = try network.client(of: child.parent)
+        try await chain.wait(
+            within: Self.timeout, orSay: "the fault did not occur", "no validator injected it at height \(height)"
+        ) { () throws(TestnetError) in
+            // The rollback that follows makes nodes forget their injections.
+            let now = try await onChain { () throws(ChainError) in
+                try await parent.registration(of: chain.record.chainID)
+            }
+            if now?.identity != standing.identity { return true }
+            return try await isInjected(at: height, on: chain)
+        }
+    }
+
+    /// - Throws: If the proposer could not inject the fault, for example because it needs a transaction.
+    private func isInjected(at height: Height, on chain: LocalNetwork) async throws(TestnetError) -> Bool {
+        var reports: [JSONTree] = []
+        for node in chain.record.council where chain.isRunning(node) {
+            let client = chain.client(node)
+            defer { client.close() }
+            do throws(RPCClientError) { reports += try await client.call("testnet_injections").items ?? [] } catch {
+                throw .unanswered(node: node.name, error)
+            }
+        }
+        reports.removeAll { $0["fault"]?.text != fault || $0["height"]?.unsigned != height }
+        if reports.contains(where: { $0["status"] == "applied" }) { return true }
+        guard !reports.contains(where: { $0["status"] == "waiting" }),
+            let missed = reports.first(where: { $0["status"] == "missed" })
+        else { return false }
+        throw .operation("the fault did not occur", reason: missed["reason"]?.text ?? "no reason was given")
+    }
+}
+
+/// The parent has accepted a proof against the latest forgery on a child.
+struct RefutedCheckpointCondition: ScenarioCondition {
+    static let name = "checkpoint-refuted"
+    static let keys = ["child", "frozen"]
+
+    private let child: ScenarioChild
+    /// Whether the whole council is guilty, so that the child is frozen instead of rolled back.
+    private let isFrozen: Bool
+
+    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
+        child = try ScenarioChild(field["child"], in: outline)
+        isFrozen = try field["frozen"].present?.bool() ?? false
+        guard outline.earlier(ForgeAction.self).map(\.child).contains(child) else {
+            throw field["child"].fault("a chain on which an earlier forge step seals an invalid block")
+        }
+    }
+
+    var description: String { "the forgery is refuted, and \(child.name) is \(isFrozen ? "frozen" : "rolled back")" }
+
+    func problem(on network: ScenarioNetwork) async throws -> String? {
+        guard let forgery = network.notes(ForgeAction.Forgery.self).last(where: { $0.child == child }) else {
+            return "nothing was forged"
+        }
+        let (parent, id) = (
+            try await network.trustedClient(of: child.parent), try network.chain(child.name).record.chainID
+        )
+        if try await parent.registration(of: id)?.isFrozen == true { return isFrozen ? nil : "it is frozen" }
+        guard let verdict = try await parent.verdict(on: id, ending: forgery.identity, through: parent.height()) else {
+            return "the parent chain has not accepted a proof"
+        }
+        guard !isFrozen else { return "it was rolled back" }
+        let era = try await network.trustedClient(of: child.name).latestRecovery()?.era ?? 0
+        return era >= verdict.continuation.era ? nil : "its nodes have not rolled back"
+    }
+}

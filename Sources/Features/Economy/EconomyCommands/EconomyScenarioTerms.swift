@@ -1,0 +1,111 @@
+import ChainClient
+import Configuration
+import EconomyContracts
+import JSON
+import LabRunner
+import Launcher
+import Primitives
+import Scenarios
+
+/// Makes a validator start a drill. It does not wait for the end, so that later steps can disturb the drill.
+struct DrillAction: ScenarioAction {
+    static let name = "drill"
+    static let keys = ["node"]
+
+    /// The drills that were revealed before this one started.
+    fileprivate struct Start: Sendable {
+        let earlierBlocks: [Hash32]
+    }
+
+    private let node: String
+
+    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
+        try outline.requireEconomy(for: field["do"])
+        node = try field["node"].present?.choice(among: outline.validators, by: \.self) ?? outline.validators[0]
+    }
+
+    var description: String { "start a drill on \(node)" }
+
+    func perform(on network: ScenarioNetwork) async throws {
+        let events = try await network.client().economyEvents(from: 1).map(\.event)
+        network.note(Start(earlierBlocks: events.compactMap(\.revealedBlock)))
+        network.expectAccusation(of: node)
+        try await network.root.requestDrill(from: network.root.record.node(node))
+    }
+}
+
+/// The latest drill was revealed, and the chain has credited these rangers for flagging it.
+struct DrillFlaggedCondition: ScenarioCondition {
+    static let name = "drill-flagged"
+    static let keys = ["by"]
+
+    private let rangers: [String]
+
+    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
+        guard !outline.earlier(DrillAction.self).isEmpty else { throw field["see"].fault("a drill step before it") }
+        let isAll = field["by"].value == nil || field["by"].value == "every-ranger"
+        rangers = isAll ? outline.rangers : try field["by"].choices(of: outline.rangers)
+    }
+
+    var description: String { "\(rangers.enumeration) flagged the drill on chain" }
+
+    func problem(on network: ScenarioNetwork) async throws -> String? {
+        let earlier = network.notes(DrillAction.Start.self).last?.earlierBlocks ?? []
+        let events = try await network.trustedClient().economyEvents(from: 1).map(\.event)
+        guard let block = events.compactMap(\.revealedBlock).last, !earlier.contains(block) else {
+            return "the drill was not revealed"
+        }
+        let missing = try rangers.filter { name in
+            guard let account = try network.root.record.node(name).rewardAddress else { return true }
+            return !events.contains(.drillFlagged(ranger: account, block: block))
+        }
+        return missing.isEmpty ? nil : "\(missing.enumeration) did not flag it"
+    }
+}
+
+/// Exactly these validators have been slashed on the current chain.
+struct SlashedCondition: ScenarioCondition {
+    static let name = "slashed"
+    static let keys = ["nodes"]
+
+    /// Nil for the nodes that took part in the injected faults.
+    private let nodes: [String]?
+
+    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
+        try outline.requireEconomy(for: field["see"])
+        let list = field["nodes"]
+        switch list.value {
+        case .string("culprits") where outline.hasInjectedFault: nodes = nil
+        case .string("nobody"), .array([]): nodes = []
+        case .array: nodes = try list.choices(of: outline.validators)
+        default: throw list.fault("a list of validators, \"nobody\", or \"culprits\" after an inject step")
+        }
+    }
+
+    var description: String { "the chain has slashed \(nodes.map(Self.text) ?? "the faulty nodes")" }
+
+    func problem(on network: ScenarioNetwork) async throws -> String? {
+        var slashed: Set<String> = []
+        let events = try await network.trustedClient().economyEvents(from: 1).map(\.event)
+        for case .convicted(_, _, _, let guilty, _, _) in events {
+            slashed.formUnion(guilty.map { network.root.record.name(of: $0.hex) })
+        }
+        let expected = Set(nodes ?? network.faultyNodes)
+        guard slashed != expected else { return nil }
+        return "it has slashed \(Self.text(slashed.sorted())), expected \(Self.text(expected.sorted()))"
+    }
+
+    private static func text(_ names: [String]) -> String { names.isEmpty ? "nobody" : names.enumeration }
+}
+
+extension ScenarioOutline {
+    fileprivate func requireEconomy(for field: JSONField) throws(ConfigurationError) {
+        guard manifest.economy != nil else { throw field.fault("\"economy\": true in the scenario, which this needs") }
+    }
+}
+
+extension EconomyEvent {
+    fileprivate var revealedBlock: Hash32? {
+        if case .drillOpened(_, _, let block) = self { block } else { nil }
+    }
+}
