@@ -5,7 +5,9 @@ import Crypto
 import EVM
 import Primitives
 import SampleChain
+import SystemContracts
 import Testing
+import Validation
 
 @testable import ChildChainContracts
 
@@ -96,6 +98,24 @@ extension TreeRegistry {
             let record = tree.chains[1].recoveryRecord(keeping: height, by: [tree.recoveryKey])
             let data = RegistryABI.resume.data((tree.id(1), record.rlp))
             #expect(try tree.chains[0].call(SystemAddress.chainRegistry, data) == isAccepted)
+        }
+    }
+
+    @Test func `a mailbox that awaits a record accepts no earlier one, and only the chain can make it wait`() throws {
+        var tree = try ChainTree()
+        let message = try tree.send(5, from: 0, to: 1)
+        let (root, child) = (tree.chains[0], tree.chains[1])
+        #expect(try !tree.chains[1].call(SystemAddress.mailbox, MailboxABI.awaitRecovery.data(9)))
+        let own = Continuation(
+            era: 1, height: 0, block: child.genesis.hash, council: child.genesis.council, decidedAt: 1,
+            keepsTransactions: false, previous: child.genesis.hash, rootEra: 2)
+        tree.chains[1] = try SampleChain(changingRules: { $0 = child.rules }, spec: { $0.spec.inEra(of: own) })
+        #expect(try !tree.deliver(message, from: 0, to: 1))
+        for era: UInt64 in [1, 2] {
+            let record = root.recoveryRecord(era: era, keeping: 1, by: [tree.recoveryKey])
+            let data = MailboxABI.followRecovery.data((record.rlp, []))
+            #expect(try tree.chains[1].call(SystemAddress.mailbox, data) == (era == 2))
+            #expect(try tree.deliver(message, from: 0, to: 1, header: root.head(sealedIn: record).rlp) == (era == 2))
         }
     }
 

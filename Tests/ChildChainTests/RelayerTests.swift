@@ -58,6 +58,34 @@ import Testing
         #expect(pair.child.sight().account(ChainPair.user.address).balance == ChainPair.amount * 3)
     }
 
+    @Test func `a stale delivery cannot force a child to roll back again`() async throws {
+        var pair = try await ChainPair(relayers: 1)
+        let kept = pair.parent.sight().height
+        pair.sendMessage(nonce: 0)
+        try await pair.run(relaying: false) { $0.parent.sight().letters(to: ChainPair.childID).sent == 1 }
+        let stale = try #require(await pair.step().child.first)
+        try await pair.run { $0.log.contains(Self.delivery) }
+        try await pair.rollBackParent(to: kept)
+        let record = try #require(try await pair.requiredRollback())
+        #expect(
+            record.rootEra == 1
+                && record.decidedAt == pair.parent.view()?.recoveryRecord(at: .pending)?.continuation.decidedAt)
+        #expect(try Continuation(rlp: record.rlp) == record)
+        pair.child.followVerdict(record, at: 0)
+        try await pair.run(relaying: false) { $0.child.view()?.recoveryRecord(at: .latest) != nil }
+
+        let replay = SimulatedNetwork.call(
+            ContractCall(to: stale.to, data: stale.data), nonce: 0, gas: stale.gasLimit, of: ChainPair.user,
+            on: ChainPair.childID)
+        pair.child.offerToSome(replay)
+        try await pair.run(relaying: false) { $0.child.sight().account(ChainPair.user.address).nonce == 1 }
+        #expect(pair.child.sight().letters(to: ChainPair.parentID).received == 0)
+        #expect(try await pair.requiredRollback() == nil)
+
+        pair.sendMessage(nonce: 0)
+        try await pair.run { $0.child.sight().account(ChainPair.user.address).balance == ChainPair.amount }
+    }
+
     @Test func `stages the proof of a large forged block, also after a restart`() async throws {
         let forgery = Injection(fault: .wrongStateRoot, level: .sealed, height: 12, seed: 1)
         var pair = try await ChainPair(relayers: 1, injecting: forgery)
@@ -119,6 +147,18 @@ private struct ChainPair {
     mutating func sendMessage(nonce: UInt64) {
         let call = ContractCall.transfer(Self.amount, to: Self.user.address, on: Self.childID)
         parent.offerToSome(SimulatedNetwork.call(call, nonce: nonce, gas: 300_000, of: Self.user, on: Self.parentID))
+    }
+
+    mutating func rollBackParent(to height: Height) async throws {
+        let blocks = parent.sight().height - height
+        let record = try #require(parent.decision(at: 0, back: blocks, by: World.decider, keepsTransactions: false))
+        parent.plan(.decided(record), for: 0, at: now)
+        try await run(relaying: false) { $0.parent.view()?.recoveryRecord(at: .latest) != nil }
+    }
+
+    func requiredRollback() async throws -> Continuation? {
+        let chains = try ChainLineage(ancestors: [#require(parent.view())], child: #require(child.view()))
+        return try await ParentFollower.rollbackWithRoot(on: chains, LineageGenesis(of: chains))
     }
 
     /// Steps every relayer once while no time passes, and returns what they submitted.

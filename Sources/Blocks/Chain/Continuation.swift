@@ -14,19 +14,40 @@ public struct Continuation: Hashable, Sendable {
     public let block: Hash32
     /// Who seals from the next height on.
     public let council: Council
-    /// Milliseconds since 1970, by the clock of whoever decided: two decisions are never the same.
-    public let decidedAt: UInt64
+    /// `decidedAt` and `rootEra` in one word, because the released chain rules fix the record's encoding.
+    private let stamp: UInt64
     /// Whether transactions of the blocks that are left out wait for a block again.
     public let keepsTransactions: Bool
     /// What votes were signed for when this was decided: the identity of the era before.
     public let previous: Hash32
 
+    /// With this bit, the stamp has the time in its low `timeBits` and the root's era above them.
+    private static let rootEraFlag: UInt64 = 1 << 63
+    private static let timeBits: UInt64 = 44
+    private static let timeMask: UInt64 = 1 << timeBits - 1
+    private static let rootEraMax = (rootEraFlag - 1) >> timeBits
+
+    /// - Parameter rootEra: Only for a record that keeps no transactions.
     public init(
         era: UInt64, height: Height, block: Hash32, council: Council, decidedAt: UInt64, keepsTransactions: Bool,
-        previous: Hash32
+        previous: Hash32, rootEra: UInt64? = nil
     ) {
+        precondition(rootEra == nil || !keepsTransactions, "kept transactions would deliver the discarded messages")
         (self.era, self.height, self.block, self.council) = (era, height, block, council)
-        (self.decidedAt, self.keepsTransactions, self.previous) = (decidedAt, keepsTransactions, previous)
+        (self.keepsTransactions, self.previous) = (keepsTransactions, previous)
+        guard let rootEra else {
+            stamp = decidedAt
+            return
+        }
+        stamp = Self.rootEraFlag | min(rootEra, Self.rootEraMax) << Self.timeBits | min(decidedAt, Self.timeMask)
+    }
+
+    /// Milliseconds since 1970, by the clock of whoever decided: two decisions are never the same.
+    public var decidedAt: UInt64 { rootEra == nil ? stamp : stamp & Self.timeMask }
+
+    /// The era of the root chain whose rollback a child chain follows with this record. Nil for any other record.
+    public var rootEra: UInt64? {
+        keepsTransactions || stamp < Self.rootEraFlag ? nil : (stamp - Self.rootEraFlag) >> Self.timeBits
     }
 
     /// What votes of its era are signed for, on the chain with this genesis.
@@ -49,7 +70,7 @@ extension Continuation: RLPEncodable, RLPDecodable {
             list.append(height)
             list.append(block)
             list.append(council)
-            list.append(decidedAt)
+            list.append(stamp)
             list.append(keepsTransactions)
             list.append(previous)
         }
@@ -62,7 +83,7 @@ extension Continuation: RLPEncodable, RLPDecodable {
         height = try list.uint64()
         block = try list.hash()
         council = try Council(from: &list)
-        decidedAt = try list.uint64()
+        stamp = try list.uint64()
         keepsTransactions = try list.bool()
         previous = try list.hash()
         try list.finish()

@@ -22,6 +22,8 @@ public struct ChainSpec: Sendable {
     public var natives: NativeContracts
     /// Before the first transaction.
     public var opening: Calls
+    /// Also before the first transaction, in the first block of an era.
+    public var eraOpening: @Sendable (Continuation) -> [CallMessage] = { _ in [] }
     /// Behind the last one.
     public var closing: ClosingCalls
     /// After all that; nil where nobody ever comes or goes.
@@ -102,8 +104,9 @@ public struct ChainSpec: Sendable {
     /// The calls before the first transaction of the block with `header`.
     func openingCalls(_ block: BlockEnvironment, _ header: Header) -> [CallMessage] {
         let calls = opening(block, header.parentHash)
-        guard let succession, let continuation = eras.continuation(beginningAt: header.number) else { return calls }
-        return calls + [succession.replacement(continuation, eras.identity(at: header.number))]
+        guard let continuation = eras.continuation(beginningAt: header.number) else { return calls }
+        let replacement = succession.map { [$0.replacement(continuation, eras.identity(at: header.number))] } ?? []
+        return calls + replacement + eraOpening(continuation)
     }
 
     /// The chain in the era that `continuation` began; in that of its genesis where nil.

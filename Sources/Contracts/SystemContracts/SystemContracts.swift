@@ -53,5 +53,6 @@ private func assemble(_ context: ChainContext) -> ChainSpec {
         context.genesis, natives: NativeContracts(Dictionary(uniqueKeysWithValues: contracts)),
         closing: { block, destroyed in closingCalls.flatMap { $0(block, destroyed) } })
     spec.connectGovernance()
+    spec.connectMailbox()
     return spec
 }

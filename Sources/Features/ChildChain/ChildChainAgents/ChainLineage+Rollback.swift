@@ -43,20 +43,20 @@ extension ChainLineage {
         // include the delivery of the discarded messages.
         return try await recoveryRecord(
             after: own, era: (own?.era ?? 0) + 1, keeping: good, council: child.council(sealing: .pending),
-            decidedAt: recovery.decidedAt, keepsTransactions: false, genesis)
+            decidedAt: recovery.decidedAt, rootEra: recovery.era, genesis)
     }
 
-    /// A record that ends the era of `own`.
+    /// A record that ends the era of `own`, and keeps no transactions.
     func recoveryRecord(
         after own: Continuation?, era: UInt64, keeping height: Height, council: Council, decidedAt: UInt64,
-        keepsTransactions: Bool, _ genesis: LineageGenesis
+        rootEra: UInt64?, _ genesis: LineageGenesis
     ) async throws(ChainError) -> Continuation {
         guard let block = try await child.summary(of: .height(height)) else {
             throw .failed("cannot roll back to block \(height)", reason: "this node does not have it yet")
         }
         return Continuation(
             era: era, height: height, block: block.hash, council: council, decidedAt: decidedAt,
-            keepsTransactions: keepsTransactions, previous: genesis.childIdentity(in: own))
+            keepsTransactions: false, previous: genesis.childIdentity(in: own), rootEra: rootEra)
     }
 
     /// The root's era that the child's mailbox knows.

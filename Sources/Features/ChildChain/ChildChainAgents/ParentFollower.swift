@@ -80,7 +80,7 @@ package struct ParentFollower: Sendable {
             let lower = verdict.height <= own.height ? verdict : own
             return try await chains.recoveryRecord(
                 after: own, era: own.era + 1, keeping: lower.height, council: lower.council,
-                decidedAt: verdict.decidedAt, keepsTransactions: false, genesis)
+                decidedAt: verdict.decidedAt, rootEra: own.rootEra, genesis)
         }
         throw .failed(
             "the parent chain does not accept this node's checkpoints",

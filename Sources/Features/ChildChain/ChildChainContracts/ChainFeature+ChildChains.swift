@@ -1,5 +1,8 @@
+import ABI
 import Chain
+import EVM
 package import NativeCalls
+package import Validation
 
 extension ChainFeature {
     /// The mailbox of a chain with a parent or children, and the registry of a chain that can have children.
@@ -9,4 +12,14 @@ extension ChainFeature {
             [FeatureContract(Mailbox(chain.rules, verifying: chain.scheme))]
                 + (chain.rules.canHaveChildren ? [FeatureContract(ChainRegistry(chain))] : [])
         })
+}
+
+extension ChainSpec {
+    /// Tells the mailbox of a child chain when an era follows a rollback of the root.
+    package mutating func connectMailbox() {
+        guard rules.parent != nil, rules.hasTreeRules else { return }
+        eraOpening = { record in
+            record.rootEra.map { [.bySystem(to: Mailbox.address, MailboxABI.awaitRecovery.data($0))] } ?? []
+        }
+    }
 }

@@ -77,7 +77,7 @@ struct Mailbox: SystemContract {
     }
 
     private func amendedFunctions<State: StateReader>() -> [SystemFunction<State>] {
-        tree == nil ? [] : [SystemFunction(MailboxABI.followRecovery, body: followRecovery)] + descendantExits()
+        tree == nil ? [] : recoveries() + descendantExits()
     }
 
     // MARK: Out

@@ -22,6 +22,7 @@ public enum MailboxABI {
 
     // With the `chainTree` amendment.
     public static let followRecovery = ABIMethod<(Bytes, Bytes), Void>.nonpayable("followRecovery", "record", "council")
+    public static let awaitRecovery = ABIMethod<UInt64, Void>.nonpayable("awaitRecovery", "era")
     public static let leaveDescendant = ABIMethod<([UInt64], [Bytes], [Bytes], Address), Void>.nonpayable(
         "leaveDescendant", "line", "headers", "witness", "account")
     public static let refundDescendant = ABIMethod<([UInt64], [Bytes], [Bytes], Bool, [Bytes]), Void>.nonpayable(
