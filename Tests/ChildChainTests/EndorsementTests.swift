@@ -121,6 +121,26 @@ struct TreeRegistry {
         #expect(try tree.finalLater() == UInt256(tree.child.head.number))
     }
 
+    @Test(arguments: [(3, false), (70, true)])
+    func `without the amendment, a refuted checkpoint that stays in the ring is found`(count: Int, stays: Bool) throws {
+        let parent = try ParentChain()
+        var child = try SampleChain()
+        #expect(try parent.register(child).status == .success)
+        for _ in 0..<count {
+            try child.grow()
+            try #require(try parent.commit(child).status == .success)
+            parent.height += 1
+        }
+        let (wrong, certificate, proof) = try child.forgery()
+        try parent.announce(proof)
+        #expect(try parent.commit(to: wrong, certificate, by: child.genesis.council).status == .success)
+        #expect(try parent.refutedCheckpoints().isEmpty)
+        parent.height += 1
+        #expect(try parent.refute(child, proof).status == .success)
+        #expect(try parent.checkpointBlocks().contains(wrong.hash) == stays)
+        #expect(try parent.refutedCheckpoints() == (stays ? [wrong.number] : []))
+    }
+
     @Test func `a registry without the amendment has none of its functions`() throws {
         let (parent, child) = (try ParentChain(), try SampleChain())
         #expect(try parent.register(child).status == .success)

@@ -95,6 +95,10 @@ final class ParentChain {
             .map { try journal.storage(registry, $0.block).hash }
     }
 
+    func refutedCheckpoints() throws -> [Height] {
+        RegistryCall.refutedCheckpoints(of: SampleChain.chainID) { journal.storage(SystemAddress.chainRegistry, $0) }
+    }
+
     func balance(of account: Address) throws -> UInt256 { try journal.peek(account)?.balance ?? 0 }
 
     /// What the last call has told the nodes of a child that went back.

@@ -27,6 +27,10 @@ struct `The health checks of features` {
         #expect(child.check.problemCodes.first == "child.blockMissing")
         child.isFrozen = true
         #expect(child.check.problemCodes == ["child.frozen"])
+        child.refutedBlock = 70
+        #expect(child.check.problemCodes == ["child.refutedCheckpoint", "child.frozen"])
+        child.isFrozen = false
+        #expect(child.check.problemCodes.first == "child.refutedCheckpoint")
     }
 
     @Test(arguments: [(66, 999, false), (999, 15, false), (67, 16, true)] as [(UInt64, UInt64, Bool)])

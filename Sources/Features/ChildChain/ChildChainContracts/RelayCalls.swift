@@ -57,6 +57,22 @@ public enum RegistryCall {
         ChildChain.commitmentSlots(of: child, by: terms)
     }
 
+    /// The blocks of refuted checkpoints that the registry would still accept as final, newest first.
+    ///
+    /// Without the `chainTree` amendment a refutation leaves them in the ring. Once that has wrapped, they count as its
+    /// oldest entries until later checkpoints overwrite them.
+    ///
+    /// - Parameter storage: Reads a slot of the registry.
+    public static func refutedCheckpoints<Failure>(
+        of child: UInt64, storage: (UInt256) throws(Failure) -> UInt256
+    ) throws(Failure) -> [Height] {
+        let heights = try commitmentSlots(of: child, by: storage(termsSlot(of: child))).map { slots throws(Failure) in
+            try storage(slots.heights).truncatedToUInt64
+        }
+        // From the newest to the oldest, the heights of valid checkpoints fall.
+        return zip(heights, heights.dropFirst()).drop { $0 > $1 }.map(\.1).filter { $0 > 0 }
+    }
+
     /// Asks for the chain ids of all children, up to a thousand.
     public static let children = RegistryABI.children.data(UInt64(0))
 

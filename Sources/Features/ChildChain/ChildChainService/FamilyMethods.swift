@@ -95,7 +95,14 @@ package func childHealthChecks(_ context: RPCContext, launched network: (any Lau
     let registered: [ChildReport]
     do {
         let answer = try context.ask(SystemAddress.chainRegistry, RegistryCall.children, at: height)
-        registered = try RegistryCall.chainIDs(in: answer).map { try context.child($0, at: height, hasRangers: false) }
+        registered = try RegistryCall.chainIDs(in: answer).map { id in
+            var child = try context.child(id, at: height, hasRangers: false)
+            guard !chain.rules.hasTreeRules, child.standing.era > 0 || child.standing.isFrozen else { return child }
+            child.refuted = try RegistryCall.refutedCheckpoints(of: id) {
+                try context.word($0, of: SystemAddress.chainRegistry, at: height)
+            }
+            return child
+        }
     } catch {
         return [HealthCheck(ChildObservation.checkName, inconclusive: "cannot read the registry: \(error)")]
     }
@@ -107,6 +114,7 @@ package func childHealthChecks(_ context: RPCContext, launched network: (any Lau
         var child = ChildObservation(chainID: id, nodes: await asked.first { $0.id == id }?.nodes.value ?? .unknown)
         let record = registered.first { $0.chainID == id }
         (child.isFrozen, child.missingBlock) = (record?.standing.isFrozen ?? false, record?.demanded?.height)
+        child.refutedBlock = record?.refuted.first
         checks.append(child.check)
     }
     return checks
@@ -138,6 +146,8 @@ private struct ChildReport {
     let demanded: RegistryCall.Demanded?
     var rangers: [Address] = []
     var unendorsed: [Height] = []
+    /// See `RegistryCall.refutedCheckpoints`.
+    var refuted: [Height] = []
 
     /// Whether it has ended, and all funds have left it.
     var isClosed: Bool { standing.isFrozen && held.isZero && standing.bond.isZero }

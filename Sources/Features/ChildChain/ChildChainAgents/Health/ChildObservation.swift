@@ -3,6 +3,7 @@ package import Health
 extension HealthFinding.Code {
     package static let childFrozen = Self("child.frozen")
     package static let childBlockMissing = Self("child.blockMissing")
+    package static let childRefutedCheckpoint = Self("child.refutedCheckpoint")
     package static let childDown = Self("child.down")
     package static let childUnhealthy = Self("child.unhealthy")
     package static let childRemote = Self("child.remote")
@@ -25,16 +26,19 @@ package struct ChildObservation: Sendable {
     package var isFrozen = false
     /// A block that was demanded on this chain and is not published yet.
     package var missingBlock: UInt64?
+    /// The block of a refuted checkpoint that this chain would still accept withdrawals from.
+    package var refutedBlock: UInt64?
 
     package init(chainID: UInt64, nodes: Nodes) { (self.chainID, self.nodes) = (chainID, nodes) }
 
     /// The problems of a child are only warnings here, because this chain works without it.
     package var check: HealthCheck {
+        var check = HealthCheck(Self.checkName, refutedBlock.map { [finding(refuted: $0)] } ?? [])
         guard !isFrozen else {
             let advice = "Its users can withdraw their funds with a forced exit."
-            return HealthCheck(Self.checkName, [finding(.childFrozen, "the child chain is frozen", advice: advice)])
+            check.findings.append(finding(.childFrozen, "the child chain is frozen", advice: advice))
+            return check
         }
-        var check = HealthCheck(Self.checkName)
         if let missingBlock {
             check.findings.append(
                 finding(
@@ -65,6 +69,15 @@ package struct ChildObservation: Sendable {
     }
 
     private var subject: String { HealthFinding.subject(chain: chainID) }
+
+    private func finding(refuted block: UInt64) -> HealthFinding {
+        let advice =
+            isFrozen ? "Withdraw all funds now with a forced exit." : "Later checkpoints end this, so keep relaying."
+        return finding(
+            .childRefutedCheckpoint,
+            "the refuted checkpoint for block \(block) can still become final, and forged withdrawals can be paid",
+            advice: advice + " Networks with the `chainTree` amendment are not affected.")
+    }
 
     private func finding(_ code: HealthFinding.Code, _ message: String, advice: String) -> HealthFinding {
         HealthFinding(code, .warning, subject: subject, message, advice: advice)
