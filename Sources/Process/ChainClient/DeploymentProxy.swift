@@ -1,4 +1,4 @@
-import Chain
+package import Chain
 package import ChainAccess
 import Configuration
 package import Crypto
@@ -15,6 +15,8 @@ package struct DeploymentProxy {
         "0xf8a58085174876e800830186a08080b853604580600e600039806000f350fe7f" + String(repeating: "ff", count: 31)
         + "e03601600081602082378035828234f58015156039578182fd5b8082525050506014600cf31b"
         + String(repeating: "a0" + String(repeating: "22", count: 32), count: 2)
+    /// The part of the creation code that returns the rest of it.
+    private static let constructorBytes = 14
     private static let salt = Bytes(repeating: 0, count: 32)
     /// How long to wait for another sender that may be deploying the same contract.
     private static let raceTimeout = Duration.seconds(5)
@@ -31,6 +33,13 @@ package struct DeploymentProxy {
     }
 
     private var own: Address { createAddress(sender: creator, nonce: 0) }
+
+    /// The proxy and its creator as they are after the deployment, without the KLAY that it leaves in the creator's
+    /// account. Nobody could withdraw that from a child chain.
+    package var genesisAccounts: [GenesisAccount] {
+        let code = Bytes(creation.data.dropFirst(Self.constructorBytes))
+        return [GenesisAccount(address: own, nonce: 1, code: code), GenesisAccount(address: creator, nonce: 1)]
+    }
 
     package func address(of code: Bytes) -> Address {
         let parts: [Bytes] = [[0xff], own.bytes, Self.salt, keccak256(code).bytes]

@@ -210,19 +210,26 @@ public struct Provision: Sendable {
             .map { GenesisAccount(address: $0.address, balance: $0.balance) }
             + manifest.alloc.filter { !$0.isEmpty || !$0.storage.isEmpty }
             + (try purses(wallet, except: named))
+        let proxy = try deploymentProxy().filter { !named.contains($0.address) }
         let challengers = try challengers(keys.dropFirst(manifest.council))
         do {
             let features = InstalledFeatures.all
             let genesis = try Genesis(
                 rules: rules, council: try Council(members), timestampMilliseconds: timestampMilliseconds,
                 gasLimit: manifest.gasLimit, baseFeePerGas: manifest.baseFeePerGas ?? Self.baseFeePerGas,
-                accounts: funded + challengers + (try features.genesisAccounts(under: rules)))
+                accounts: funded + proxy + challengers + (try features.genesisAccounts(under: rules)))
             // The nodes make this check when they start, which would be after the files are written.
             _ = try features.enabled(in: genesis)
             return genesis
         } catch {
             throw .operation("cannot create a genesis from the manifest", reason: error.readableDescription)
         }
+    }
+
+    /// A child chain has the CREATE2 proxy from the start.
+    private func deploymentProxy() throws(TestnetError) -> [GenesisAccount] {
+        guard manifest.parent != nil else { return [] }
+        do throws(ChainError) { return try DeploymentProxy().genesisAccounts } catch { throw .chain(error) }
     }
 
     /// A chain below another one begins without money: all of it comes from above.
