@@ -33,23 +33,26 @@ extension BridgeClient {
     /// - Throws: Only until the source chain has accepted the request.
     func send(
         _ order: TransferOrder, timeout: Duration, report: (String) -> Void
-    ) async throws(ChainError) -> (transfer: BridgeTransfer, problem: String?) {
+    ) async throws -> (transfer: BridgeTransfer, problem: String?) {
         let (source, target) = (side(order.destination.opposite), side(order.destination))
         try await requireWorkingLink()
         try await requireOpen()
         guard order.recipient != .zero, order.recipient != address else {
-            throw .failed(
+            throw ChainError.failed(
                 "cannot send to \(order.recipient.checksummed)", reason: "nobody could use the tokens there")
         }
         let token = try await token(order.token, on: source)
-        let valueOrID = try await ownedQuantity(order.quantity, of: token, on: source)
-        try await source.requireGasMoney(sender)
-        // The bridge burns its own wrapped tokens without an approval.
-        if try await source.counterpart(of: token.address, in: BridgeABI.originals, of: address) == nil {
-            try await approve(valueOrID, of: token, on: source, report: report)
-        }
         let heights = (source: try await source.chain.height(), target: try await target.chain.height())
-        let transfer = try await request(valueOrID, of: token, for: order)
+        // An approval replaces the previous one, so the transfers of one account and token take turns.
+        let transfer = try await source.network.folder.exclusively("bridge-\(sender.hex)-\(token.address.hex)") {
+            let valueOrID = try await ownedQuantity(order.quantity, of: token, on: source)
+            try await source.requireGasMoney(sender)
+            // The bridge burns its own wrapped tokens without an approval.
+            if try await source.counterpart(of: token.address, in: BridgeABI.originals, of: address) == nil {
+                try await approve(valueOrID, of: token, on: source, report: report)
+            }
+            return try await request(valueOrID, of: token, for: order)
+        }
         report(
             "Sent \(token.formatted(transfer.valueOrID)) from \(source.name) as message \(transfer.number), in transaction "
                 + "\(transfer.transaction.hex).")

@@ -75,7 +75,7 @@ struct BridgeClient: Sendable {
         if let frozen = try await (ancestors + [child.chain]).firstFrozenChain() {
             return
                 "chain \(frozen) is frozen, and can neither send nor receive messages. Assets leave it only by a forced "
-                + "exit: see `\(Invocation.alone("leave --help"))` for KLAY, and docs/bridge.md for tokens"
+                + "exit: see `\(Invocation.alone("exit --help"))`"
         }
         let recreate =
             "Tokens that were sent to the child chain cannot be withdrawn any more. To give them up and create the "
@@ -155,7 +155,7 @@ struct BridgeClient: Sendable {
     }
 
     /// Accounts on a new child chain get their KLAY by messages from the parent, which may still be in flight. Installing
-    /// the CREATE2 proxy costs KLAY even on a chain without fees.
+    /// the CREATE2 proxy, which an older child lacks, costs KLAY even on a chain without fees.
     private func awaitFirstKLAY(timeout: Duration) async throws(ChainError) {
         let sent = try await parent.chain.messageCounts(with: child.chainID).sent
         let isSettled = try await poll(for: timeout) { () async throws(ChainError) in

@@ -47,7 +47,7 @@ extension NetworkFolder {
 }
 
 extension NetworkFolder {
-    private static let placingPatience = Duration.seconds(120)
+    private static let lockTimeout = Duration.seconds(120)
 
     /// Makes a chain of this family while no other launcher does: two could take the same chain id.
     ///
@@ -57,10 +57,21 @@ extension NetworkFolder {
     ) async throws -> Value {
         let top = NetworkFolder(place.top)
         let place = NetworkFolder("\(top.path)/\(Self.childrenName)")
-        try place.make()
-        let lock = try await FolderLock.waiting(for: place, within: Self.placingPatience)
+        return try await place.whileLocked {
+            try await make(top.descendants.compactMap { try? $0.folder.record().chainID })
+        }
+    }
+
+    /// Runs `body` while no other command on this network runs one under the same name.
+    package func exclusively<Value>(_ name: String, _ body: () async throws -> Value) async throws -> Value {
+        try await NetworkFolder("\(path)/.locks/\(name)").whileLocked(body)
+    }
+
+    private func whileLocked<Value>(_ body: () async throws -> Value) async throws -> Value {
+        try make()
+        let lock = try await FolderLock.waiting(for: self, within: Self.lockTimeout)
         defer { _ = lock }
-        return try await make(top.descendants.compactMap { try? $0.folder.record().chainID })
+        return try await body()
     }
 }
 
