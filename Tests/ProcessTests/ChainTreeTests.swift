@@ -181,6 +181,37 @@ extension Processes {
             }
         }
 
+        @Test func `refuses a rollback that puts funds back on a deleted grandchild, and no other`() async throws {
+            try await withTree { tree, root in
+                let client = root.network.chainClient()
+                try await tree.create("shop")
+                let beforeDeposit = try await client.height()
+                try await tree.send(1, from: "", to: "shop")
+                try await tree.wait(for: 1_001, on: "shop")
+                try await tree.create("shop/till")
+                let withFunds = try await client.height()
+                // A rollback that discards this deposit takes shop back to before the withdrawals from till.
+                try await tree.send(2, from: "", to: "shop")
+                try await tree.wait(for: 903, on: "shop")
+                let afterDeposit = try await client.height()
+                try await tree.run("reset", on: "shop/till")
+
+                try await tree.run("down", on: "shop")
+                try await tree.run("rewind", "\(withFunds)", succeeds: false)
+                try await tree.run("snapshot", "save", "deleted")
+                try FileManager.default.removeItem(atPath: root.folder.deletedChainsPath)
+                try await tree.run("snapshot", "restore", "deleted")
+                try await tree.run("rewind", "\(withFunds)", succeeds: false)
+                try await tree.run("rewind", "\(afterDeposit)")
+                #expect(try await tree.klay(on: "shop") == 1_003)
+                try await tree.run("rewind", "\(beforeDeposit)")
+                try await tree.wait(for: 1_000, on: "shop")
+                // The blocks that the deletion depended on are gone.
+                try await until("the root has grown again") { try await client.height() > afterDeposit }
+                try await tree.run("rewind", "\(withFunds)")
+            }
+        }
+
         @Test func `has a later ranger stop a forgery, and pays the users of the frozen chain's child`() async throws {
             try await withTree { tree, root in
                 try await tree.create("shop", rangers: 0)

@@ -33,6 +33,8 @@ struct HostNeighbours: LaunchedNetwork {
         }
     }
 
+    var deletedChainsPath: String { begun.folder.deletedChainsPath }
+
     func nodes() async -> [NetworkNode] {
         let areProcesses = await canRun()
         let network = network

@@ -80,7 +80,8 @@ struct Snapshots {
     private func copyTree(_ folder: NetworkFolder, to target: String) throws -> Height {
         try files.createDirectory(atPath: target, withIntermediateDirectories: true)
         let heights = try folder.record().nodes.map { try copy($0.name, of: folder, to: "\(target)/\($0.name)") }
-        for file in ["genesis.json", "manifest.json", ".env"] where files.fileExists(atPath: "\(folder.path)/\(file)") {
+        for file in ["genesis.json", "manifest.json", ".env", NetworkFolder.deletedChainsName]
+        where files.fileExists(atPath: "\(folder.path)/\(file)") {
             try files.copyItem(atPath: "\(folder.path)/\(file)", toPath: "\(target)/\(file)")
         }
         try files.copyItem(atPath: folder.recordPath, toPath: "\(target)/\(Self.recordName)")

@@ -16,6 +16,7 @@ internal import JSON
 ///     .testnet/manifest.json     the manifest that was given last
 ///     .testnet/links.json        links that are disturbed on purpose
 ///     .testnet/children/         networks whose chains stand below this one, each a folder like this
+///     .testnet/deleted-chains.json   the descendants that a rollback must not bring back
 ///     .testnet/snapshots/        whole networks at a moment of their past
 ///     .testnet/cn1/config.json   for `node run --config`
 ///     .testnet/cn1/key           the node's secret, mode 600
@@ -33,6 +34,8 @@ public struct NetworkFolder: Hashable, Sendable {
     public var recordPath: String { "\(path)/network.json" }
     public var environmentPath: String { "\(path)/.env" }
     public var genesisPath: String { "\(path)/genesis.json" }
+    public var deletedChainsPath: String { "\(path)/\(Self.deletedChainsName)" }
+    public static let deletedChainsName = "deleted-chains.json"
     /// Made first and locked by each launcher: a folder with it and without a record is an unfinished network.
     var lockPath: String { "\(path)/\(Self.lockName)" }
     private static let lockName = ".firetower.lock"

@@ -2,7 +2,7 @@ import Chain
 package import ChainAccess
 import ChildChainContracts
 import NativeCalls
-import Primitives
+package import Primitives
 
 /// Views of a child chain and of all its ancestors.
 package struct ChainLineage<View: ChainView>: Sendable {
@@ -44,6 +44,16 @@ extension Array where Element: ChainView {
             return lower.chainID
         }
         return nil
+    }
+
+    /// The lowest block to which the first chain can roll back while the last one keeps its block `height`.
+    package func rootHeight(keeping height: Height) async throws(ChainError) -> Height {
+        var height = height
+        for (upper, lower) in zip(self, dropFirst()).reversed() {
+            let received = try await lower.messageCounts(with: upper.chainID, at: .height(height)).received
+            height = try await upper.firstBlock(sending: received, to: lower.chainID, through: upper.height())
+        }
+        return height
     }
 }
 

@@ -34,12 +34,7 @@ extension ChainView {
     package func readMessages(
         to neighbor: UInt64, from first: UInt64, through height: Height, _ consume: (UInt64, Letter) -> Bool
     ) async throws(ChainError) {
-        var (low, high) = (Height(0), height)
-        while low < high {
-            let middle = low + (high - low) / 2
-            let sent = try await messageCounts(with: neighbor, at: .height(middle)).sent
-            if sent >= first { high = middle } else { low = middle + 1 }
-        }
+        let low = try await firstBlock(sending: first, to: neighbor, through: height)
         let topics = [[MailboxCall.sentTopic], [UInt256(neighbor).hash]]
         try await readLogs(matching: LogQuery(contract: SystemAddress.mailbox, topics: topics), in: low...height) {
             $0.allSatisfy { log in
@@ -48,6 +43,27 @@ extension ChainView {
                 return consume(number, message)
             }
         }
+    }
+
+    /// The block that sent message `number` to `neighbor`, or `height` if no earlier one did.
+    func firstBlock(sending number: UInt64, to neighbor: UInt64, through height: Height) async throws(ChainError)
+        -> Height
+    {
+        try await firstBlock(through: height) { block throws(ChainError) in
+            try await messageCounts(with: neighbor, at: block).sent >= number
+        }
+    }
+
+    /// The first block after which `condition` is true, or `height` if no earlier one is. It must stay true from there.
+    package func firstBlock(
+        through height: Height, where condition: (BlockID) async throws(ChainError) -> Bool
+    ) async throws(ChainError) -> Height {
+        var (low, high) = (Height(0), height)
+        while low < high {
+            let middle = low + (high - low) / 2
+            if try await condition(.height(middle)) { high = middle } else { low = middle + 1 }
+        }
+        return low
     }
 
     /// Whether these blocks sent a message to any chain.

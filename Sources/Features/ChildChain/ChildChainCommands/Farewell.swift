@@ -18,20 +18,9 @@ extension NetworkFolder {
         for (name, child) in children { try await child.goHome { report("\(name): \($0)") } }
         let network = try LocalNetwork(self)
         guard let farewell = try await Farewell(network) else { return }
-        try await farewell.requireSoundAncestors()
-        try await farewell.requireNoTokens()
-        if try await farewell.hasFrozenAncestor() {
-            report("withdrawing all KLAY from chain \(network.record.chainID), whose ancestor is frozen")
-            return report(try await farewell.leaveWithAncestor())
-        }
-        if try await !farewell.held().isZero {
-            report("withdrawing all KLAY from chain \(network.record.chainID)")
-            try await farewell.bringHome()
-        }
-        try Farewell.requireNothingHeld(await farewell.held())
-        // It must commit to nothing more.
-        _ = try await network.down()
-        report(try await farewell.close())
+        let ancestors = try await farewell.ancestors()
+        if try await !farewell.isComplete() { try await farewell.withdrawEverything(report) }
+        try await recordDeletion(of: network.record.chainID, below: ancestors)
     }
 }
 
@@ -53,7 +42,7 @@ struct Farewell {
     init?(_ network: LocalNetwork) async throws {
         payers = try network.developmentKeys()
         guard !payers.isEmpty, let parent = try await network.parentClient(),
-            let standing = try await parent.registration(of: network.record.chainID)
+            try await parent.registration(of: network.record.chainID) != nil
         else { return nil }
         (self.network, self.parent) = (network, parent)
         let node = network.record.nodes.last(where: network.isRunning) ?? network.record.nodes[0]
@@ -67,14 +56,38 @@ struct Farewell {
             try Provision.account(index, of: wallet)
         }
         keys = payers + network.relayers.map(\.key) + found
-        // An earlier try has closed it.
-        if standing.bond.isZero, try await held().isZero, try await !hasFrozenAncestor() { return nil }
     }
+
+    /// Whether an earlier try has closed the chain, or forced exits have emptied it.
+    func isComplete() async throws -> Bool {
+        guard try await parent.registration(of: child.chainID)?.bond == 0, try await held().isZero else { return false }
+        return try await !hasFrozenAncestor()
+    }
+
+    func withdrawEverything(_ report: @Sendable (String) -> Void) async throws {
+        try await requireSoundAncestors()
+        try await requireNoTokens()
+        if try await hasFrozenAncestor() {
+            report("withdrawing all KLAY from chain \(child.chainID), whose ancestor is frozen")
+            return report(try await leaveWithAncestor())
+        }
+        if try await !held().isZero {
+            report("withdrawing all KLAY from chain \(child.chainID)")
+            try await bringHome()
+        }
+        try Self.requireNothingHeld(await held())
+        // It must commit to nothing more.
+        _ = try await network.down()
+        report(try await close())
+    }
+
+    /// From the root to the parent.
+    func ancestors() async throws -> [ChainClient] { try await parent.withAncestors() }
 
     /// What the parent keeps for people on the chain, in peb.
     func held() async throws -> UInt256 { try await parent.messageCounts(with: child.chainID).held }
 
-    func hasFrozenAncestor() async throws -> Bool { try await parent.withAncestors().firstFrozenChain() != nil }
+    func hasFrozenAncestor() async throws -> Bool { try await ancestors().firstFrozenChain() != nil }
 
     /// A recovery would discard the withdrawals. A frozen ancestor is not recovered, and its parent pays instead.
     func requireSoundAncestors() async throws {

@@ -45,6 +45,10 @@ package struct TreeRollback: Sendable {
     private func strandedFunds(after height: Height) async throws(ChainError) -> String? {
         let children = try await own.read(RegistryABI.children, 0, of: SystemAddress.chainRegistry)
         guard !children.isEmpty else { return nil }
+        if let deleted = try await deletedChain(revivedAt: height) {
+            return "would put funds back on the child chain \(deleted.name), which has been deleted since. "
+                + "Restore a snapshot that includes that chain instead"
+        }
         for id in children {
             // Only a closed chain is frozen with nothing left.
             guard try await own.registration(of: id)?.isFrozen == true, try await funds(of: id, at: .latest).isZero,
@@ -63,6 +67,17 @@ package struct TreeRollback: Sendable {
             let cause = chain.rules.hasTreeRules ? "has no recovery key" : "has the rules of an older version"
             return "would strand the funds on the child chain \(chain.name), which \(cause) and cannot follow. "
                 + "Delete the chain first with `reset --child \(chain.name)`"
+        }
+        return nil
+    }
+
+    private func deletedChain(revivedAt height: Height) async throws(ChainError) -> DeletedChain? {
+        for chain in try DeletedChain.all(in: network.deletedChainsPath) where chain.heights.contains(height) {
+            // A snapshot has brought it back, or the deletion was interrupted.
+            if network.descendants.contains(where: { $0.name == chain.name && $0.rules.chainID == chain.chainID }) {
+                continue
+            }
+            if try await own.summary(of: .height(chain.heights.upperBound))?.hash == chain.endHash { return chain }
         }
         return nil
     }
