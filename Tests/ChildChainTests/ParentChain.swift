@@ -96,7 +96,9 @@ final class ParentChain {
     }
 
     func refutedCheckpoints() throws -> [Height] {
-        RegistryCall.refutedCheckpoints(of: SampleChain.chainID) { journal.storage(SystemAddress.chainRegistry, $0) }
+        try RegistryCall.refutedCheckpoints(of: SampleChain.chainID) {
+            try journal.storage(SystemAddress.chainRegistry, $0)
+        }
     }
 
     func balance(of account: Address) throws -> UInt256 { try journal.peek(account)?.balance ?? 0 }

@@ -152,7 +152,7 @@ private struct ChainPair {
     mutating func rollBackParent(to height: Height) async throws {
         let blocks = parent.sight().height - height
         let record = try #require(parent.decision(at: 0, back: blocks, by: World.decider, keepsTransactions: false))
-        parent.plan(.decided(record), for: 0, at: now)
+        parent.followVerdict(record.continuation, at: 0)
         try await run(relaying: false) { $0.parent.view()?.recoveryRecord(at: .latest) != nil }
     }
 
