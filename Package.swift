@@ -255,9 +255,9 @@ let featureCommands: [Target] = [
     shell(
         "ChildChainCommands",
         uses: [
-            "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "ChildChainContracts",
-            "ChildChainAgents", "Misconduct", "Configuration", "ChainClient", "NodeHost", "ChildChainService",
-            "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
+            "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "ChainAccess",
+            "ChildChainContracts", "ChildChainAgents", "Misconduct", "Configuration", "ChainClient", "NodeHost",
+            "ChildChainService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
         ]),
     // Deploys the token bridge between a chain and its child, and moves tokens over it.
     shell(

@@ -20,6 +20,10 @@ interface Mailbox:
     def lastWord(
         neighbour: uint64, account: address, slot: uint256, header: Bytes[HEADER_MAX],
         witness: DynArray[Bytes[NODE_MAX], NODES_MAX]) -> (bool, uint256): view
+    def exitWord(line: DynArray[uint64, LINE_MAX], account: address, slot: uint256, proof: Bytes[PROOF_MAX]) -> uint256: view
+    def exitPayee(line: DynArray[uint64, LINE_MAX], account: address, proof: Bytes[PROOF_MAX]) -> address: view
+    def isRefundDue(
+        line: DynArray[uint64, LINE_MAX], toParent: bool, number: uint64, proof: Bytes[PROOF_MAX]) -> bool: view
 
 interface TwinToken:
     def mint(receiver: address, amount: uint256): nonpayable
@@ -96,6 +100,20 @@ NODES_MAX: constant(uint256) = 64
 TWINS_SLOT: constant(uint256) = 3
 BALANCES_SLOT: constant(uint256) = 1
 OWNERS_SLOT: constant(uint256) = 2
+# Where other bridges keep what `exitTokens` reads of them.
+NEIGHBOUR_SLOT: constant(uint256) = 0
+PARTNER_SLOT: constant(uint256) = 1
+REQUESTS_SLOT: constant(uint256) = 7
+HAS_LEFT_SLOT: constant(uint256) = 8
+EXITED_SLOT: constant(uint256) = 9
+# A frozen chain and its descendants, and the size of a proof about them.
+LINE_MAX: constant(uint256) = 9
+PROOF_MAX: constant(uint256) = 65536
+# What `exitTokens` pays: an ERC-20 balance, an ERC-721 token, or a transfer in transit to or from the last chain.
+BALANCE: constant(uint8) = 0
+ITEM: constant(uint8) = 1
+DEPOSIT: constant(uint8) = 2
+WITHDRAWAL: constant(uint8) = 3
 # With the two words before a text.
 ANSWER_MAX: constant(uint256) = URI_MAX + 64
 
@@ -118,6 +136,10 @@ isKept: public(HashMap[address, HashMap[uint256, bool]])
 requests: public(HashMap[uint64, Request])
 # Who has taken a token home from a frozen chain.
 hasLeft: public(HashMap[address, HashMap[address, bool]])
+# The other claims on a token that `exitTokens` has paid.
+exited: public(HashMap[address, HashMap[bytes32, bool]])
+# How much of a token it has paid out of each escrow.
+paidFrom: HashMap[bytes32, uint256]
 
 
 @deploy
@@ -130,6 +152,10 @@ def __init__(token: address, collectible: address):
     deployer = msg.sender
     tokenBlueprint = token
     collectibleBlueprint = collectible
+    # If this chain is frozen, what the bridge holds belongs to its depositors and not to its creator. An older mailbox
+    # lacks the function, and has no exits for contracts.
+    isMarked: bool = raw_call(
+        MAILBOX, abi_encode(MAILBOX, method_id=method_id("setBeneficiary(address)")), revert_on_failure=False)
 
 
 # Joining
@@ -480,8 +506,13 @@ def _lastEntry(
     witness: DynArray[Bytes[NODE_MAX], NODES_MAX]
 ) -> uint256:
     """What a contract there had under a key."""
-    place: uint256 = convert(keccak256(concat(convert(slot, bytes32), key)), uint256)
-    return (staticcall Mailbox(MAILBOX).lastWord(self.neighbour, account, place, header, witness))[1]
+    return (staticcall Mailbox(MAILBOX).lastWord(self.neighbour, account, self._slot(slot, key), header, witness))[1]
+
+
+@internal
+@pure
+def _slot(mapping: uint256, key: bytes32) -> uint256:
+    return convert(keccak256(concat(convert(mapping, bytes32), key)), uint256)
 
 
 @internal
@@ -492,3 +523,145 @@ def _requirePerson(
     """The address of a contract there can be somebody else's here."""
     isContract: bool = (staticcall Mailbox(MAILBOX).lastWord(self.neighbour, owner, 0, header, witness))[0]
     assert not isContract, "they belong to a contract there"
+
+
+# Forced exits for descendants of the frozen chain, for contracts, and for transfers in transit
+#
+# A token on a descendant is locked in an escrow, which is another bridge, on each chain between here and there.
+
+@external
+@nonreentrant
+def exitTokens(
+    token: address, escrows: DynArray[address, LINE_MAX - 1], kind: uint8, subject: uint256, proof: Bytes[PROOF_MAX]
+):
+    """
+    @param token The token on this chain
+    @param escrows The bridges that passed it on, from the frozen chain down. Empty for a claim on the frozen chain
+    @param subject The owner of a BALANCE, the id of an ITEM, or the message number of a DEPOSIT or a WITHDRAWAL
+    @param proof As for the mailbox's `leaveContract`
+    """
+    line: DynArray[uint64, LINE_MAX] = [self.neighbour]
+    partner: address = self.partner
+    wrapped: DynArray[address, LINE_MAX] = [self._wrapped(line, partner, token, proof)]
+    for escrow: address in escrows:
+        assert self._payee(line, escrow, proof) == MAILBOX, "this is not an escrow"
+        partner = convert(self._word(line, escrow, PARTNER_SLOT, proof), address)
+        child: uint64 = convert(self._word(line, escrow, NEIGHBOUR_SLOT, proof), uint64)
+        line.append(child)
+        twin: address = self._wrapped(line, partner, wrapped[len(wrapped) - 1], proof)
+        wrapped.append(twin)
+
+    claim: Request = self._claim(line, wrapped, escrows, partner, kind, subject, proof)
+    self._recordExit(token, line, wrapped, escrows, kind, subject, proof)
+    self._drawOnEscrows(token, line, wrapped, escrows, claim, proof)
+    if kind == DEPOSIT:
+        line.pop()
+    payee: address = self._payee(line, claim.sender, proof)
+    assert payee not in [empty(address), MAILBOX], "the owner is a contract without a payee"
+    if claim.tokenType == ERC20:
+        assert claim.valueOrId > 0, "there were none"
+        self._release(token, payee, claim.valueOrId)
+    else:
+        self._forget(token, claim.valueOrId)
+        extcall IERC721(token).transferFrom(self, payee, claim.valueOrId)
+
+
+@internal
+@view
+def _claim(
+    line: DynArray[uint64, LINE_MAX], wrapped: DynArray[address, LINE_MAX], escrows: DynArray[address, LINE_MAX - 1],
+    partner: address, kind: uint8, subject: uint256, proof: Bytes[PROOF_MAX]
+) -> Request:
+    """What is owed, with its owner as `sender`."""
+    twin: address = wrapped[len(escrows)]
+    key: bytes32 = convert(subject, bytes32)
+    if kind == BALANCE:
+        amount: uint256 = self._word(line, twin, self._slot(BALANCES_SLOT, key), proof)
+        return Request(tokenType=ERC20, sender=convert(subject, address), token=twin, valueOrId=amount, hasFailed=False)
+    if kind == ITEM:
+        owner: address = convert(self._word(line, twin, self._slot(OWNERS_SLOT, key), proof), address)
+        return Request(tokenType=ERC721, sender=owner, token=twin, valueOrId=subject, hasFailed=False)
+
+    source: DynArray[uint64, LINE_MAX] = line
+    bridge: address = partner
+    if kind != WITHDRAWAL:
+        # This bridge's own deposits come back through `letterReturned`.
+        assert kind == DEPOSIT and len(escrows) > 0, "there is no such kind of claim"
+        source.pop()
+        bridge = escrows[len(escrows) - 1]
+        twin = wrapped[len(escrows) - 1]
+    first: uint256 = self._slot(REQUESTS_SLOT, key)
+    words: uint256[5] = empty(uint256[5])
+    for index: uint256 in range(5):
+        words[index] = self._word(source, bridge, first + index, proof)
+    request: Request = Request(
+        tokenType=convert(words[0], uint8), sender=convert(words[1], address), token=convert(words[2], address),
+        valueOrId=words[3], hasFailed=words[4] != 0)
+    assert request.tokenType in [ERC20, ERC721] and request.token == twin, "this is not a transfer of the token"
+    if not request.hasFailed:
+        isDue: bool = staticcall Mailbox(MAILBOX).isRefundDue(line, kind == WITHDRAWAL, convert(subject, uint64), proof)
+        assert isDue, "no refund is due for this transfer"
+    return request
+
+
+@internal
+def _recordExit(
+    token: address, line: DynArray[uint64, LINE_MAX], wrapped: DynArray[address, LINE_MAX],
+    escrows: DynArray[address, LINE_MAX - 1], kind: uint8, subject: uint256, proof: Bytes[PROOF_MAX]
+):
+    """Each escrow may have paid the claim itself, if its child was frozen first."""
+    mapping: uint256 = HAS_LEFT_SLOT if kind == BALANCE else EXITED_SLOT
+    key: bytes32 = convert(subject, bytes32) if kind == BALANCE else keccak256(abi_encode(kind, subject))
+    upper: DynArray[uint64, LINE_MAX] = line
+    for step: uint256 in range(len(escrows), bound=LINE_MAX):
+        upper.pop()
+        index: uint256 = len(upper) - 1
+        slot: uint256 = self._slot(self._slot(mapping, convert(wrapped[index], bytes32)), key)
+        assert self._word(upper, escrows[index], slot, proof) == 0, "the tokens are back already"
+        key = keccak256(abi_encode(mapping, key, escrows[index]))
+        mapping = EXITED_SLOT
+    if mapping == HAS_LEFT_SLOT:
+        assert not self.hasLeft[token][convert(subject, address)], "the tokens are back already"
+        self.hasLeft[token][convert(subject, address)] = True
+    else:
+        assert not self.exited[token][key], "the tokens are back already"
+        self.exited[token][key] = True
+
+
+@internal
+def _drawOnEscrows(
+    token: address, line: DynArray[uint64, LINE_MAX], wrapped: DynArray[address, LINE_MAX],
+    escrows: DynArray[address, LINE_MAX - 1], claim: Request, proof: Bytes[PROOF_MAX]
+):
+    """A descendant gets no more than each escrow holds, so that it cannot take the tokens of other users."""
+    upper: DynArray[uint64, LINE_MAX] = []
+    path: bytes32 = convert(token, bytes32)
+    for index: uint256 in range(len(escrows), bound=LINE_MAX):
+        upper.append(line[index])
+        escrow: bytes32 = convert(escrows[index], bytes32)
+        if claim.tokenType == ERC20:
+            path = keccak256(concat(path, escrow))
+            self.paidFrom[path] += claim.valueOrId
+            held: uint256 = self._word(upper, wrapped[index], self._slot(BALANCES_SLOT, escrow), proof)
+            assert self.paidFrom[path] <= held, "more comes back than was sent"
+        else:
+            slot: uint256 = self._slot(OWNERS_SLOT, convert(claim.valueOrId, bytes32))
+            assert self._word(upper, wrapped[index], slot, proof) == convert(escrow, uint256), "the token was not sent"
+
+
+@internal
+@view
+def _wrapped(line: DynArray[uint64, LINE_MAX], bridge: address, token: address, proof: Bytes[PROOF_MAX]) -> address:
+    return convert(self._word(line, bridge, self._slot(TWINS_SLOT, convert(token, bytes32)), proof), address)
+
+
+@internal
+@view
+def _word(line: DynArray[uint64, LINE_MAX], account: address, slot: uint256, proof: Bytes[PROOF_MAX]) -> uint256:
+    return staticcall Mailbox(MAILBOX).exitWord(line, account, slot, proof)
+
+
+@internal
+@view
+def _payee(line: DynArray[uint64, LINE_MAX], account: address, proof: Bytes[PROOF_MAX]) -> address:
+    return staticcall Mailbox(MAILBOX).exitPayee(line, account, proof)

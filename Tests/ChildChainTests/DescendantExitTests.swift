@@ -18,12 +18,12 @@ extension ChainTree {
     private func witness(of grandchild: SampleChain) throws -> [Bytes] {
         let (up, down, bond) = (Lane(to: id(1)), Lane(to: id(2)), RegistryCall.bondSlots(of: id(2)))
         let claims = [DescendantClaim.balance(Self.user), .bond, .deposits, .withdrawals].map { $0.slot(on: [id(2)]) }
-        let account = RecordingLedger(grandchild.ledger)
-        _ = try account.account(Self.user)
+        let sender = grandchild.accountKeys[0].address
         let upper = claims + [down.heldSlot] + (0...4).map(down.slot(ofLetter:))
         let lower = [up.receivedSlot] + (0...4).map(up.slot(ofLetter:))
         return try [
-            checkpointWitness(of: 2), account.witness, chains[1].witness(of: SystemAddress.mailbox, upper),
+            checkpointWitness(of: 2), grandchild.witness(ofAccounts: [Self.user, sender]),
+            chains[1].witness(ofAccounts: [sender]), chains[1].witness(of: SystemAddress.mailbox, upper),
             chains[1].witness(of: SystemAddress.chainRegistry, [bond.owner, bond.bond]),
             grandchild.witness(of: SystemAddress.mailbox, lower),
         ].flatMap(\.self)

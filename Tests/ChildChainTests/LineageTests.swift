@@ -20,6 +20,12 @@ extension SampleChain {
         get throws { CertifiedHeader(header: head.header, certificate: try #require(certificates.last ?? nil)) }
     }
 
+    func witness(ofAccounts accounts: [Address]) throws -> [Bytes] {
+        let recording = RecordingLedger(ledger)
+        for account in accounts { _ = try recording.account(account) }
+        return recording.witness
+    }
+
     /// Nodes of the state that show these words.
     func witness(of contract: Address, _ slots: [UInt256]) throws -> [Bytes] {
         let recording = RecordingLedger(ledger)

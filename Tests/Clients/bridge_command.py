@@ -79,7 +79,7 @@ class Networks(unittest.TestCase):
     @classmethod
     def add_child(cls, name="game"):
         cls.firetower("up", "--child", name, *SMALL)
-        return cls.node(f"children/{name}")
+        return cls.node("children/" + name.replace("/", "/children/"))
 
     def transact(self, node, call):
         receipt = node.receipt(call.transact({"from": self.owner}))
@@ -161,6 +161,12 @@ class Transfers(Networks):
         self.assertNotIn("Approved", self.firetower("bridge", "send", token.address, 2, "--to", "child")[0])
         self.assertIn("Approved", self.firetower("bridge", "send", token.address, 2, "--to", "child")[0])
         self.assertEqual(token.functions.allowance(self.owner, self.address).call(), 0)
+
+    def test_concurrent_transfers_of_one_account_all_arrive(self):
+        token = self.token()
+        for sending in [self.start("bridge", "send", token.address, amount, "--to", "child") for amount in (4, 3, 2)]:
+            self.finish(sending)
+        self.assertEqual(self.listing(token)["locked"], str(9 * UNIT))
 
     def test_an_erc721_token_goes_and_returns_or_is_refunded(self):
         art = self.deploy(self.parent, COLLECTIBLE, "Art", "ART")
@@ -343,7 +349,7 @@ class Rollbacks(Networks):
 
     def test_a_new_child_of_the_same_name_has_no_bridge(self):
         self.bridge("deploy")
-        self.firetower("reset", "--now", "--child", "game")
+        self.firetower("reset", "--child", "game")
         self.add_child()
         self.refused("no bridge", *self.order)
         self.bridge("deploy")
@@ -357,9 +363,13 @@ class Rollbacks(Networks):
         self.refused("no bridge", *self.order)
 
 
-if __name__ == "__main__":
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+def main():
+    parser = argparse.ArgumentParser(description=sys.modules["__main__"].__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--program", required=True, type=pathlib.Path)
     options, rest = parser.parse_known_args()
     Networks.program = options.program.resolve()
     unittest.main(argv=[sys.argv[0], *rest])
+
+
+if __name__ == "__main__":
+    main()

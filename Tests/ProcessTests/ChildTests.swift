@@ -272,7 +272,7 @@ extension Processes {
                 let payer = try AccountKey(parent.record.accounts[0].secret)
                 let exit = try await ForcedExit(parent: client, child: ChainClient([RPCAddress(child.node("rn1").rpc)]))
                 // Where the last good block is older than the letter that brought it, that comes back.
-                #expect(try await !exit.withdraw([accounts[9]], paidBy: payer).isEmpty)
+                #expect(try await !exit.withdraw([accounts[9]], paidBy: payer).lines.isEmpty)
                 #expect(try await balance(parent, accounts[9]) == before + 1_000 * Self.klay)
                 // Whoever has left is refused, but not if the letter was all there was.
                 _ = try? await exit.withdraw([accounts[9]], paidBy: payer)

@@ -27,6 +27,7 @@ FEATURES = {
         "economy-clients",
     ],
     "evm": ["EVMTests", "ValidationTests", "EthereumChainTests", "CallsTests", "ConformanceTests"],
+    "exits": ["forced-exits"],
     "faults": [
         "FaultProofsTests", "MisconductTests", "LabTests", "ProcessTests.Processes/`A fault`",
         "ProcessTests.Processes/`An answer for a test`", "ProcessTests.Processes/`A proof file on an empty machine`",
@@ -58,7 +59,7 @@ FEATURES = {
 GROUPS = {
     "clients": [
         "web3-clients", "economy-clients", "child-chain-clients", "klaytn-tools", "klaytn-rpc", "klaytn-signing",
-        *FEATURES["bridge"], "examples", "manual",
+        *FEATURES["bridge"], "forced-exits", "examples", "manual",
     ],
     "packages": ["wheel-and-deb", "install"],
 }

@@ -143,6 +143,7 @@ class Plan:
             client("bridge-contracts", STEPS, "run_bridge_client"),
             client("economy-clients", STEPS, "run_clients", economy, "economy", "manual", "shop"),
             client("court-dogecoin", STEPS, "run_court_client", "dogecoin"),
+            client("forced-exits", *with_program("Tests/Clients/exits.py")),
             client("bridge-transfers", *with_program(bridge, "Transfers")),
             client("bridge-rollbacks", *with_program(bridge, "Rollbacks")),
             client("bridge-deployment", *with_program(bridge, "Deployment", "InvalidBlocks")),

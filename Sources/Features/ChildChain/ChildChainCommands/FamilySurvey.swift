@@ -20,8 +20,8 @@ package enum FamilySurvey {
             let own = launched.first { $0.record.chainID == child["chainId"]?.unsigned }
             lines += below(
                 child,
-                advice: own.map { "\($0.command("reset")) withdraws its users' KLAY and then removes it" }
-                    ?? "Users can withdraw their KLAY with `\(Invocation.testnet("exit"))`")
+                advice: own.map { "\($0.command("reset")) withdraws its users' funds and then removes it" }
+                    ?? "Users can withdraw their funds with `\(Invocation.testnet("exit"))`")
         }
         return lines
     }

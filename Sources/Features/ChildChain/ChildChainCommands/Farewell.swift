@@ -11,7 +11,7 @@ import Primitives
 
 extension NetworkFolder {
     /// Brings home what people have on this chain and on those below it, as far as their keys are here, and what their
-    /// councils have at stake. It stops their nodes.
+    /// councils have at stake. It stops the nodes of the chains that it closes.
     ///
     /// - Throws: Where that cannot be done now.
     package func goHome(_ report: @Sendable (String) -> Void) async throws {
@@ -61,20 +61,24 @@ struct Farewell {
     /// Whether an earlier try has closed the chain, or forced exits have emptied it.
     func isComplete() async throws -> Bool {
         guard try await parent.registration(of: child.chainID)?.bond == 0, try await held().isZero else { return false }
-        return try await !hasFrozenAncestor()
+        guard try await !hasFrozenAncestor() else { return false }
+        return try await parent.tokensAway(on: child.chainID).isEmpty
     }
 
     func withdrawEverything(_ report: @Sendable (String) -> Void) async throws {
         try await requireSoundAncestors()
-        try await requireNoTokens()
         if try await hasFrozenAncestor() {
-            report("withdrawing all KLAY from chain \(child.chainID), whose ancestor is frozen")
+            report("withdrawing all funds from chain \(child.chainID), whose ancestor is frozen")
             return report(try await leaveWithAncestor())
         }
-        if try await !held().isZero {
-            report("withdrawing all KLAY from chain \(child.chainID)")
+        let isFrozen = try await parent.registration(of: child.chainID)?.isFrozen == true
+        if !isFrozen { try await requireNoTokens() }
+        let hasTokens = isFrozen ? try await !parent.tokensAway(on: child.chainID).isEmpty : false
+        if try await !held().isZero || hasTokens {
+            report("withdrawing all KLAY\(hasTokens ? " and tokens" : "") from chain \(child.chainID)")
             try await bringHome()
         }
+        try await requireNoTokens()
         try Self.requireNothingHeld(await held())
         // It must commit to nothing more.
         _ = try await network.down()
@@ -98,10 +102,9 @@ struct Farewell {
         }
     }
 
-    /// Before anything is moved or stopped.
     func requireNoTokens() async throws {
         let id = network.record.chainID
-        if let token = try await parent.tokenAway(on: id) {
+        if let token = try await parent.tokensAway(on: id).first?.token {
             throw TestnetError.operation(
                 "tokens of \(token) are still on chain \(id)",
                 reason: "their owners must withdraw them through the bridge first")
@@ -170,28 +173,31 @@ struct Farewell {
     /// Several pay for gas, for the calls of one come one after the other.
     private func leave(by exit: ForcedExit) async throws {
         let accounts = try await accounts(at: .height(exit.height))
-        _ = try await exit.withdraw([], paidBy: payers[0])
-        _ = try await together(Array(payers.enumerated())) { (index, payer) throws(TestnetError) in
+        try await exit.settleMessages(paidBy: payers[0])
+        let results = try await together(Array(payers.enumerated())) { (index, payer) throws(TestnetError) in
             let own = accounts.enumerated().filter { $0.offset % payers.count == index }.map(\.element.address)
             return try await onChain { () throws(ChainError) in try await exit.withdrawBalances(of: own, paidBy: payer)
             }
         }
+        var result = try await exit.withdrawRest(creators: payers.map(\.address), paidBy: payers[0])
+        for other in results { result += other }
+        try result.requireNoFailures()
     }
 
-    /// Withdraws everything to the parent of the frozen ancestor, and stops the chain's nodes.
+    /// Withdraws everything to the parent of the frozen ancestor. The nodes keep running, because another attempt
+    /// needs their proofs if the ancestor's own withdrawal fails.
     ///
     /// - Returns: What has come of it.
     func leaveWithAncestor() async throws -> String {
         let exit = try await ForcedExit(parent: parent, child: child)
         try await leave(by: exit)
         try Self.requireNothingHeld(await exit.held())
-        _ = try await network.down()
         // The relayers have accounts on the parent too, and their keys are about to be deleted.
         let (ancestors, relayers) = (try await parent.withAncestors(), network.relayers.map(\.key))
-        _ = try await ForcedExit(parent: ancestors[ancestors.count - 2], child: parent)
-            .withdraw(relayers.map(\.address), paidBy: payers[0])
+        try await ForcedExit(parent: ancestors[ancestors.count - 2], child: parent)
+            .withdraw(relayers.map(\.address), paidBy: payers[0]).requireNoFailures()
         for key in relayers { try await RelayerAccounts.sweep(key, to: payers[0].address, on: exit.payer) }
-        return "all KLAY was withdrawn to chain \(exit.payer.chainID), including the council's stake"
+        return "all funds were withdrawn to chain \(exit.payer.chainID), including the council's stake"
     }
 
     /// Takes what the council had at stake, and what its relay has left.

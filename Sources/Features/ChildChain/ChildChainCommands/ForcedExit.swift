@@ -13,15 +13,10 @@ package struct ForcedExit: Sendable {
     /// The chain that pays, and on which the caller pays for gas.
     let payer: ChainClient
     private let child: ChainClient
-    private let source: Source
-
-    private enum Source {
-        /// - Parameter header: Of the last good checkpoint.
-        case frozen(header: Header, ChainLineage<ChainClient>, LineageGenesis)
-        case descendant(DescendantExit)
-        /// The chain was registered after the last good checkpoint of its frozen ancestor.
-        case unregistered
-    }
+    /// Nil if the chain was registered after the last good checkpoint of its frozen ancestor.
+    private let line: ExitLine?
+    private let lineage: ChainLineage<ChainClient>
+    private let genesis: LineageGenesis
 
     /// Polls until the last good checkpoint is final: a minute in all.
     private static let pollsMax = 240
@@ -41,21 +36,16 @@ package struct ForcedExit: Sendable {
                 "cannot force an exit from chain \(child.chainID)",
                 reason: "it is not frozen. Withdraw with a cross-chain message instead")
         }
-        (payer, self.child) = (chains[index - 1], child)
+        (payer, self.child, self.lineage, self.genesis) = (chains[index - 1], child, lineage, genesis)
         let header = try await chains[index].header(at: Self.lastGoodHeight(of: chains[index].chainID, on: payer))
-        guard index < chains.count - 1 else {
-            source = .frozen(header: header, lineage, genesis)
-            return
-        }
-        guard try await payer.genesis().rules.hasTreeRules else {
+        let hasTreeRules = try await chains[index - 1].genesis().rules.hasTreeRules
+        guard hasTreeRules || index == chains.count - 1 else {
             throw .failed(
                 "cannot withdraw KLAY from chain \(child.chainID)",
                 reason: "its ancestor, chain \(chains[index].chainID), is frozen, and chain \(payer.chainID) has the "
                     + "rules of an older version, without exits from descendants")
         }
-        source =
-            try await DescendantExit(paidOn: payer, Array(chains[index...]), frozen: header)
-            .map { .descendant($0) } ?? .unregistered
+        line = try await ExitLine(paidOn: chains[index - 1], Array(chains[index...]), frozen: header)
     }
 
     private static func lastGoodHeight(of id: UInt64, on parent: ChainClient) async throws(ChainError) -> Height {
@@ -72,69 +62,57 @@ package struct ForcedExit: Sendable {
     }
 
     /// The child's block whose balances are paid.
-    var height: Height {
-        switch source {
-        case .frozen(let header, _, _): header.number
-        case .descendant(let exit): exit.height
-        case .unregistered: 0
-        }
-    }
+    var height: Height { line?.chains.last?.header.number ?? 0 }
 
     /// The peb that the child's users have yet to withdraw.
-    func held() async throws(ChainError) -> UInt256 {
-        switch source {
-        case .frozen: try await payer.messageCounts(with: child.chainID).held
-        case .descendant(let exit): try await exit.held()
-        case .unregistered: 0
-        }
-    }
+    func held() async throws(ChainError) -> UInt256 { try await line?.held() ?? 0 }
 
-    /// Settles the messages in transit, and withdraws the balances of `accounts`.
+    /// Settles the messages in transit, and withdraws the KLAY and the bridged tokens of `accounts`.
     ///
-    /// - Returns: A line for each account that was paid, and for the messages.
     /// - Throws: If the child's node no longer has the block.
-    package func withdraw(_ accounts: [Address], paidBy key: AccountKey) async throws(ChainError) -> [String] {
-        try await settleMessages(paidBy: key) + withdrawBalances(of: accounts, paidBy: key)
+    package func withdraw(_ accounts: [Address], paidBy key: AccountKey) async throws(ChainError) -> ExitResult {
+        var result = ExitResult(lines: try await settleMessages(paidBy: key))
+        result += try await withdrawBalances(of: accounts, paidBy: key)
+        result += try await withdrawOtherFunds(where: accounts.contains, paidBy: key)
+        return result
     }
 
-    func withdrawBalances(of accounts: [Address], paidBy key: AccountKey) async throws(ChainError) -> [String] {
-        var lines: [String?] = []
-        for account in accounts {
-            switch source {
-            case .frozen(let header, _, _): lines.append(try await withdraw(account, after: header, paidBy: key))
-            case .descendant(let exit): lines.append(try await exit.withdraw(account, paidBy: key))
-            case .unregistered: break
-            }
+    func withdrawBalances(of accounts: [Address], paidBy key: AccountKey) async throws(ChainError) -> ExitResult {
+        var result = ExitResult()
+        guard let line else { return result }
+        for account in accounts { result += try await line.withdrawBalance(of: account, paidBy: key) }
+        return result
+    }
+
+    /// Withdraws everybody's tokens, and the KLAY of the contracts that have a beneficiary or that `creators` created.
+    func withdrawRest(creators: [Address], paidBy key: AccountKey) async throws(ChainError) -> ExitResult {
+        var result = try await withdrawOtherFunds(where: { _ in true }, paidBy: key)
+        guard let line, try await !held().isZero else { return result }
+        result += try await withdrawBalances(of: line.fundedContracts(createdBy: creators), paidBy: key)
+        return result
+    }
+
+    /// Tokens, and the KLAY that contracts had in transit.
+    private func withdrawOtherFunds(
+        where isWanted: (Address) -> Bool, paidBy key: AccountKey
+    ) async throws(ChainError) -> ExitResult {
+        guard let line else { return ExitResult() }
+        var result = try await line.refundContracts(where: isWanted, paidBy: key)
+        for exit in try await TokenExit.all(on: line) {
+            result += try await exit.withdraw(where: isWanted, paidBy: key)
         }
-        return lines.compactMap(\.self)
+        return result
     }
 
-    private func settleMessages(paidBy key: AccountKey) async throws(ChainError) -> [String] {
-        switch source {
-        case .frozen(let header, let lineage, let genesis):
-            // A withdrawal whose call fails is answered by a message, which then has to be returned.
-            try await deliverWithdrawals(lineage, genesis, paidBy: key) + returnMessages(after: header, paidBy: key)
-        case .descendant(let exit): try await exit.settle(paidBy: key)
-        case .unregistered: []
-        }
+    @discardableResult
+    func settleMessages(paidBy key: AccountKey) async throws(ChainError) -> [String] {
+        guard let line else { return [] }
+        guard line.last == 0 else { return try await line.settleDescendant(paidBy: key) }
+        // A withdrawal whose call fails is answered by a message, which then has to be returned.
+        return try await deliverWithdrawals(paidBy: key) + returnMessages(on: line, paidBy: key)
     }
 
-    private func withdraw(
-        _ account: Address, after header: Header, paidBy key: AccountKey
-    ) async throws(ChainError) -> String? {
-        let (id, slot) = (child.chainID, MailboxCall.slot(of: account, leaving: child.chainID))
-        let balance = try await child.balance(of: account, at: .height(header.number))
-        guard !balance.isZero, try await payer.storage(of: SystemAddress.mailbox, [slot], at: .latest)[0].isZero else {
-            return nil
-        }
-        let witness = try await child.witness(of: account, [], at: header.number)
-        try await payer.send(.mailbox(MailboxCall.leave(id, account, header: header.rlp, witness: witness)), from: key)
-        return "withdrew \(balance.formattedKLAY) of \(account) from chain \(id) to chain \(payer.chainID)"
-    }
-
-    private func deliverWithdrawals(
-        _ lineage: ChainLineage<ChainClient>, _ genesis: LineageGenesis, paidBy key: AccountKey
-    ) async throws(ChainError) -> [String] {
+    private func deliverWithdrawals(paidBy key: AccountKey) async throws(ChainError) -> [String] {
         let first = try await payer.messageCounts(with: child.chainID).received
         var (last, losses) = (first, 0)
         while let call = try await lineage.nextWithdrawals(genesis) {
@@ -149,27 +127,24 @@ package struct ForcedExit: Sendable {
         return last > first ? ["delivered \((last - first).counted("message")) from before the freeze"] : []
     }
 
-    private func returnMessages(after header: Header, paidBy key: AccountKey) async throws(ChainError) -> [String] {
-        let (id, height) = (child.chainID, header.number)
-        let received = try await child.messageCounts(with: payer.chainID, at: .height(height)).received
-        let returned = try await payer.storage(of: SystemAddress.mailbox, [Lane(to: id).takenBackSlot], at: .latest)[0]
-        var first = max(received, returned.truncatedToUInt64) + 1
-        let witness = try await child.witness(
-            of: SystemAddress.mailbox, [Lane(to: payer.chainID).receivedSlot], at: height)
-        let head = try await payer.height()
-        let sent = try await payer.messageCounts(with: id, at: .height(head)).sent
+    private func returnMessages(on line: ExitLine, paidBy key: AccountKey) async throws(ChainError) -> [String] {
+        var start = ExitProver(line)
+        let returned = try await start.progress(of: .deposits)
+        try await start.received(toParent: false)
+        var rest = try await line.messagesInTransit(toParent: false).drop { UInt256($0.number) <= returned }
         var lines: [String] = []
-        while first <= sent {
-            let messages = try await payer.messages(
-                to: id, from: first, countMax: Self.returnedMessagesMax, through: head)
-            guard !messages.isEmpty else { break }
-            try await payer.send(
-                .mailbox(MailboxCall.takeBack(messages, from: id, header: header.rlp, witness: witness)), from: key)
+        while let first = rest.first?.number {
+            let messages = rest.prefix(Self.returnedMessagesMax).map(\.message)
+            var prover = start
+            for message in messages where message.answers > 0 { try await prover.words([], of: message.to, on: 0) }
+            let data = MailboxCall.takeBack(
+                messages, from: line.id, header: line.headers[0], witness: prover.proof.witness)
+            try await payer.send(.mailbox(data), from: key)
             lines.append(
                 messages.count == 1
                     ? "returned message \(first) to its sender"
                     : "returned messages \(first) to \(first + UInt64(messages.count) - 1) to their senders")
-            first += UInt64(messages.count)
+            rest = rest.dropFirst(messages.count)
         }
         return lines
     }

@@ -8,13 +8,14 @@ import Primitives
 
 struct LeaveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "leave", abstract: "Withdraw KLAY from a frozen child chain (forced exit).",
+        commandName: "leave", abstract: "Withdraw KLAY and bridged tokens from a frozen child chain (forced exit).",
         discussion: """
             A child chain is frozen if its whole council has signed an invalid block or withheld blocks. The parent \
             chain then pays out each account's balance as of the last valid checkpoint. Anyone can request this for \
             any account. Withdrawals in that checkpoint are delivered, and other undelivered cross-chain messages are \
             returned to their senders. For a descendant of a frozen chain, the frozen chain's parent pays, and the \
-            account of --key pays for gas there.
+            account of --key pays for gas there. The funds of a contract go to the beneficiary that it has named, or \
+            else to the account that created it.
             """, aliases: ["exit"])
 
     @Option(help: ArgumentHelp("The JSON-RPC URL of a parent chain node.", valueName: "url"))
@@ -38,8 +39,11 @@ struct LeaveCommand: AsyncParsableCommand {
         let exit = try await ForcedExit(
             parent: .forCommand(at: [RPCAddress(option: "parent", parent)]),
             child: ChainClient([RPCAddress(option: "child", child)]))
-        let lines = try await exit.withdraw(owners.isEmpty ? [payer.address] : owners, paidBy: payer)
-        for line in lines { say(line) }
-        if lines.isEmpty { say("nothing to withdraw: no KLAY is left on the frozen chain for the given accounts") }
+        let result = try await exit.withdraw(owners.isEmpty ? [payer.address] : owners, paidBy: payer)
+        for line in result.lines { say(line) }
+        try result.requireNoFailures()
+        if result.lines.isEmpty {
+            say("nothing to withdraw: the given accounts have no funds left on the frozen chain")
+        }
     }
 }

@@ -11,6 +11,8 @@ public enum DescendantClaim: Hashable, Sendable {
     case deposits
     /// Messages from the descendant that its parent has not received. The slot is as for `deposits`.
     case withdrawals
+    /// A message in transit whose value belongs to a contract. The slot is 1 once it is paid.
+    case message(toParent: Bool, number: UInt64)
     /// The slot has the peb paid so far, which must not exceed the descendant's escrow.
     case total
 
@@ -22,7 +24,7 @@ public enum DescendantClaim: Hashable, Sendable {
             case .balance(let account): return Mailbox.slot(of: account, leaving: child)
             case .deposits: return Lane(to: child).slot(.takenBack)
             case .withdrawals: return Lane(to: child).slot(.received)
-            case .bond, .total: break
+            case .bond, .total, .message: break
             }
         }
         let subject: Bytes =
@@ -32,6 +34,7 @@ public enum DescendantClaim: Hashable, Sendable {
             case .deposits: [2]
             case .withdrawals: [3]
             case .total: [4]
+            case .message(let toParent, let number): [toParent ? 5 : 6] + UInt256(number).hash.bytes
             }
         return UInt256(keccak256(Bytes("descendant".utf8) + subject + line.flatMap { UInt256($0).hash.bytes }))
     }

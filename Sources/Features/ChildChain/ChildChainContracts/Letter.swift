@@ -29,6 +29,12 @@ public struct Letter: Hashable, Sendable {
     /// Of the reason why one failed, as much comes back.
     static let reasonMax = 256
 
+    /// Who gets the value if the message is never delivered: its sender, or the account that a refund was going to.
+    public var refundee: Address { answers == 0 ? from : to }
+
+    /// Whether `refundee` is an account of the parent chain.
+    public func isRefundeeOnParent(toParent: Bool) -> Bool { (answers == 0) != toParent }
+
     /// What all letters of a lane up to this one hash to.
     public func hash(after previous: Hash32) -> Hash32 { keccak256(previous.bytes + rlp) }
 }
@@ -90,4 +96,7 @@ public struct Lane {
 
     /// Where it stands what all letters up to this one hash to. The first has number 1.
     public func slot(ofLetter number: UInt64) -> UInt256 { base &+ UInt256(1) << 64 &+ UInt256(number) }
+
+    /// Nonzero if `takeBack` has left this message to `refundContract`.
+    public func slot(ofSkipped number: UInt64) -> UInt256 { base &+ UInt256(2) << 64 &+ UInt256(number) }
 }

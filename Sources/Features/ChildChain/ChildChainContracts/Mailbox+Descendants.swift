@@ -60,15 +60,16 @@ extension Mailbox {
             "these are not the messages that follow number \(done)")
         try call.setStorage(claim.slot(on: line[...]), to: UInt256(last))
         for message in messages where !message.value.isZero {
-            // A refund was on its way to the original sender. A message without cover must not block later ones.
-            let sender = message.answers == 0 ? message.from : message.to
-            _ = try pay(message.value, to: sender, on: chains, escrowedFor: line.count, &call)
+            let home = message.isRefundeeOnParent(toParent: toParent) ? chains.parentState : chains.state
+            // `refundContract` pays for contracts. A message without cover must not block later ones.
+            guard try !call.isContract(message.refundee, in: home) else { continue }
+            _ = try pay(message.value, to: message.refundee, on: chains, escrowedFor: line.count, &call)
         }
     }
 
     // MARK: Paying
 
-    private func payOnce<State: StateReader>(
+    func payOnce<State: StateReader>(
         _ claim: DescendantClaim, _ amount: UInt256, to account: Address, on chains: ProvenLine,
         escrowedFor count: Int, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) {
@@ -122,6 +123,13 @@ extension Mailbox {
         try call.require(
             (2...ParentTerms.lineMax + 1).contains(line.count) && headers.count == line.count,
             "expected 2 to \(ParentTerms.lineMax + 1) chain ids, and a header for each")
+        return try lastFinalStates(of: line, headers, witness, &call)
+    }
+
+    /// - Precondition: There is a header for each of one or more chains.
+    func lastFinalStates<State: StateReader>(
+        of line: [UInt64], _ headers: [Bytes], _ witness: [Bytes], _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) -> ProvenLine {
         var states = [try lastGoodState(of: line[0], headers[0], witness, &call)]
         try call.charge(SystemGas.hashing(headers.reduce(0) { $0 + $1.count }))
         let decoded = headers.compactMap { try? Header(rlp: $0) }
@@ -136,30 +144,5 @@ extension Mailbox {
             states.append(states[0].state(of: decoded[index].stateRoot))
         }
         return ProvenLine(line: line, states: states)
-    }
-}
-
-/// The states of a frozen chain and of its descendants, each after its last final block.
-private struct ProvenLine {
-    let line: [UInt64]
-    let states: [WitnessLedger]
-
-    /// Reading one word from a witness.
-    static let wordGas: Gas = 500
-
-    var id: UInt64 { line[line.count - 1] }
-    var state: WitnessLedger { states[states.count - 1] }
-    var parentState: WitnessLedger { states[states.count - 2] }
-}
-
-extension SystemCall {
-    fileprivate mutating func proven<Value>(_ read: () throws(StateGap) -> Value) throws(Failure) -> Value {
-        try charge(ProvenLine.wordGas)
-        do { return try read() } catch { throw reverted("the witness is incomplete: \(error)") }
-    }
-
-    /// A word of another chain's mailbox.
-    fileprivate mutating func provenWord(_ slot: UInt256, in state: WitnessLedger) throws(Failure) -> UInt256 {
-        try proven { () throws(StateGap) in try state.storage(Mailbox.address, slot) }
     }
 }

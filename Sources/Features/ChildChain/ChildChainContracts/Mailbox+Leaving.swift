@@ -82,6 +82,10 @@ extension Mailbox {
         let machine = Machine()
         for (number, letter) in zip((done + 1)..., letters) {
             try call.reserve(Self.returnGas + Self.frameGas)
+            if tree != nil, letter.answers > 0, !letter.value.isZero, try call.isContract(letter.to, in: state) {
+                try call.setStorage(lane.slot(ofSkipped: number), to: 1)
+                continue
+            }
             guard try take(letter.value, from: lane, &call) else { continue }
             guard letter.answers == 0 else {
                 // It was on its way back to somebody down there, who has sent nothing from here.

@@ -52,7 +52,9 @@ struct Mailbox: SystemContract {
         (self.rules, self.scheme, tree) = (rules, scheme, rules.tree)
     }
 
-    var amendedEvents: [ABIEvent] { tree == nil ? [] : [Self.followedRecovery.declaration] }
+    var amendedEvents: [ABIEvent] {
+        tree == nil ? [] : [Self.followedRecovery.declaration, MailboxABI.beneficiarySet.declaration]
+    }
 
     func functions<State: StateReader>() -> [SystemFunction<State>] {
         [
@@ -77,7 +79,7 @@ struct Mailbox: SystemContract {
     }
 
     private func amendedFunctions<State: StateReader>() -> [SystemFunction<State>] {
-        tree == nil ? [] : recoveries() + descendantExits()
+        tree == nil ? [] : recoveries() + descendantExits() + contractExits()
     }
 
     // MARK: Out

@@ -29,6 +29,21 @@ public enum MailboxABI {
         "refundDescendant", "line", "headers", "witness", "toParent", "messages")
     public static let releaseDescendantBond = ABIMethod<([UInt64], [Bytes], [Bytes]), Void>.nonpayable(
         "releaseDescendantBond", "line", "headers", "witness")
+    public static let setBeneficiary = ABIMethod<Address, Void>.nonpayable("setBeneficiary", "beneficiary")
+    public static let beneficiary = ABIMethod<Address, Address>.view("beneficiary", "account", returns: "beneficiary")
+    // In these, `line` has the chain ids from the frozen child down, and `proof` is an `ExitProof`.
+    public static let leaveContract = ABIMethod<([UInt64], Address, Bytes), Void>.nonpayable(
+        "leaveContract", "line", "account", "proof")
+    public static let refundContract = ABIMethod<([UInt64], Bool, Bytes), Void>.nonpayable(
+        "refundContract", "line", "toParent", "proof")
+    public static let exitPayee = ABIMethod<([UInt64], Address, Bytes), Address>.view(
+        "exitPayee", "line", "account", "proof", returns: "payee")
+    public static let exitWord = ABIMethod<([UInt64], Address, UInt256, Bytes), UInt256>.view(
+        "exitWord", "line", "account", "slot", "proof", returns: "word")
+    public static let isRefundDue = ABIMethod<([UInt64], Bool, UInt64, Bytes), Bool>.view(
+        "isRefundDue", "line", "toParent", "number", "proof", returns: "isDue")
+    public static let beneficiarySet = ContractEvent<Address, Address>(
+        "BeneficiarySet", .indexed("account"), .plain("beneficiary"))
 
     /// Emitted on the destination chain for each message, whether or not its call succeeded.
     public static let delivered = Mailbox.delivered
