@@ -213,7 +213,7 @@ def refuse_strangers(chain):
     """What only the chain itself may do."""
     for call in (
         chain.council.succession(), chain.council.replace(b""), chain.council.beginEra(b"", 1, bytes(32)),
-        chain.council.beginRecovery(b"", 1, bytes(32)),
+        chain.council.beginRecovery(b"", 1, bytes(32), bytes(32)),
         chain.rewards.distribute(chain.heir), chain.rewards.settle(chain.heir, 0), chain.contributions.closeEpoch(),
         chain.contributions.pay(OPERATORS),
     ):

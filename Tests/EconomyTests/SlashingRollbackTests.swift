@@ -1,3 +1,4 @@
+import ABI
 import Chain
 import EVM
 import EconomyContracts
@@ -41,7 +42,7 @@ struct `Slashing across restarts and rollbacks` {
         try network.grow(Self.settling)
         network.startValidator()
         try network.grow(2)
-        let isNew = claimant == .greedyOnNewChain
+        let isNew = claimant != .rangerOnOldChain
         #expect(try network.stakeLeft() == (isNew ? StakingNetwork.stake : 0))
         #expect(try isRevealed(network) == isNew)
     }
@@ -54,6 +55,57 @@ struct `Slashing across restarts and rollbacks` {
         try network.doubleCommit()
         try network.grow(Self.settling)
         #expect(try network.stakeLeft() == 0)
+    }
+
+    @Test
+    func `an unrevealed drill excuses no double proposal at its height`() throws {
+        var network = try started(.rangerOnNewChain)
+        try network.growUntilDrillIsSent()
+        network.stopValidator()
+        try network.doubleProposal(at: network.height)
+        try network.grow(Self.settling)
+        #expect(try network.stakeLeft() == 0)
+    }
+
+    @Test(arguments: [true, false])
+    func `an unrevealed drill excuses no other invalid block`(atItsHeight: Bool) throws {
+        var network = try started(.rangerOnNewChain)
+        _ = try network.growUntilDrillIsDue()
+        if !atItsHeight { try network.grow() }
+        try network.proposeInvalidBlock()
+        if atItsHeight { try network.grow() }
+        network.stopValidator()
+        // It now learns of the drill first.
+        network.startRanger(reversed: atItsHeight)
+        try network.grow(Self.settling)
+        #expect(try network.drills.count == 1 && network.stakeLeft() == 0)
+    }
+
+    @Test
+    func `a revealed drill does not excuse the quorum that sealed its block`() throws {
+        var network = try started(.rangerOnNewChain)
+        let secret = try network.growUntilDrillIsDue()
+        network.stopRanger()
+        try network.sealInvalidBlock(by: [0, 1, 2], stateRoot: secret.stateRoot)
+        network.rollBack(to: network.height, keepsTransactions: true)
+        network.startValidator()
+        try network.grow(6)
+        try #require(try network.ledger.storage(SystemAddress.rangers, 1) == 1, "one drill is revealed")
+        network.startRanger()
+        try network.grow(Self.settling)
+        #expect(try network.stakeLeft() == 0)
+    }
+
+    @Test
+    func `a stranger who reveals a copied secret with another header gets nobody slashed`() throws {
+        var network = try started(.greedyOnNewChain)
+        let secret = try network.growUntilDrillIsDue()
+        try network.grow()
+        var header = try #require(network.drills.last)
+        header.gasUsed += 1
+        try #require(try network.call(RangerCall.openDrill(by: network.member.address, header, secret: secret.value)))
+        try network.grow(Self.settling)
+        #expect(try network.stakeLeft() == StakingNetwork.stake)
     }
 
     /// The rollback discards the announcement, the drill block, or only the reveal.
@@ -150,6 +202,53 @@ struct `Slashing across restarts and rollbacks` {
         network.startRanger()
         try network.grow(12)
         #expect(try network.stakeLeft() == (to.0 == 3 && to.keeps ? 0 : StakingNetwork.stake))
+    }
+
+    @Test(arguments: [Claimant.rangerOnNewChain, .greedyOnNewChain], [false, true])
+    func `a recovery keeps a sealed fault in the first block of an era`(claimant: Claimant, keeps: Bool) throws {
+        var network = try started(claimant)
+        network.rollBack(to: 3, keepsTransactions: keeps)
+        try network.sealInvalidBlock(by: [0, 1, 2])
+        network.rollBack(to: 3, keepsTransactions: true)
+        try network.grow(12)
+        #expect(try network.stakeLeft() == 0)
+    }
+
+    /// The validator signs only the invalid block of era `guiltyIn`.
+    @Test(arguments: 0..<3, [nil, 0, 1, 2] as [Int?])
+    func `recoveries at one height keep each fault, until a revert undoes it`(guiltyIn: Int, revertAfter: Int?) throws {
+        var network = try started(.rangerOnNewChain)
+        for era in 0..<3 {
+            try network.sealInvalidBlock(by: era == guiltyIn ? [0, 1, 2] : [0, 2, 3])
+            network.rollBack(to: 3, keepsTransactions: era != revertAfter)
+        }
+        try network.grow(20)
+        #expect(try network.stakeLeft() == (revertAfter ?? -1 < guiltyIn ? 0 : StakingNetwork.stake))
+    }
+
+    @Test(arguments: [true, false])
+    func `the contract takes the record of a discarded recovery, but not of a revert or a made-up one`(keeps: Bool)
+        throws
+    {
+        var network = try started(.rangerOnNewChain)
+        network.rollBack(to: 3, keepsTransactions: keeps)
+        let record = try #require(network.spec.eras.latest)
+        network.rollBack(to: 3, keepsTransactions: true)
+        let madeUp = Continuation(
+            era: 1, height: 3, block: record.block, council: record.council, decidedAt: 1, keepsTransactions: true,
+            previous: record.previous)
+        #expect(try !network.call(RangersABI.recordRecovery.data(madeUp.rlp)))
+        #expect(try network.call(RangersABI.recordRecovery.data(record.rlp)) == keeps)
+    }
+
+    @Test
+    func `many proofs against one validator do not displace the proof against a quorum`() throws {
+        var network = try started(.rangerOnNewChain)
+        try network.sealInvalidBlock(by: [0, 1, 2])
+        for height in 1...StakingAgent.findsMax { try network.doubleProposal(at: 100 + Height(height), by: 0) }
+        network.rollBack(to: 3, keepsTransactions: true)
+        try network.grow(12)
+        #expect(try network.stakeLeft() == 0)
     }
 
     @Test(arguments: 0..<24 as Range<UInt64>)

@@ -18,6 +18,8 @@ struct StakingNetwork {
         case rangerOnOldChain
         /// An agent that ignores rollbacks and claims every saved proof, on a chain with the amendment.
         case greedyOnNewChain
+        /// The ranger's agent as it ships, on a chain with the amendment.
+        case rangerOnNewChain
     }
 
     private struct Archive: BlockArchive {
@@ -53,7 +55,7 @@ struct StakingNetwork {
             changingRules: { rules in
                 rules.pocFund = SystemAddress.contributions
                 (rules.hasCouncilVotes, rules.hasParameterVotes, rules.economy) = (true, true, EconomyRules())
-                if claimant == .greedyOnNewChain { rules.features = [.safeSlashing] }
+                if claimant != .rangerOnOldChain { rules.features = [.safeSlashing] }
             })
         spec = sample.spec
         history = [(sample.head, sample.ledger, sample.genesis.council)]
@@ -79,7 +81,10 @@ struct StakingNetwork {
     mutating func stopValidator() { validator = nil }
     mutating func startValidator() { validator = agent(sample.accountKeys[0], of: key) }
     mutating func stopRanger() { ranger = nil }
-    mutating func startRanger() { ranger = agent(sample.accountKeys[1], of: nil) }
+    mutating func startRanger(reversed: Bool = false) {
+        if reversed { reports.reverse() }
+        ranger = agent(sample.accountKeys[1], of: nil)
+    }
     mutating func planDrill() { validator?.planDrill() }
 
     private func agent(_ account: AccountKey, of key: NodeKey?) -> StakingAgent {
@@ -113,9 +118,44 @@ struct StakingNetwork {
         try report(proveContradiction(votes[0], votes[1]))
     }
 
-    /// Seals a block with a wrong state root for the next height. The validator with the agent is number 1.
-    mutating func sealInvalidBlock(by signers: [Int]) throws {
+    /// The validator proposes two blocks in round 0 of `height`.
+    mutating func doubleProposal(at height: Height, by signer: Int = 1) throws {
+        let votes = [1, 2].map { (seed: UInt8) in
+            signed(
+                .proposal(height: height, round: 0, block: keccak256([seed]), content: keccak256([seed, 0])),
+                by: sample.nodeKeys[signer])
+        }
+        try report(proveContradiction(votes[0], votes[1]))
+    }
+
+    /// Waits for the validator's turn, in which it proposes an empty block with a wrong state root.
+    mutating func proposeInvalidBlock() throws {
+        while ancestry.committee.proposer(height: height + 1, round: 0) != member { try grow() }
         let block = try emptyBlock(stateRoot: keccak256([1]))
+        let vote = signed(.proposal(of: block, round: 0))
+        try report(proveInvalid(block, by: .proposed(vote), after: ancestry, reading: ledger, on: spec))
+    }
+
+    /// Requests a drill, and stops before the block that has the height of the drill.
+    mutating func growUntilDrillIsDue() throws -> DrillSecret {
+        planDrill()
+        for _ in 0..<100 where validator?.drill?.dueBlock?.height != height + 1 { try grow() }
+        return try #require(validator?.drill?.secret)
+    }
+
+    /// Calls the Rangers contract from a third account in the next block, and returns whether that succeeded.
+    mutating func call(_ data: Bytes) throws -> Bool {
+        let nonce = try ledger.account(sample.accountKeys[2].address)?.nonce
+        var content = try sample.content(from: 2, to: SystemAddress.rangers, value: 0, nonce: nonce)
+        (content.gasLimit, content.data) = (1_000_000, data)
+        let block = try build([sample.candidate(content, from: 2)])
+        append(block)
+        return try #require(block.receipts.first).succeeded
+    }
+
+    /// Seals a block with a wrong state root for the next height. The validator with the agent is number 1.
+    mutating func sealInvalidBlock(by signers: [Int], stateRoot: Hash32 = keccak256([1])) throws {
+        let block = try emptyBlock(stateRoot: stateRoot)
         let commit = Vote.commit(height: block.number, round: 0, block: block.hash)
         let certificate = CommitCertificate(
             height: block.number, round: 0, block: block.hash,
@@ -130,10 +170,14 @@ struct StakingNetwork {
             if let due = validator?.drill?.dueBlock, due.height == block.number {
                 try sendDrill(stateRoot: due.stateRoot, besides: block.block)
             }
-            var next = ledger
-            next.apply(block)
-            history.append((block.block, next, block.block.extension.nextCouncil ?? council))
+            append(block)
         }
+    }
+
+    private mutating func append(_ block: ValidatedBlock) {
+        var next = ledger
+        next.apply(block)
+        history.append((block.block, next, block.block.extension.nextCouncil ?? council))
     }
 
     // MARK: What the nodes do
@@ -169,13 +213,14 @@ struct StakingNetwork {
 
     private mutating func sendDrill(stateRoot: Hash32, besides real: Block) throws {
         let block = try emptyBlock(stateRoot: stateRoot)
-        let votes = [block, real].map {
-            signed(.proposal(height: $0.number, round: 0, block: $0.hash, content: $0.contentHash))
-        }
+        let votes = [signed(.drill(of: block)), signed(.proposal(of: real, round: 0))]
         drills.append(block.header)
         validator?.noteDrill(block.header)
         try report(proveInvalid(block, by: .proposed(votes[0]), after: ancestry, reading: ledger, on: spec))
-        try report(proveContradiction(votes[0], votes[1]))
+        let pair = try #require(proveContradiction(votes[0], votes[1])).inEra(of: spec.eras.latest)
+        guard spec.rules.hasSafeSlashing else { return try report(pair) }
+        let fault = try? verify(pair, on: spec, scheme: P256())
+        #expect(fault == nil)
     }
 
     private func signed(_ vote: Vote, by signer: NodeKey? = nil) -> SignedVote {

@@ -61,6 +61,18 @@ import Testing
         #expect(!again.isKept && again.proofs.isEmpty)
     }
 
+    @Test func `the proposals of drills convict nobody and hide no double proposal`() throws {
+        var archive = VoteArchive()
+        for number in 0..<UInt64(VoteArchive.statementsPerSlotMax) {
+            let drill = Vote.proposal(height: 5, round: 0, block: block(number), content: block(number))
+            #expect(archive.add(try signed(drill), head: 4).proofs.isEmpty)
+        }
+        let pair = try [10, 11].map { try signed(.proposal(height: 5, round: 0, block: block($0))) }
+        #expect(archive.add(pair[0], head: 4).proofs.isEmpty)
+        let expected = try #require(proveContradiction(pair[0].value, pair[1].value))
+        #expect(archive.add(pair[1], head: 4).proofs == [expected])
+    }
+
     @Test func `votes of two validators, of two heights, and what may both be said accuse nobody`() throws {
         var archive = VoteArchive()
         let votes: [(vote: Vote, by: Int)] = [

@@ -79,6 +79,13 @@ public struct Vote: Hashable, Sendable {
             justification: justification)
     }
 
+    /// The proposal of a drill. In place of the content hash it repeats the block's hash, so no validator accepts it.
+    public static func drill(of block: Block) -> Vote {
+        .proposal(height: block.number, round: 0, block: block.hash, content: block.hash)
+    }
+
+    public var isDrill: Bool { content == block }
+
     public static func prepare(height: Height, round: UInt64, block: Hash32) -> Vote {
         Vote(kind: .prepare, height: height, round: round, block: block)
     }

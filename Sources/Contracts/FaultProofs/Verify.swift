@@ -17,7 +17,7 @@ public func verify(
         chain.inEra(of: proof.continuation),
         councils: (councils ?? ProvenCouncils(chain.genesis)).inEra(of: proof.continuation), scheme: scheme)
     var fault = try verifier.verify(proof.evidence)
-    fault.era = proof.continuation?.era ?? 0
+    fault.continuation = proof.continuation
     return fault
 }
 

@@ -1,6 +1,7 @@
 import Chain
 import Crypto
 import Primitives
+import Validation
 
 extension Verifier {
     // MARK: PAIR
@@ -17,6 +18,9 @@ extension Verifier {
             throw .noContradiction(
                 Contradiction(between: second.vote, first.vote) == nil
                     ? "an honest validator may cast both" : "they stand in the wrong order")
+        }
+        guard !rulebook.chain.rules.hasSafeSlashing || !(first.vote.isDrill || second.vote.isDrill) else {
+            throw .noContradiction("one of them is the proposal of a drill")
         }
         for signed in [first, second] { try checkSignature(of: signed) }
         let deed = ContradictionText(name, first.vote, second.vote)

@@ -30,6 +30,6 @@ public enum CouncilABI {
         "getCnInfo", "nodeId", returns: "node", "stakingContract", "rewardAddress")
     public static let beginEra = ABIMethod<(Bytes, UInt64, Hash32), Void>.nonpayable(
         "beginEra", "council", "era", "identity")
-    public static let beginRecovery = ABIMethod<(Bytes, UInt64, Hash32), Void>.nonpayable(
-        "beginRecovery", "council", "era", "identity")
+    public static let beginRecovery = ABIMethod<(Bytes, UInt64, Hash32, Hash32), Void>.nonpayable(
+        "beginRecovery", "council", "era", "identity", "previous")
 }

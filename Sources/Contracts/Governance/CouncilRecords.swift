@@ -1,5 +1,6 @@
 import ABI
 package import Chain
+import Crypto
 package import EVM
 package import NativeCalls
 package import Primitives
@@ -33,17 +34,30 @@ extension CouncilVotes {
     /// Tells the contract that the chain goes on by a decision.
     static func newEra(_ continuation: Continuation, _ identity: ChainIdentity, under rules: ChainRules) -> CallMessage
     {
-        let method =
-            rules.hasSafeSlashing && continuation.keepsTransactions ? CouncilABI.beginRecovery : CouncilABI.beginEra
-        return .bySystem(to: address, method.data((continuation.council.rlp, continuation.era, identity.genesis)))
+        let (council, era) = (continuation.council.rlp, continuation.era)
+        let data =
+            rules.hasSafeSlashing && continuation.keepsTransactions
+            ? CouncilABI.beginRecovery.data((council, era, identity.genesis, continuation.previous))
+            : CouncilABI.beginEra.data((council, era, identity.genesis))
+        return .bySystem(to: address, data)
     }
 
     /// Nonzero if `era` began with a rollback that kept the transactions, as a recovery does.
     fileprivate static func recoverySlot(ofEra era: UInt64) -> UInt256 { UInt256(1) << 65 + UInt256(era) }
 
+    /// Holds the height at which the faults of the era with this identity stay in force, if recoveries have discarded
+    /// the first block of that era or of the next.
+    package static func keptHeightSlot(ofEra identity: Hash32) -> UInt256 {
+        UInt256(keccak256(Bytes("firetower/kept-era".utf8) + identity.bytes))
+    }
+
     private func beginRecovery<State: StateReader>(
-        _ call: inout SystemCall<State>, council encoded: Bytes, era: UInt64, identity: Hash32
+        _ call: inout SystemCall<State>, council encoded: Bytes, era: UInt64, identity: Hash32, previous: Hash32
     ) throws(NativeFailure<State.Failure>) {
+        // An era whose first block was discarded has left no other trace in the state.
+        if try call.storage(CouncilTerms.eraSlot) &+ 1 < UInt256(era) {
+            try call.setStorage(Self.keptHeightSlot(ofEra: previous), to: UInt256(call.block.number))
+        }
         try beginEra(&call, council: encoded, era: era, identity: identity)
         try call.setStorage(Self.recoverySlot(ofEra: era), to: 1)
     }

@@ -4,15 +4,6 @@ import Crypto
 package import FaultProofs
 package import Primitives
 
-extension FeatureEntry {
-    /// The amendment with which Rangers and ChainRegistry accept a fault proof in several transactions.
-    package static let stagedProofs = FeatureEntry(name: "stagedProofs")
-}
-
-extension ChainRules {
-    package var hasStagedProofs: Bool { feature(named: FeatureEntry.stagedProofs.name) != nil }
-}
-
 /// The interface and the limits of staging, which Rangers and ChainRegistry share (docs/staged-proofs.md).
 package enum ProofStaging {
     package static let upload = ABIMethod<(Hash32, UInt64, Bytes), Void>.nonpayable(

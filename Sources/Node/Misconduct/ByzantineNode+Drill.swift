@@ -33,7 +33,7 @@ extension ByzantineNode {
         var header = block.header
         header.stateRoot = drill.stateRoot
         let wrong = Block(header: header, transactions: block.transactions, extension: block.extension)
-        let vote = signed(.proposal(of: wrong, round: 0, because: Justification()))
+        let vote = signed(.drill(of: wrong))
         send(.proposal(Proposal(vote: vote, block: wrong, roundChanges: [], prepares: [])), to: rangerNumbers)
         (self.drill, circulated) = (nil, header)
         remark("drill: sending block \(wrong.number) with a wrong state root to rangers only")

@@ -95,7 +95,8 @@ public struct VoteArchive: Sendable {
     public mutating func add(_ verified: Verified<SignedVote>, head: Height) -> Addition {
         let signed = verified.value
         let (height, validator) = (signed.vote.height, signed.validator)
-        guard covers(height, head: head) else { return .nothing }
+        // A drill must not take the place of a vote that convicts.
+        guard covers(height, head: head), !signed.vote.isDrill else { return .nothing }
         forget(head: head)
         var shelf = heights[height]?[validator] ?? Shelf()
         guard !shelf.votes.contains(where: { $0.vote == signed.vote }) else { return .nothing }

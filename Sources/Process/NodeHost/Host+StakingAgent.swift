@@ -17,7 +17,7 @@ extension Host {
     ///   so it does not wait for others.
     func startStakingAgent(_ agent: StakingAgent, known: [(proof: FaultProof, fault: ProvenFault)]) {
         staking = StakingDriver(agent)
-        for (proof, fault) in known.suffix(StakingAgent.findsMax) { claim(proof, showing: fault, isOwn: true) }
+        for (proof, fault) in known { claim(proof, showing: fault, isOwn: true) }
     }
 
     /// Lets the staking agent look at the newest block, unless it is still at an older one.

@@ -26,7 +26,9 @@ struct StakingDriver {
     var isRanger: Bool { agent.isRanger }
 
     mutating func add(_ fault: Fault) {
-        if faults.count >= StakingAgent.findsMax { faults.removeFirst() }
+        if faults.count >= StakingAgent.findsMax {
+            faults.remove(at: StakingAgent.indexToDrop(among: faults.map(\.fault)))
+        }
         faults.append(fault)
     }
 

@@ -1,3 +1,4 @@
+import ABI
 import Chain
 import ChainAccess
 import Crypto
@@ -21,6 +22,10 @@ struct AgentCall {
 
     static func claim(_ proof: Bytes, council: Bytes) -> AgentCall {
         AgentCall(contract: SystemAddress.rangers, data: RangerCall.claim(proof, council: council))
+    }
+
+    static func recordRecovery(_ record: Continuation) -> AgentCall {
+        AgentCall(contract: SystemAddress.rangers, data: RangersABI.recordRecovery.data(record.rlp))
     }
 
     static func watch(

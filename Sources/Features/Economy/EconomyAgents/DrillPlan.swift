@@ -37,7 +37,7 @@ struct DrillSecret: Hashable, Sendable {
     /// Of the invalid block.
     let height: Height
     let value: Hash32
-    let commitment: Hash32
+    private let validator: Address
 
     /// - Parameter era: The recovery record in force at `height`. A rollback repeats heights, but must not repeat a
     ///   secret that is public.
@@ -45,8 +45,14 @@ struct DrillSecret: Hashable, Sendable {
         self.height = height
         value = keccak256(
             Bytes("firetower/drill-secret".utf8) + key.secret.bytes + UInt256(height).bigEndianBytes + (era?.rlp ?? []))
-        commitment = Drill.commitment(to: height, value, by: key.publicKey.address)
+        validator = key.publicKey.address
     }
 
     var stateRoot: Hash32 { Drill.stateRoot(value) }
+
+    func commitment(under rules: ChainRules) -> Hash32 {
+        rules.hasSafeSlashing
+            ? Drill.commitment(to: height, stateRoot: stateRoot, by: validator)
+            : Drill.commitment(to: height, value, by: validator)
+    }
 }

@@ -43,7 +43,7 @@ extension StakingAgent {
         drill?.since = since
         guard let height = DrillPlan.height(for: key, after: head, in: council, economy) else { return nil }
         let secret = DrillSecret(of: key, at: height, in: chain.eras.continuation(at: height))
-        let order = AgentCall.announceDrill(secret.commitment, by: key, on: chain.genesis.identity)
+        let order = AgentCall.announceDrill(secret.commitment(under: chain.rules), by: key, on: chain.genesis.identity)
         guard let order = try ifPossible(order, in: sandbox) else { return nil }
         drill?.secret = secret
         return order
@@ -89,7 +89,7 @@ extension StakingAgent {
 extension Sandbox {
     /// The block in which a drill was announced; nil if it was not, or has been revealed.
     fileprivate func announcement(of secret: DrillSecret) throws(Ledger.Failure) -> Height? {
-        let word = try ledger.storage(SystemAddress.rangers, Drill.announcementSlot(secret.commitment))
+        let word = try ledger.storage(SystemAddress.rangers, Drill.announcementSlot(secret.commitment(under: chain.rules)))
         return word.isZero ? nil : word.asUInt64
     }
 }

@@ -25,7 +25,10 @@ extension StakingAgent {
         for index in finds.indices where finds[index].attempts <= Self.attemptsMax {
             let find = finds[index]
             finds[index].attempts += 1
-            guard !sandbox.chain.eras.hasUndone(find.fault, among: finds.lazy.map(\.fault)) else { continue }
+            let known = finds.lazy.map(\.fault)
+            guard let recoveries = sandbox.chain.eras.discardedRecoveries(keeping: find.fault, among: known) else {
+                continue
+            }
             guard find.proof.count <= Self.claimBytesMax || sandbox.chain.rules.hasStagedProofs else { continue }
             guard let first = find.claimableFrom else {
                 let hash = RangerCommitment.hash(of: keccak256(find.proof), by: address)
@@ -43,6 +46,9 @@ extension StakingAgent {
                 return order
             }
             guard head + 1 >= first, !find.isOver else { continue }
+            for record in recoveries {
+                if let order = try ifPossible(.recordRecovery(record), in: sandbox) { return order }
+            }
             let (call, isClaim) = try nextCall(for: find, in: sandbox)
             // Staging succeeds even if another ranger has been faster.
             let isDue = find.staged == nil ? true : try isWorthIt(find, in: sandbox)
@@ -67,7 +73,9 @@ extension StakingAgent {
     private func isWorthIt<Ledger: LedgerReader>(
         _ find: ClaimableFind, in sandbox: Sandbox<Ledger>
     ) throws(Ledger.Failure) -> Bool {
-        for block in find.blocks where try sandbox.isDrill(block) { return false }
+        if Drill.canExcuse(find.fault, under: sandbox.chain.rules) {
+            for block in find.blocks where try sandbox.isDrill(block) { return false }
+        }
         if find.mayBeDrill { return true }
         for member in find.accused {
             let question = StakingCall.seizable(

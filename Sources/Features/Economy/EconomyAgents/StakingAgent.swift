@@ -77,10 +77,20 @@ public struct StakingAgent: Sendable {
         let find = ClaimableFind(
             proof, showing: fault, judgedBy: council, isOwn: isOwn, patience: isFirst ? 0 : 4 * economy.claimDelay)
         // A hundred proofs of one offence are paid once.
-        guard !finds.contains(where: { $0.isLike(find) }) else { return }
-        if finds.count >= Self.findsMax { finds.removeFirst() }
+        let alike = finds.filter { $0.isLike(find) }
+        // Of two invalid proposals at one height, one may be a drill.
+        let alikeMax = fault.kind == .execution && !fault.isSealed ? 2 : 1
+        guard alike.count < alikeMax, !alike.contains(where: { $0.fault.block == fault.block }) else { return }
+        if finds.count >= Self.findsMax {
+            let settled = finds.firstIndex { $0.isOver || $0.attempts > Self.attemptsMax }
+            finds.remove(at: settled ?? Self.indexToDrop(among: finds.map(\.fault)))
+        }
         finds.append(find)
     }
+
+    /// Which fault makes room for a new one. One validator can cause any number of unsealed faults, and these must not
+    /// displace the proof against a quorum.
+    public static func indexToDrop(among faults: [ProvenFault]) -> Int { faults.firstIndex { !$0.isSealed } ?? 0 }
 
     /// Has this member hold a drill soon, unless it is at one.
     public mutating func planDrill() {

@@ -20,6 +20,19 @@ public enum Drill {
         keccak256(member.bytes + UInt256(height).bigEndianBytes + secret.bytes)
     }
 
+    /// The commitment on a chain with the `safeSlashing` amendment. The contract can check it against a block without
+    /// the secret.
+    public static func commitment(to height: Height, stateRoot: Hash32, by member: Address) -> Hash32 {
+        keccak256(Bytes("firetower/drill-root".utf8) + member.bytes + UInt256(height).bigEndianBytes + stateRoot.bytes)
+    }
+
+    /// Whether `fault` is no offence if it is about the block of a revealed drill. A drill is only proposed, so sealing
+    /// its block or voting for it is an offence.
+    public static func canExcuse(_ fault: ProvenFault, under rules: ChainRules) -> Bool {
+        guard rules.hasSafeSlashing else { return true }
+        return !fault.isSealed && (fault.kind != .pair || fault.rule == Contradiction.doubleProposal.rawValue)
+    }
+
     /// What the member's node signs, so that nobody else can announce a drill in its name.
     public static func digest(_ commitment: Hash32, on chain: ChainIdentity) -> Hash32 {
         keccak256(Bytes("firetower/announce-drill".utf8) + chain.genesis.bytes + commitment.bytes)
@@ -69,7 +82,11 @@ extension Rangers {
         try call.require(now >= next, "\(node) can announce its next drill in block \(next)")
         try call.setStorage(Self.safetySlot(node), to: UInt256(now + Drill.safety(economy)))
         try call.setStorage(Drill.announcementSlot(commitment), to: UInt256(now))
-        if rules.hasSafeSlashing { try call.setStorage(unrevealedSlot(of: node, announcedAt: now), to: UInt256(now)) }
+        if rules.hasSafeSlashing, case let slot = Self.protectionSlot(of: node, commitment),
+            try call.storage(slot).isZero
+        {
+            try call.setStorage(slot, to: UInt256(now))
+        }
         try call.emit(Self.drillAnnounced, node, commitment)
     }
 
@@ -100,13 +117,14 @@ extension Rangers {
         guard let header = try? Header(rlp: encoded), header.stateRoot == Drill.stateRoot(secret) else {
             throw call.reverted("this is not the block of the drill")
         }
-        let slot = Drill.announcementSlot(Drill.commitment(to: header.number, secret, by: node))
+        var slot = Drill.announcementSlot(Drill.commitment(to: header.number, secret, by: node))
+        if rules.hasSafeSlashing, try call.storage(slot).isZero {
+            slot = Drill.announcementSlot(Drill.commitment(to: header.number, stateRoot: header.stateRoot, by: node))
+        }
         let announced = try call.storage(slot)
         try call.require(!announced.isZero, "\(node) has not announced this drill")
         try call.require(announced < UInt256(header.number), "a drill is announced before its height")
-        if rules.hasSafeSlashing {
-            try call.setStorage(unrevealedSlot(of: node, announcedAt: announced.asUInt64 ?? 0), to: 0)
-        } else {
+        if !rules.hasSafeSlashing {
             let last = try lastSafeBlock(of: node, &call)
             try call.require(call.block.number <= last, "this drill had to be opened by block \(last)")
         }

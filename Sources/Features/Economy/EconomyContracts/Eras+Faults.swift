@@ -9,10 +9,26 @@ extension Eras {
     ///
     /// - Parameter known: All faults that the node knows.
     public func hasUndone(_ fault: ProvenFault, among known: some Sequence<ProvenFault>) -> Bool {
-        guard let next = decisions.first(where: { $0.continuation.era > fault.era })?.continuation,
-            fault.height > next.height
-        else { return false }
-        guard next.keepsTransactions, next.era == fault.era + 1, fault.height == next.height + 1 else { return true }
-        return !known.contains { $0.isSealed && $0.era == fault.era && $0.height == fault.height }
+        discardedRecoveries(keeping: fault, among: known) == nil
+    }
+
+    /// The recoveries after `fault` whose own first block a further recovery has discarded, latest first. Nil if a
+    /// rollback has undone the fault.
+    public func discardedRecoveries(
+        keeping fault: ProvenFault, among known: some Sequence<ProvenFault>
+    ) -> [Continuation]? {
+        guard var record = decisions.first(where: { $0.continuation.era > fault.era })?.continuation,
+            fault.height > record.height
+        else { return [] }
+        let sealed = known.filter { $0.isSealed && $0.height == fault.height }
+        var discarded: [Continuation] = []
+        while record.keepsTransactions, record.height + 1 == fault.height,
+            let cause = sealed.first(where: { $0.era + 1 == record.era })
+        {
+            guard cause.era > fault.era, let earlier = cause.continuation else { return discarded }
+            discarded.append(earlier)
+            record = earlier
+        }
+        return nil
     }
 }

@@ -55,7 +55,7 @@ struct Rangers: SystemContract {
             },
             SystemFunction(RangersABI.commit, body: commit),
             SystemFunction(RangersABI.claim, body: claim),
-        ] + drillFunctions() + watchFunctions() + stagingFunctions()
+        ] + drillFunctions() + watchFunctions() + recoveryFunctions() + stagingFunctions()
     }
 
     // MARK: The register
@@ -138,7 +138,7 @@ struct Rangers: SystemContract {
         _ = try active(ranger, &call)
         let committed = try commitment(to: keccak256(encoded), &call)
         let (fault, proof, judged) = try convict(by: encoded, council, &call)
-        if let drill = try drill(in: proof, &call) {
+        if Drill.canExcuse(fault, under: rules), let drill = try drill(in: proof, &call) {
             return try flag(drill, by: ranger, committedAt: committed, with: proof, &call)
         }
         try requireNoDrill(of: fault, &call)
@@ -186,21 +186,34 @@ struct Rangers: SystemContract {
         } catch {
             throw call.reverted(error.revertText)
         }
-        let (era, chain) = (proof.continuation?.era ?? 0, genesis.identity)
-        if let continuation = proof.continuation {
-            let known = try call.storage(CouncilTerms.identitySlot(ofEra: era), of: SystemAddress.council)
-            let isKnown = known == UInt256(continuation.identity(of: chain).genesis)
-            try call.require(isKnown, "the votes were cast for a decision that this chain has not followed")
-        }
-        guard let judged = try call.council(council, at: proof.height, inEra: era)?.council else {
-            throw call.reverted("this is not the council of height \(proof.height)")
-        }
+        let judged = try self.council(council, at: proof.height, inEraOf: proof.continuation, &call)
         let councils = ProvenCouncils(of: judged, in: proof.continuation)
         let replayed = context.replayedChain(of: genesis, verifying: scheme)
         switch try call.verify(proof, on: replayed, councils: councils, scheme: scheme) {
         case .success(let fault): return (fault, proof, judged)
         case .failure(let reason): throw call.reverted("the proof shows nothing: \(reason.revertText)")
         }
+    }
+
+    /// Reverts unless `encoded` is the council that this chain had at `height` in the era of `record`.
+    func council<State: StateReader>(
+        _ encoded: Bytes, at height: Height, inEraOf record: Continuation?, _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) -> Council {
+        if let record {
+            let known = try call.storage(CouncilTerms.identitySlot(ofEra: record.era), of: SystemAddress.council)
+            let isKnown = known == UInt256(record.identity(of: genesis.identity).genesis)
+            if !isKnown, rules.hasSafeSlashing, height == record.height + 1,
+                try keepsFaults(at: height, inEraOf: record, &call)
+            {
+                try call.require(encoded == record.council.rlp, "this is not the council of height \(height)")
+                return record.council
+            }
+            try call.require(isKnown, "the votes were cast for a decision that this chain has not followed")
+        }
+        guard let judged = try call.council(encoded, at: height, inEra: record?.era ?? 0)?.council else {
+            throw call.reverted("this is not the council of height \(height)")
+        }
+        return judged
     }
 }
 

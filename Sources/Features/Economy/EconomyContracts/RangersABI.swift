@@ -15,6 +15,7 @@ public enum RangersABI {
     public static let claim = ABIMethod<(Bytes, Bytes), Void>.nonpayable("claim", "proof", "council")
     public static let claimStaged = ABIMethod<(Hash32, Bytes, Bytes), Void>.nonpayable(
         "claimStaged", "key", "tail", "council")
+    public static let recordRecovery = ABIMethod<Bytes, Void>.nonpayable("recordRecovery", "record")
 
     public static let announceDrill = ABIMethod<(Address, Hash32, Bytes), Void>.nonpayable(
         "announceDrill", "node", "commitment", "signature")

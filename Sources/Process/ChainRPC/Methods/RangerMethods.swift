@@ -79,7 +79,9 @@ extension RPCContext {
     /// Whether the block that a fault is about was a drill, as far as its author has said so; nil where there are none.
     package func isDrill(_ record: FaultRecord) -> Bool? {
         guard case .own(let chain) = profile.rules, chain.rules.economy != nil else { return nil }
-        guard !record.fault.isSealed, let proof = try? FaultProof(checking: record.proof) else { return false }
+        guard !record.fault.isSealed, Drill.canExcuse(record.fault, under: chain.rules),
+            let proof = try? FaultProof(checking: record.proof)
+        else { return false }
         return proof.accusedBlocks.contains { block in
             let word = try? self.chain.storage(SystemAddress.rangers, Drill.slot(of: block), at: self.chain.headHeight)
             return word.map { !$0.isZero } ?? false
