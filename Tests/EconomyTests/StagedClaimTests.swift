@@ -1,8 +1,6 @@
 import Chain
-import Crypto
 import EVM
 import FaultProofs
-import Misconduct
 import NativeCalls
 import Primitives
 import SampleChain
@@ -39,69 +37,52 @@ struct `A ranger with the proof against a large sealed block` {
         #expect(network.claimBlocks.count == undisturbed.claimBlocks.count)
     }
 
+    /// Each forged block holds the last transaction of the claim against the one before.
+    @Test(arguments: [1, 3])
+    func `has them slashed if that block verifies a staged proof itself`(depth: Int) throws {
+        var network = try ClaimNetwork(.oneCostlyTransaction)
+        var sizes: [Int] = []
+        for _ in 0..<depth {
+            try network.forge([try network.growUntilLastStep()])
+            sizes.append(network.proof.rlp.count)
+        }
+        try network.growUntilSlashed()
+        #expect(sizes.allSatisfy { $0 < 2 * sizes[0] + 40_000 })
+    }
+
+    @Test func `has them slashed if the block reads more code than a proof can hold`() throws {
+        let contracts = SampleChain.largeContracts(count: 140)
+        var network = try ClaimNetwork(extraAccounts: contracts)
+        try network.forge(network.chain.calls(of: contracts))
+        #expect(network.fault.rule == "witnessSize")
+        try network.growUntilSlashed()
+    }
+
+    @Test func `has them slashed if the block is too large`() throws {
+        var network = try ClaimNetwork()
+        try network.sealOversizedBlock(transactions: 4_000, bytesEach: 3_000)
+        try network.growUntilSlashed()
+    }
+
+    /// Five of these transactions are just below the limit of a block, so the evidence against it needs six.
+    @Test func `has them slashed if the block verifies the largest staged proof`() throws {
+        var network = try ClaimNetwork()
+        try network.sealOversizedBlock(transactions: 8, bytesEach: 1_675_000)
+        try network.forge([try network.growUntilLastStep()])
+        #expect(network.proof.rlp.count > 6 * 1_675_000)
+        try network.growUntilSlashed()
+    }
+
+    @Test(arguments: [ChainParameter.gasLimits.lowerBound, 1 << 40])
+    func `has them slashed at any gas limit`(gasLimit: Gas) throws {
+        var network = try ClaimNetwork(gasLimit: gasLimit)
+        try network.forge(Array(network.chain.candidates(.twoMegabytes).prefix(2)))
+        try network.growUntilSlashed()
+    }
+
     @Test func `sends nothing on a chain without the amendment`() throws {
         var network = try ClaimNetwork(.twoMegabytes, count: 2, features: [])
         try network.grow { $0.chain.head.number == 20 }
         #expect(network.claimBlocks.isEmpty)
-    }
-}
-
-/// A chain with one ranger, which knows of a forged sibling of block 1.
-private struct ClaimNetwork {
-    private struct NoArchive: BlockArchive {
-        func sealedHeader(at height: Height) -> (CertifiedHeader, BlockExtension)? { nil }
-        func accessList(ofBlockAt height: Height) -> BlockAccessList? { nil }
-        func council(sealing height: Height) -> Council? { nil }
-    }
-
-    var chain: SampleChain
-    var ranger: StakingAgent
-    let proof: FaultProof
-    private let fault: ProvenFault
-
-    init(_ load: LargeLoad, count: Int = .max, features: [FeatureEntry] = [.stagedProofs]) throws {
-        let chain = try SampleChain.withContracts { rules in
-            (rules.pocFund, rules.features) = (SystemAddress.contributions, features)
-            (rules.hasCouncilVotes, rules.hasParameterVotes, rules.economy) = (true, true, EconomyRules())
-        }
-        let request = chain.request(Array(try chain.candidates(load).prefix(count)))
-        let block = try Sabotage.wrongStateRoot.build(request, reading: chain.ledger, on: chain.spec).block
-        try #require(block.transactions.count == request.candidates.count)
-        proof = try #require(
-            proveInvalid(
-                block, by: .sealed(try chain.certificate(of: block)), after: chain.ancestry, reading: chain.ledger,
-                on: chain.spec))
-        fault = try verify(proof, on: chain.spec, scheme: P256())
-        (self.chain, ranger) = (chain, StakingAgent(chain.accountKeys[1], in: EconomyRules()))
-        startRanger()
-    }
-
-    /// The heights of the ranger's transactions, without its registration.
-    var claimBlocks: [Int] { Array(chain.blocks.indices.filter { !chain.blocks[$0].transactions.isEmpty }.dropFirst()) }
-
-    mutating func startRanger() {
-        ranger = StakingAgent(ranger.key, in: EconomyRules())
-        ranger.note(proof, showing: fault, judgedBy: chain.genesis.council, isOwn: true)
-    }
-
-    mutating func growUntilSlashed() throws {
-        try grow { $0.chain.head.extension.nextCouncil != nil }
-        for member in chain.genesis.council.members {
-            let slot = StakingSlots.slot(.staked, of: member.address, member.rewardAddress)
-            #expect(
-                try chain.ledger.storage(SystemAddress.staking, slot).isZero == fault.guilty.contains(member.address))
-        }
-    }
-
-    mutating func grow(until isDone: (ClaimNetwork) -> Bool) throws {
-        while !isDone(self) {
-            try #require(chain.head.number < 100)
-            let head = ChainHead(chain.head, certificate: nil)
-            let sent = try ranger.act(after: head, reading: chain.ledger, NoArchive(), on: chain.spec)
-            let block = try chain.build(sent.map { [SentTransaction($0, from: ranger.address)] } ?? [])
-            try #require(block.receipts.map(\.succeeded) == (sent == nil ? [] : [true]))
-            try #require(sent?.envelope.count ?? 0 <= 96 << 10)
-            try chain.append(block)
-        }
     }
 }

@@ -106,17 +106,9 @@ struct `A proof by one transaction is bounded` {
     func `and so a block that looks at too much code for a proof of the whole does not get away`() throws {
         let codeBytes = ExecutionEvidence.preimageBytesMax
         let count = ExecutionEvidence.witnessBytesMax / codeBytes + 2
-        // Code that stops at once, and is different everywhere.
-        let contracts = (0..<count).map { number in
-            let address = Address(lastBytesOf: keccak256(Bytes("contract \(number)".utf8)))
-            let code = [0x00] + UInt256(UInt64(number)).hash.bytes
-            return GenesisAccount(
-                address: address, nonce: 1, code: code + Bytes(repeating: 0xfe, count: codeBytes - code.count))
-        }
+        let contracts = SampleChain.largeContracts(count: count)
         let chain = try SampleChain(extraAccounts: contracts)
-        let calls = try contracts.enumerated().map { number, contract in
-            try chain.call(contract.address, from: number % 9, nonce: UInt64(number / 9), gasLimit: 22_000)
-        }
+        let calls = try chain.calls(of: contracts)
         let overspend = Sabotage.overspend(try chain.transfer(from: 9, value: 5_000 * SampleChain.klay))
         let built = try overspend.build(chain.request(calls), reading: chain.ledger, on: chain.spec)
         try #require(built.block.transactions.count == count + 1)

@@ -23,6 +23,11 @@ public struct Sandbox<Ledger: LedgerReader> {
 
     public var baseFee: UInt256 { chain.baseFee(after: head.header) }
 
+    /// The most gas that a transaction in the next block can have.
+    public var transactionGasMax: Gas {
+        min(chain.rules.transactionGasMax, chain.gasLimit(after: head.header.gasLimit))
+    }
+
     /// - Parameter height: The block in which the call seems to stand; nil: the next one.
     /// - Returns: nil where the call fails.
     public func call(

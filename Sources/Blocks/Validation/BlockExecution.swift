@@ -14,6 +14,8 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
     private let blobGasLimit: Gas
     private let machine = Machine()
     private var journal: Journal<State>
+    /// What the transactions may use together: the block's gas limit, unless `BlockBounds` allow less.
+    var gasCapacity: Gas
     public private(set) var gasUsed: Gas = 0
     public private(set) var blobGasUsed: Gas = 0
     public private(set) var receipts: [Receipt] = []
@@ -35,6 +37,7 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
         self.policy = policy
         self.natives = natives
         self.blobGasLimit = blobGasLimit
+        gasCapacity = block.gasLimit
         journal = Journal(state)
     }
 
@@ -46,7 +49,7 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
     }
 
     /// Gas that is left for transactions.
-    public var gasLeft: Gas { block.gasLimit > gasUsed ? block.gasLimit - gasUsed : 0 }
+    public var gasLeft: Gas { gasCapacity > gasUsed ? gasCapacity - gasUsed : 0 }
 
     public mutating func nonce(of sender: Address) throws(State.Failure) -> UInt64 {
         try journal.peek(sender)?.nonce ?? 0

@@ -27,6 +27,8 @@ public enum BlockRule: String, CaseIterable, Hashable, Sendable {
     case stateRoot, receiptsRoot, logsBloom, accessListRoot
     /// All accounts together have more or less than was made and not burnt.
     case supply
+    /// The block and the state that it reads are too large for a fault proof (`BlockBounds`).
+    case witnessSize
 }
 
 /// The rule that a block breaks, with both values: what the rules demand and what the block has.

@@ -37,6 +37,15 @@ public func build<Ledger: LedgerReader>(
     _ request: BuildRequest, reading ledger: Ledger, on chain: ChainSpec,
     elapsed: (_ gasUsed: Gas) -> Duration = { _ in .zero }
 ) throws(Ledger.Failure) -> ValidatedBlock {
+    chain.rules.hasBoundedBlocks
+        ? try buildWithinBounds(request, reading: ledger, on: chain, elapsed: elapsed)
+        : try fillBlock(request, reading: ledger, on: chain, elapsed: elapsed)
+}
+
+/// The same without regard to the size of the witness.
+func fillBlock<Ledger: LedgerReader>(
+    _ request: BuildRequest, reading ledger: Ledger, on chain: ChainSpec, elapsed: (_ gasUsed: Gas) -> Duration
+) throws(Ledger.Failure) -> ValidatedBlock {
     var draft = try BlockDraft(request, reading: ledger, on: chain)
     for candidate in request.candidates {
         guard !draft.isFull else { break }
@@ -86,7 +95,7 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
 
     var isFull: Bool { execution.gasLeft < GasSchedule.transaction }
 
-    var gasUsed: Gas { header.gasLimit - execution.gasLeft }
+    var gasUsed: Gas { execution.gasUsed }
 
     /// Whether the candidate is likely to run within the time for this block. If not, it waits for a later block, and
     /// so does what follows it from the same sender.

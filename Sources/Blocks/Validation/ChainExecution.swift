@@ -5,7 +5,7 @@ public import Primitives
 /// The state that a block starts from: that after its parent, where the parent's hash is known too.
 ///
 /// The history contract learns that hash in the block itself only, so BLOCKHASH of the parent cannot come from there.
-public struct BlockState<Base: LedgerReader>: StateReader {
+public struct BlockState<Base: LedgerReader>: StagedProofReader {
     public typealias Failure = Base.Failure
 
     private let base: Base
@@ -32,6 +32,10 @@ public struct BlockState<Base: LedgerReader>: StateReader {
     public func blockHash(_ number: Height) throws(Failure) -> Hash32 {
         number == parentNumber ? parentHash : try base.blockHash(number)
     }
+
+    public func beginStagedProof() throws(Failure) { try base.beginStagedProof() }
+    public func stagedChunk(_ hash: Hash32) throws(Failure) -> Bytes { try base.stagedChunk(hash) }
+    public func endStagedProof(summary: Bytes) { base.endStagedProof(summary: summary) }
 }
 
 /// The steps of a block of a chain with a `ChainSpec`. Ethereum's, which other people's tests want, are others.
@@ -44,6 +48,7 @@ extension BlockExecution {
             in: BlockEnvironment(header, under: chain.rules), policy: TransactionPolicy(chain.rules),
             natives: chain.natives,
             on: BlockState(before: header.number, parentHash: header.parentHash, on: ledger))
+        gasCapacity = chain.rules.gasCapacity(of: header)
         try open(with: chain.openingCalls(block, header))
     }
 

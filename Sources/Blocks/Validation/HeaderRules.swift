@@ -65,6 +65,9 @@ public func checkHeader(
         try require(
             .gasLimit, header.gasLimit == gasLimit, expected: "\(gasLimit.grouped), as voted by the council",
             found: header.gasLimit.grouped)
+    } else if chain.rules.hasBoundedBlocks {
+        // Otherwise colluding proposers could lower it until no claim against them fits into a block.
+        try require(.gasLimit, header.gasLimit, is: parent.gasLimit)
     } else {
         try checkGasLimit(header, after: parent, under: chain.rules)
     }

@@ -11,7 +11,7 @@ public protocol LedgerFailure: Error, Sendable {
 }
 
 /// What validation reads: the state after one block, flat for execution and as trie nodes for the new roots.
-public protocol LedgerReader: StateReader, TrieNodeSource where Failure: LedgerFailure {
+public protocol LedgerReader: StagedProofReader, TrieNodeSource where Failure: LedgerFailure {
     /// The root of the account trie. `account` and `storage` must say what this trie says.
     var stateRoot: Hash32 { get }
 }

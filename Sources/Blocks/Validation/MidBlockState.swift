@@ -7,7 +7,7 @@ public import Primitives
 /// list says was written before.
 ///
 /// A class because it keeps the code that the list names; used by one run at a time.
-public final class MidBlockState<Base: LedgerReader, List: AccessListReader>: StateReader {
+public final class MidBlockState<Base: LedgerReader, List: AccessListReader>: StagedProofReader {
     public typealias Failure = MidBlockFailure<Base.Failure>
 
     private let base: BlockState<Base>
@@ -59,6 +59,12 @@ public final class MidBlockState<Base: LedgerReader, List: AccessListReader>: St
     public func blockHash(_ number: Height) throws(Failure) -> Hash32 {
         try read { () throws(Base.Failure) in try base.blockHash(number) }
     }
+
+    public func stagedChunk(_ hash: Hash32) throws(Failure) -> Bytes {
+        try read { () throws(Base.Failure) in try base.stagedChunk(hash) }
+    }
+
+    public func endStagedProof(summary: Bytes) { base.endStagedProof(summary: summary) }
 
     private func read<Answer>(_ question: () throws(Base.Failure) -> Answer) throws(Failure) -> Answer {
         do throws(Base.Failure) {

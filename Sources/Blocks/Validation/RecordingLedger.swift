@@ -1,3 +1,4 @@
+package import Chain
 import Crypto
 public import EVM
 public import Primitives
@@ -12,12 +13,26 @@ public final class RecordingLedger<Base: LedgerReader>: LedgerReader {
 
     private let base: Base
     private var recorded: Set<Hash32> = []
-    /// In the order of first use, each once.
-    public private(set) var witness: [Bytes] = []
+    private var preimages: [Bytes] = []
+    private var stagedProof: [Bytes] = []
+    /// Nil if the witness may have any size.
+    private var weight: WitnessWeight?
 
     public init(_ base: Base) {
         self.base = base
     }
+
+    /// For executing `block`. If `rules` bound its witness, every read fails from the one that exceeds the bound.
+    package init(_ base: Base, for block: Block, under rules: ChainRules) {
+        self.base = base
+        weight = rules.boundsWitness(of: block) ? WitnessWeight(total: block.encoding.byteCount) : nil
+    }
+
+    /// In the order of first use, each once. If a staged proof was verified, its chunks and its summary follow.
+    public var witness: [Bytes] { stagedProof.isEmpty ? preimages : preimages + stagedProof }
+
+    /// Set once the witness exceeds its bound. This is then the block's fault, whatever the failed read led to.
+    package var overflow: BlockFault? { weight?.fault }
 
     public var stateRoot: Hash32 { base.stateRoot }
 
@@ -37,19 +52,41 @@ public final class RecordingLedger<Base: LedgerReader>: LedgerReader {
         }
     }
 
-    public func code(_ hash: Hash32) throws(Failure) -> Bytes {
-        let code = try base.code(hash)
-        record(code, hash)
-        return code
-    }
+    public func code(_ hash: Hash32) throws(Failure) -> Bytes { try record(try base.code(hash), hash) }
 
     public func node(_ hash: Hash32, at path: TriePath, in owner: Hash32?) throws(Failure) -> Bytes {
-        let node = try base.node(hash, at: path, in: owner)
-        record(node, hash)
-        return node
+        try record(try base.node(hash, at: path, in: owner), hash)
     }
 
-    private func record(_ preimage: Bytes, _ hash: Hash32) {
-        if recorded.insert(hash).inserted { witness.append(preimage) }
+    public func beginStagedProof() throws(Failure) {
+        // A block verifies at most one, but an invalid block is executed twice.
+        stagedProof = []
+        weight?.verifiesStagedProof = true
+        try requireRoom()
+        try base.beginStagedProof()
+    }
+
+    public func stagedChunk(_ hash: Hash32) throws(Failure) -> Bytes {
+        let chunk = try base.stagedChunk(hash)
+        stagedProof.append(chunk)
+        return chunk
+    }
+
+    public func endStagedProof(summary: Bytes) {
+        stagedProof.append(summary)
+        base.endStagedProof(summary: summary)
+    }
+
+    private func record(_ preimage: Bytes, _ hash: Hash32) throws(Failure) -> Bytes {
+        try requireRoom()
+        guard recorded.insert(hash).inserted else { return preimage }
+        preimages.append(preimage)
+        weight?.add(preimage)
+        try requireRoom()
+        return preimage
+    }
+
+    private func requireRoom() throws(Failure) {
+        guard overflow == nil else { throw .malformedNode(stateRoot) }
     }
 }

@@ -26,21 +26,34 @@ public func validate<Ledger: LedgerReader>(
     } catch {
         throw .invalid(error)
     }
+    var suspected: BlockFault?
     do throws(ValidationFailure<Ledger.Failure>) {
-        return try checkExecution(of: block, from: recovered, after: ancestry, reading: ledger, on: chain)
-    } catch .invalid(let fault) {
-        // Damage to our own flat values must not look like a fault of the block: the tries have to say the same.
-        let tries = RecordingLedger(ledger)
-        do throws(ValidationFailure<Ledger.Failure>) {
-            _ = try checkExecution(of: block, from: recovered, after: ancestry, reading: tries, on: chain)
-        } catch .invalid(fault) {
-            throw .invalid(fault)
-        } catch .unreadable(let failure) {
-            throw .unreadable(failure)
-        } catch {
+        guard chain.rules.boundsWitness(of: block) else {
+            return try checkExecution(of: block, from: recovered, after: ancestry, reading: ledger, on: chain)
         }
-        throw .unreadable(.malformedNode(ledger.stateRoot))
+        let meter = WitnessMeter(ledger)
+        let valid = try checkExecution(of: block, from: recovered, after: ancestry, reading: meter, on: chain)
+        do throws(Ledger.Failure) {
+            if try meter.weight(of: valid).fault == nil { return valid }
+        } catch {
+            throw .unreadable(error)
+        }
+    } catch .invalid(let fault) {
+        suspected = fault
     }
+    // Damage to our own flat values must not look like a fault of the block: the tries have to say the same. They also
+    // tell whether the witness exceeds its bound before the other fault shows.
+    let tries = RecordingLedger(ledger, for: block, under: chain.rules)
+    do throws(ValidationFailure<Ledger.Failure>) {
+        _ = try checkExecution(of: block, from: recovered, after: ancestry, reading: tries, on: chain)
+    } catch {
+        if let overflow = tries.overflow { throw .invalid(overflow) }
+        switch error {
+        case .invalid(let fault): if fault == suspected { throw error }
+        case .unreadable: throw error
+        }
+    }
+    throw .unreadable(.malformedNode(ledger.stateRoot))
 }
 
 /// All rules of a header: against its parent, and by itself.

@@ -7,6 +7,8 @@ public import Trie
 public struct ValidatedBlock: Sendable {
     public let block: Block
     package let outcome: BlockOutcome
+    /// Hashes of candidates that `build` left out because they read more state than a whole block may.
+    public internal(set) var oversizedCandidates: [Hash32] = []
 
     /// For `validate` and `build`, which know that `outcome` is what comes of the block.
     package init(block: Block, outcome: BlockOutcome) {

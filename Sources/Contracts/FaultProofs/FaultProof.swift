@@ -92,7 +92,7 @@ public struct FaultProof: Sendable {
     public static let version: UInt64 = 2
     /// The longest proof that is made or decoded: it fits a network frame of 16 MiB with room to spare.
     ///
-    /// A full block of 2,857 transfers takes some 6 MiB with its witness. Of what does not fit, nobody is convicted.
+    /// A full block of 2,857 transfers takes some 6 MiB with its witness. `BlockBounds` keep every witness within it.
     public static let encodedBytesMax = (16 << 20) - (64 << 10)
 }
 
@@ -197,8 +197,8 @@ public struct ExecutionEvidence: Hashable, Sendable {
     public static let witnessNodesMax = 1 << 16
     /// All preimages together.
     public static let witnessBytesMax = 12 << 20
-    /// The gas limit up to which a block is executed: no proof keeps its reader busy for long.
-    public static let blockGasMax: Gas = 1 << 28
+    /// A block that may use more gas is not executed: no proof keeps its reader busy for long.
+    public static let blockGasMax: Gas = BlockBounds.gasMax
     /// One preimage: a branch of 17 items takes 532 bytes, code up to 24,576 (EIP-170), and more where the rules say so.
     public static let preimageBytesMax = ChainRules.codeBytesLimit
 

@@ -33,17 +33,19 @@ public func proveInvalid<Ledger: LedgerReader>(
     guard case .success(let senders) = senders, let draft, block.header.parentHash == ancestry.parentHash,
         ledger.stateRoot == ancestry.parent.stateRoot
     else { return nil }
-    let recording = RecordingLedger(ledger)
+    let recording = RecordingLedger(ledger, for: block, under: chain.rules)
     guard
         let fault = try? rulebook.fault(
             of: block, after: ancestry.parent, ancestry.parentExtension, accusation: accusation, senders: senders,
             reading: recording)
     else { return nil }
     if let accessList, accessList.root == block.extension.accessListRoot,
-        let proof = draft.proof(from: senders, after: ancestry, ledger, accessList, named: fault)
+        let proof = draft.proof(from: senders, after: ancestry, ledger, accessList, named: fault),
+        !chain.rules.hasBoundedBlocks || proof.isWithinBlockBounds
     {
         return proof
     }
+    guard chain.rules.gasCapacity(of: block.header) <= ExecutionEvidence.blockGasMax else { return nil }
     return proveExecution(block, accusation, ancestry, witness: recording.witness)
 }
 
@@ -71,7 +73,7 @@ private func proveHeader(
 private func proveExecution(
     _ block: Block, _ accusation: Accusation, _ ancestry: Ancestry, witness: [Bytes]
 ) -> FaultProof? {
-    guard block.header.gasLimit <= ExecutionEvidence.blockGasMax, witness.count <= ExecutionEvidence.witnessNodesMax,
+    guard witness.count <= ExecutionEvidence.witnessNodesMax,
         witness.reduce(0, { $0 + $1.count }) <= ExecutionEvidence.witnessBytesMax
     else { return nil }
     return fitting(
@@ -79,6 +81,13 @@ private func proveExecution(
             ExecutionEvidence(
                 parent: ancestry.parent, parentExtension: ancestry.parentExtension, block: block,
                 accusation: accusation, witness: witness)))
+}
+
+extension FaultProof {
+    /// Whether it is no larger and no costlier than the proof against a whole block can be.
+    fileprivate var isWithinBlockBounds: Bool {
+        rlp.count <= BlockBounds.weightMax && cappedVerificationGas <= BlockBounds.gasMax
+    }
 }
 
 /// The proof by this evidence, or nil where it is longer than anybody decodes.

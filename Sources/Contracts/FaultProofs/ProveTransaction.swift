@@ -38,7 +38,7 @@ struct TransactionProofDraft {
         from senders: [Address], after ancestry: Ancestry, _ ledger: Ledger, _ list: BlockAccessList,
         named fault: BlockFault
     ) -> FaultProof? {
-        guard fault.rule != .stateRoot else { return nil }
+        guard fault.rule != .stateRoot, fault.rule != .witnessSize else { return nil }
         let claims = list.writesByIndex(count: senders.count + 1)
         var positions = Array(senders.indices)
         if let named = fault.transactionIndex { positions.insert(named, at: 0) }

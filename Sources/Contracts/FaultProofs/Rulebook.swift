@@ -110,7 +110,7 @@ struct Rulebook {
     /// What a block breaks against the state, having kept all other rules.
     func fault<Ledger: LedgerReader>(
         of block: Block, after parent: Header, _ parentExtension: BlockExtension, accusation: Accusation,
-        senders: [Address], reading ledger: Ledger
+        senders: [Address], reading ledger: RecordingLedger<Ledger>
     ) throws(Ledger.Failure) -> BlockFault? {
         let known = Dictionary(zip(block.transactions.map(\.hash), senders), uniquingKeysWith: { first, _ in first })
         let ancestry = Ancestry(
@@ -121,6 +121,7 @@ struct Rulebook {
                 block, after: ancestry, reading: ledger, on: chain, round: accusation.roundBound, senders: known)
             return nil
         } catch {
+            if let overflow = ledger.overflow { return overflow }
             switch error {
             case .invalid(let fault): return fault
             case .unreadable(let failure): throw failure

@@ -17,7 +17,7 @@ extension FaultProof {
     /// more work than its gas limit (EIP-3529).
     public var cappedVerificationGas: Gas {
         guard case .execution(let evidence) = evidence else { return verificationGas(ofBytes: rlp.count) }
-        let limit = evidence.block.header.gasLimit
+        let limit = min(evidence.block.header.gasLimit, ExecutionEvidence.blockGasMax)
         return verificationGas(ofBytes: rlp.count, executionGasMax: limit.addingSaturating(limit / 4))
     }
 

@@ -54,7 +54,7 @@ extension Verifier {
             rulebook.fault(of: header, block.extension, accusation: accusation)
             ?? rulebook.fault(of: header, block.extension, childOf: evidence.parent, evidence.parentExtension)
         guard headerFault == nil else { throw .wrongKind(expected: .header, found: .execution) }
-        guard header.gasLimit <= ExecutionEvidence.blockGasMax else {
+        guard rulebook.chain.rules.gasCapacity(of: header) <= ExecutionEvidence.blockGasMax else {
             throw .tooCostly(limit: ExecutionEvidence.blockGasMax, found: header.gasLimit)
         }
         guard rulebook.faultOfBody(block) == nil,
@@ -62,7 +62,9 @@ extension Verifier {
         else {
             throw .wrongKind(expected: .body, found: .execution)
         }
-        let ledger = RecordingLedger(WitnessLedger(root: evidence.parent.stateRoot, witness: evidence.witness))
+        let ledger = RecordingLedger(
+            WitnessLedger(root: evidence.parent.stateRoot, witness: evidence.witness), for: block,
+            under: rulebook.chain.rules)
         let fault: BlockFault?
         do throws(StateGap) {
             fault = try rulebook.fault(

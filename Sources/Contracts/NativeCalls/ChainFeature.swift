@@ -151,9 +151,16 @@ package struct ChainContext: Sendable {
     ///
     /// - Precondition: `other` is this chain's genesis or a result of `SystemCall.genesis(_:on:)`.
     package func replayedChain(of other: Genesis, verifying scheme: any SignatureScheme) -> ReplayedChain {
+        replayedChain(of: other, verifying: scheme, assuming: nil)
+    }
+
+    /// - Parameter assumption: The outcome of the staged proof that the replayed block verifies.
+    func replayedChain(
+        of other: Genesis, verifying scheme: any SignatureScheme, assuming assumption: StagedOutcome?
+    ) -> ReplayedChain {
         let shared = features.filter { $0.isEnabled(other.rules) }
         precondition(shared.count == other.rules.features.count, "a chain judges only chains whose features it has")
-        let monitor = ReplayMonitor()
+        let monitor = ReplayMonitor(assuming: assumption)
         var context = ChainContext(other, features: shared, scheme: scheme, assemble: assemble)
         context.replay = monitor
         return ReplayedChain(spec: assemble(context), monitor: monitor)

@@ -1,4 +1,5 @@
 import EVM
+import Primitives
 import Synchronization
 package import Validation
 
@@ -8,16 +9,25 @@ package struct ReplayedChain {
     let monitor: ReplayMonitor
 }
 
-/// Notices that a replayed transaction wants to verify a proof with prepaid gas.
+/// Answers for a replayed transaction that wants to verify a staged proof.
 ///
-/// The caller has not paid for that work, and such replays could be nested without limit. So the transaction halts
-/// instead, which it did not do in its own block, and the result of the whole replay must be discarded.
+/// The caller has not paid for that work, and such replays could be nested without limit. So the replay uses an assumed
+/// outcome. Without one the transaction halts, which it did not do in its own block, and the result of the whole replay
+/// must be discarded.
 final class ReplayMonitor: Sendable {
+    private let assumption: StagedOutcome?
     private let state = Mutex(false)
+
+    init(assuming assumption: StagedOutcome?) { self.assumption = assumption }
 
     var isAbandoned: Bool { state.withLock { $0 } }
 
-    func abandon() { state.withLock { $0 = true } }
+    /// Nil abandons the replay.
+    func outcome(ofStatement hash: Hash32) -> StagedOutcome? {
+        if assumption?.statement == hash { return assumption }
+        state.withLock { $0 = true }
+        return nil
+    }
 }
 
 extension SystemCall {

@@ -18,15 +18,20 @@ extension SystemCall {
         } catch {
             throw reverted("this is no genesis: \(error)")
         }
-        for entry in genesis.rules.features {
-            try require(
-                chain.rules.feature(named: entry.name)?.version == entry.version,
-                "the genesis has version \(entry.version) of the feature \(entry.name), and this chain does not")
-        }
+        try requireFeatures(genesis.rules.features, on: chain)
         do throws(FeatureError) { _ = try chain.features.enabled(in: genesis) } catch {
             throw reverted("this is no genesis: \(error)")
         }
         return genesis
+    }
+
+    /// Reverts unless this chain has these features of another chain's genesis, in the same versions.
+    func requireFeatures(_ entries: [FeatureEntry], on chain: ChainContext) throws(Failure) {
+        for entry in entries {
+            try require(
+                chain.rules.feature(named: entry.name)?.version == entry.version,
+                "the genesis has version \(entry.version) of the feature \(entry.name), and this chain does not")
+        }
     }
 
     /// Checks the proof of a fault, at the price of what that makes every node do.
@@ -60,7 +65,7 @@ extension SystemCall {
     private mutating func verify(
         _ proof: FaultProof, on chain: ChainSpec, councils: ProvenCouncils?, scheme: some SignatureScheme
     ) throws(Failure) -> Result<ProvenFault, ProofRejection> {
-        try payForVerifying(proof)
+        try charge(proof.verificationGas(ofBytes: proof.rlp.count))
         do throws(ProofRejection) {
             return .success(try FaultProofs.verify(proof, on: chain, councils: councils, scheme: scheme))
         } catch {

@@ -21,7 +21,7 @@ package struct SystemCall<State: StateReader>: ~Copyable {
     var journal: Journal<State>
     var gas: GasMeter
     /// Set during `withStagedProof`.
-    var stagedPayment: StagedPayment?
+    var stagedVerification: StagedVerification?
 
     init(_ call: NativeCall, of contract: String, journal: consuming Journal<State>, gas: GasMeter) {
         self.contract = contract

@@ -45,6 +45,9 @@ struct Mempool: Sendable {
         return pool.update(accounts: changes.accounts.map { ($0.address, $0.after) }, keys: keys)
     }
 
+    /// Returns whether the pool had the transaction.
+    mutating func drop(_ hash: Hash32) -> Bool { pool.remove(hash: hash) }
+
     mutating func expireIfDue(at now: Duration) {
         guard now >= expiryDue else { return }
         expiryDue = now + Self.expiryPeriod

@@ -137,6 +137,9 @@ extension Node {
     mutating func built(_ block: ValidatedBlock?, height: Height, round: UInt64) {
         endWork(on: nil)
         guard let block, height == tail.height + 1, block.block.header.parentHash == tail.hash else { return }
+        for hash in block.oversizedCandidates where mempool.drop(hash) {
+            note(.remark("dropped transaction \(hash): it reads more state than a block may"))
+        }
         buffer.add(block, as: block.hash)
         time.sawProposal(of: block.hash)
         perform(consensus.built(block.block, round: round))

@@ -227,6 +227,13 @@ public struct TransactionPool: Sendable {
         }
     }
 
+    /// Returns whether the pool had the transaction.
+    mutating func remove(hash: Hash32) -> Bool {
+        guard let transaction = byHash[hash] else { return false }
+        remove(transaction)
+        return true
+    }
+
     mutating func remove(_ transaction: PooledTransaction) {
         change(transaction.sender) { sender in sender.remove(transaction) ? [transaction] : [] }
     }

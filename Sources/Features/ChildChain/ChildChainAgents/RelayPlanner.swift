@@ -2,6 +2,7 @@ import Chain
 package import ChainAccess
 import ChildChainContracts
 import FaultProofs
+import NativeCalls
 import Primitives
 
 /// A transaction that a relayer should send.
@@ -42,17 +43,20 @@ struct RelayPlanner<View: ChainView> {
                 reason:
                     "the fault proof did not reach the parent chain within the challenge period. Recreate this chain")
         }
-        let slot = RegistryCall.slot(ofAnnounced: proof, by: reporter)
+        let council = try await child.council(sealing: .height(proof.height))
+        let staged = staged(proof, judging: council)
+        let announced = staged?.id ?? proof.id
+        let slot = RegistryCall.slot(ofAnnounced: announced, by: reporter)
         if try await parent.storage(of: SystemAddress.chainRegistry, [slot], at: .latest)[0].isZero {
-            return RelayAction(duty: .refute, call: .registry(RegistryCall.announce(proof, by: reporter)), logLine: nil)
+            return RelayAction(
+                duty: .refute, call: .registry(RegistryCall.announce(announced, by: reporter)), logLine: nil)
         }
         // The registry judges the council that a checkpoint names, so it must learn of each change before the fault.
-        let council = try await child.council(sealing: .height(proof.height))
         let last = try await parent.checkpointHeight(of: id)
         if last + 1 < proof.height, try await child.council(sealing: .height(last + 1)).hash != council.hash {
             return try await checkpoint(after: last, through: proof.height - 1)
         }
-        return try await nextStep(inRefuting: proof, judging: council, by: reporter)
+        return try await nextStep(inRefuting: proof, staged: staged, judging: council, by: reporter)
     }
 
     func checkpoint(every interval: Height) async throws(ChainError) -> RelayAction? {

@@ -1,4 +1,5 @@
 import ABI
+import Chain
 import EVM
 import NativeCalls
 import Primitives
@@ -6,14 +7,21 @@ import Primitives
 extension ChainRegistry {
     /// The functions of the `stagedProofs` amendment. A session has no effect on a child until its last transaction.
     func stagedRefutation<State: StateReader>() -> [SystemFunction<State>] {
-        SystemCall<State>.stagingFunctions() + [SystemFunction(RegistryABI.refuteStaged, body: refuteStaged)]
+        SystemCall<State>.stagingFunctions(on: context) + [SystemFunction(RegistryABI.refuteStaged, body: refuteStaged)]
     }
 
     private func refuteStaged<State: StateReader>(
-        _ call: inout SystemCall<State>, _ id: UInt64, _ genesis: Bytes, key: Hash32, tail: Bytes, _ council: Bytes
+        _ call: inout SystemCall<State>, key: Hash32, statement: Bytes
     ) throws(NativeFailure<State.Failure>) {
-        try call.withStagedProof(key, tail: tail, on: context) { (call, proof) throws(NativeFailure<State.Failure>) in
-            try refute(&call, id, genesis, proof, council)
+        try call.withStagedProof(key, statement: statement, on: context) {
+            (call, claim) throws(NativeFailure<State.Failure>) in
+            var child = try ChildChain(claim.chain.chainID, &call)
+            try requireAnnouncement(of: claim.evidenceID, &call)
+            let cast = claim.continuation?.identity(of: claim.chain) ?? claim.chain
+            let (judged, good) = try checkpoint(
+                below: claim.height, castFor: cast, by: claim.council.rlp, of: child, &call)
+            _ = try call.verifyStagedProof()
+            try rollBack(&child, claim.chain, to: good, without: claim.guilty, of: judged, &call)
         }
     }
 }

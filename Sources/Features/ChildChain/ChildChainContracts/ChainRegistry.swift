@@ -192,21 +192,35 @@ struct ChainRegistry: SystemContract {
         try call.emit(Self.announced, call.caller, hash)
     }
 
-    func refute<State: StateReader>(
+    private func refute<State: StateReader>(
         _ call: inout SystemCall<State>, _ id: UInt64, _ genesis: Bytes, _ encoded: Bytes, _ council: Bytes
     ) throws(NativeFailure<State.Failure>) {
         var child = try ChildChain(id, &call)
-        let slot = RangerCommitment.slot(
-            of: call.caller, RangerCommitment.hash(of: keccak256(encoded), by: call.caller))
+        try requireAnnouncement(of: keccak256(encoded), &call)
+        let genesis = try call.genesis(genesis, on: context)
+        let (fault, judged, good) = try judge(encoded, council, of: &child, genesis, &call)
+        try rollBack(&child, genesis.identity, to: good, without: fault.guilty, of: judged, &call)
+    }
+
+    func requireAnnouncement<State: StateReader>(
+        of proof: Hash32, _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) {
+        let slot = RangerCommitment.slot(of: call.caller, RangerCommitment.hash(of: proof, by: call.caller))
         let announced = try call.storage(slot).asUInt64 ?? 0
         try call.require(
             announced > 0 && announced < call.block.number,
             "\(call.caller) has not announced this proof in an earlier block")
-        let genesis = try call.genesis(genesis, on: context)
-        let (fault, judged, good) = try judge(encoded, council, of: &child, genesis, &call)
-        let reward = try seize(fault.guilty, of: judged, child, &call)
+    }
+
+    /// Punishes the guilty and sends the child back to the checkpoint `good`, or freezes it if no validator is left.
+    func rollBack<State: StateReader>(
+        _ child: inout ChildChain, _ chain: ChainIdentity, to good: ChildChain.Found, without guilty: [Address],
+        of judged: Council, _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) {
+        let id = child.id
+        let reward = try seize(guilty, of: judged, child, &call)
         try dropDemand(of: &child, above: good.commitment.height, &call)
-        let remaining = judged.members.filter { !fault.guilty.contains($0.address) }
+        let remaining = judged.members.filter { !guilty.contains($0.address) }
         guard let next = try? Council(remaining, committeeSize: judged.committeeSize) else {
             try child.freeze(after: good.index, under: rules, &call)
             return try call.emit(Self.frozen, id, good.commitment.height)
@@ -215,9 +229,9 @@ struct ChainRegistry: SystemContract {
             era: child.terms.era + 1, height: good.commitment.height, block: good.commitment.block, council: next,
             decidedAt: call.block.timestamp &* 1_000, keepsTransactions: true,
             previous: try call.storage(child.slot(.identity)).hash)
-        try child.goOn(by: continuation, of: genesis.identity, after: good.index, under: rules, &call)
+        try child.goOn(by: continuation, of: chain, after: good.index, under: rules, &call)
         try call.emit(
-            Self.wentBack, id, call.caller, good.commitment.height, fault.guilty, reward, continuation.rlp)
+            Self.wentBack, id, call.caller, good.commitment.height, guilty, reward, continuation.rlp)
     }
 
     /// What a proof shows of a chain that had sealed something wrong, and the last commitment below that.
@@ -232,19 +246,7 @@ struct ChainRegistry: SystemContract {
             throw call.reverted(error.revertText)
         }
         let cast = proof.continuation?.identity(of: genesis.identity) ?? genesis.identity
-        // Without the amendment the era is checked first, and is the same for all checkpoints.
-        if !rules.hasTreeRules { try requireEra(cast, after: 0, of: child, &call) }
-        guard let good = try child.newest(&call, where: { $0.height < proof.height }) else {
-            throw call.reverted("block \(proof.height) is final")
-        }
-        if rules.hasTreeRules { try requireEra(cast, after: good.index, of: child, &call) }
-        if good.index + 1 < child.terms.count {
-            let first = try child.commitment(good.index + 1, &call)
-            try call.require(!child.isFinal(first, at: call.moment), "block \(first.height) is final")
-        }
-        guard let judged = try? Council(rlp: council), judged.hash == good.commitment.council else {
-            throw call.reverted("this is not the council of height \(proof.height)")
-        }
+        let (judged, good) = try checkpoint(below: proof.height, castFor: cast, by: council, of: child, &call)
         let outcome = try call.verify(
             proof, on: context.replayedChain(of: genesis, verifying: scheme),
             councils: ProvenCouncils(of: judged, in: proof.continuation),
@@ -257,6 +259,28 @@ struct ChainRegistry: SystemContract {
                 "the chain itself is not at fault: it has sealed nothing wrong")
             return (fault, judged, good)
         }
+    }
+
+    /// The last checkpoint below a fault at `height`, and the council that it names. Reverts if the fault is final, or
+    /// if its votes were not cast in that checkpoint's era and by that council.
+    func checkpoint<State: StateReader>(
+        below height: Height, castFor cast: ChainIdentity, by council: Bytes, of child: ChildChain,
+        _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) -> (Council, ChildChain.Found) {
+        // Without the amendment the era is checked first, and is the same for all checkpoints.
+        if !rules.hasTreeRules { try requireEra(cast, after: 0, of: child, &call) }
+        guard let good = try child.newest(&call, where: { $0.height < height }) else {
+            throw call.reverted("block \(height) is final")
+        }
+        if rules.hasTreeRules { try requireEra(cast, after: good.index, of: child, &call) }
+        if good.index + 1 < child.terms.count {
+            let first = try child.commitment(good.index + 1, &call)
+            try call.require(!child.isFinal(first, at: call.moment), "block \(first.height) is final")
+        }
+        guard let judged = try? Council(rlp: council), judged.hash == good.commitment.council else {
+            throw call.reverted("this is not the council of height \(height)")
+        }
+        return (judged, good)
     }
 
     private func requireEra<State: StateReader>(

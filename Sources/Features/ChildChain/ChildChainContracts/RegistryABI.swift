@@ -9,8 +9,7 @@ public enum RegistryABI {
     public static let announce = ABIMethod<Hash32, Void>.nonpayable("announce", "hash")
     public static let refute = ABIMethod<(UInt64, Bytes, Bytes, Bytes), Void>.nonpayable(
         "refute", "child", "genesis", "proof", "council")
-    public static let refuteStaged = ABIMethod<(UInt64, Bytes, Hash32, Bytes, Bytes), Void>.nonpayable(
-        "refuteStaged", "child", "genesis", "key", "tail", "council")
+    public static let refuteStaged = ABIMethod<(Hash32, Bytes), Void>.nonpayable("refuteStaged", "key", "statement")
     public static let close = ABIMethod<UInt64, Void>.nonpayable("close", "child")
     public static let children = ABIMethod<UInt64, [UInt64]>.view("children", "first", returns: "chainIds")
     public static let child = ABIMethod<UInt64, (Address, UInt256, UInt64, UInt64, Hash32, Bool)>.view(

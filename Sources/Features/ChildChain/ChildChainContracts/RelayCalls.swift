@@ -27,13 +27,16 @@ public enum RegistryCall {
     public static func finalized(_ child: UInt64) -> Bytes { RegistryABI.finalized.data(child) }
 
     /// Says that the caller has a proof, before anybody sees it.
-    public static func announce(_ proof: FaultProof, by finder: Address) -> Bytes {
-        RegistryABI.announce.data(RangerCommitment.hash(of: proof.id, by: finder))
+    public static func announce(_ proof: FaultProof, by finder: Address) -> Bytes { announce(proof.id, by: finder) }
+
+    /// - Parameter id: Of the proof, or of its staged form.
+    public static func announce(_ id: Hash32, by finder: Address) -> Bytes {
+        RegistryABI.announce.data(RangerCommitment.hash(of: id, by: finder))
     }
 
     /// Where the registry keeps in which block that came.
-    public static func slot(ofAnnounced proof: FaultProof, by finder: Address) -> UInt256 {
-        RangerCommitment.slot(of: finder, RangerCommitment.hash(of: proof.id, by: finder))
+    public static func slot(ofAnnounced id: Hash32, by finder: Address) -> UInt256 {
+        RangerCommitment.slot(of: finder, RangerCommitment.hash(of: id, by: finder))
     }
 
     /// - Parameter council: The one that sealed the height at fault.

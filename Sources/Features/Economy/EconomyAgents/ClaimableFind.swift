@@ -6,10 +6,11 @@ import Primitives
 
 /// A fault that a ranger knows of, on its way to the chain.
 struct ClaimableFind {
-    let proof: Bytes
-    let council: Bytes
-    /// Set if a quorum is at fault and the proof needs several transactions.
-    let staged: StagedProof?
+    let proof: FaultProof
+    let council: Council
+    /// Set by `prepare` if a quorum is at fault and the chain takes staged proofs.
+    private(set) var staged: StagedProof?
+    private var isPrepared = false
     let accused: [CouncilMember]
     /// Whose hashes they have signed.
     let blocks: [Hash32]
@@ -30,12 +31,22 @@ struct ClaimableFind {
         _ proof: FaultProof, showing fault: ProvenFault, judgedBy council: Council, isOwn: Bool, patience: UInt64
     ) {
         self.patience = patience
-        staged = fault.isSealed ? StagedProof(proof) : nil
         mayBeDrill = isOwn && !fault.isSealed && fault.kind == .execution
-        (self.proof, self.council) = (proof.rlp, council.rlp)
+        (self.proof, self.council) = (proof, council)
         (self.fault, blocks) = (fault, proof.accusedBlocks)
         accused = fault.guilty.compactMap { council.member($0) }
     }
+
+    /// The hash that the ranger commits to.
+    var id: Hash32 { staged?.id ?? proof.id }
+
+    mutating func prepare(for genesis: Genesis) {
+        guard !isPrepared, genesis.rules.hasStagedProofs else { return }
+        (staged, isPrepared) = (StagedProof(proof, of: genesis, judgedBy: council, isOwnChain: true), true)
+    }
+
+    /// A proof against one transaction is usually much cheaper to claim.
+    private var isAgainstWholeBlock: Bool { if case .execution = proof.evidence { true } else { false } }
 
     /// What the chain knew of it is gone.
     mutating func beginAgain() { (claimableFrom, attempts, isSent, isOver) = (nil, 0, false, false) }
@@ -43,6 +54,7 @@ struct ClaimableFind {
     func isLike(_ other: ClaimableFind) -> Bool {
         let (own, new) = (fault, other.fault)
         return (own.era, own.height, own.kind, own.isSealed) == (new.era, new.height, new.kind, new.isSealed)
-            && Set(accused).isSuperset(of: other.accused) && (staged == nil || other.staged != nil)
+            && Set(accused).isSuperset(of: other.accused)
+            && (!own.isSealed || !isAgainstWholeBlock || other.isAgainstWholeBlock)
     }
 }

@@ -89,7 +89,8 @@ extension StakingAgent {
 extension Sandbox {
     /// The block in which a drill was announced; nil if it was not, or has been revealed.
     fileprivate func announcement(of secret: DrillSecret) throws(Ledger.Failure) -> Height? {
-        let word = try ledger.storage(SystemAddress.rangers, Drill.announcementSlot(secret.commitment(under: chain.rules)))
+        let word = try ledger.storage(
+            SystemAddress.rangers, Drill.announcementSlot(secret.commitment(under: chain.rules)))
         return word.isZero ? nil : word.asUInt64
     }
 }

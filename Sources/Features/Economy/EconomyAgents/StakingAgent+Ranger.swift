@@ -23,15 +23,16 @@ extension StakingAgent {
         after head: Height, in sandbox: Sandbox<Ledger>
     ) throws(Ledger.Failure) -> (AgentCall, Gas)? {
         for index in finds.indices where finds[index].attempts <= Self.attemptsMax {
+            finds[index].prepare(for: sandbox.chain.genesis)
             let find = finds[index]
             finds[index].attempts += 1
             let known = finds.lazy.map(\.fault)
             guard let recoveries = sandbox.chain.eras.discardedRecoveries(keeping: find.fault, among: known) else {
                 continue
             }
-            guard find.proof.count <= Self.claimBytesMax || sandbox.chain.rules.hasStagedProofs else { continue }
+            guard find.proof.rlp.count <= Self.claimBytesMax || find.staged != nil else { continue }
             guard let first = find.claimableFrom else {
-                let hash = RangerCommitment.hash(of: keccak256(find.proof), by: address)
+                let hash = RangerCommitment.hash(of: find.id, by: address)
                 // It may have committed to it before this process was started.
                 if find.attempts == 0, let height = try commitment(to: hash, in: sandbox) {
                     finds[index].claimableFrom = height + economy.claimDelay
@@ -49,10 +50,9 @@ extension StakingAgent {
             for record in recoveries {
                 if let order = try ifPossible(.recordRecovery(record), in: sandbox) { return order }
             }
-            let (call, isClaim) = try nextCall(for: find, in: sandbox)
             // Staging succeeds even if another ranger has been faster.
             let isDue = find.staged == nil ? true : try isWorthIt(find, in: sandbox)
-            if isDue, let order = try ifPossible(call, in: sandbox) {
+            if isDue, let (order, isClaim) = try nextCall(for: find, in: sandbox) {
                 if isClaim { finds[index].isSent = true } else { finds[index].attempts = 0 }
                 return order
             }

@@ -147,7 +147,7 @@ public struct StakingAgent: Sendable {
         if let outbid, outbid.nonce == account.nonce { fees = fees.replacing(outbid.fees) }
         return order.transaction(
             by: key, nonce: account.nonce, chainID: chain.rules.chainID, fees: fees,
-            gasUsed: gasUsed, gasMax: chain.rules.transactionGasMax)
+            gasUsed: gasUsed, gasMax: sandbox.transactionGasMax)
     }
 
     private mutating func nextOrder<Ledger: LedgerReader>(

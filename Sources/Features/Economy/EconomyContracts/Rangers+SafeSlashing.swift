@@ -42,7 +42,7 @@ extension Rangers {
     /// Reverts unless the chain has reached the height of `fault` and no rollback has undone it (`Eras.hasUndone`).
     /// The contract sees one proof at a time, so it takes every rollback that keeps transactions for a recovery.
     func requireInForce<State: StateReader>(
-        _ fault: ProvenFault, _ call: inout SystemCall<State>
+        _ fault: Conviction, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) {
         // A slashing settles the faults up to its own block, so an earlier one could be repeated.
         try call.require(fault.height <= call.block.number, "this fault can be claimed from block \(fault.height) on")
@@ -55,7 +55,7 @@ extension Rangers {
 
     /// The guilty validators that have not been slashed since `fault`. The others may have joined the council again.
     func unpunished<State: StateReader>(
-        for fault: ProvenFault, in council: Council, _ call: inout SystemCall<State>
+        for fault: Conviction, in council: Council, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) -> [Address] {
         var nodes: [Address] = []
         for member in fault.guilty.compactMap({ council.member($0) }) {

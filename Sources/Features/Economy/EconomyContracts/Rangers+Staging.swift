@@ -1,4 +1,5 @@
 import ABI
+import Chain
 import EVM
 import NativeCalls
 import Primitives
@@ -9,14 +10,25 @@ extension Rangers {
 
     func stagingFunctions<State: StateReader>() -> [SystemFunction<State>] {
         guard rules.hasStagedProofs else { return [] }
-        return SystemCall<State>.stagingFunctions() + [SystemFunction(RangersABI.claimStaged, body: claimStaged)]
+        return SystemCall<State>.stagingFunctions(on: context) + [
+            SystemFunction(RangersABI.claimStaged, body: claimStaged)
+        ]
     }
 
+    /// Only sealed faults are staged, so no drill can excuse this one.
     private func claimStaged<State: StateReader>(
-        _ call: inout SystemCall<State>, key: Hash32, tail: Bytes, council: Bytes
+        _ call: inout SystemCall<State>, key: Hash32, statement: Bytes
     ) throws(NativeFailure<State.Failure>) {
-        try call.withStagedProof(key, tail: tail, on: context) { (call, proof) throws(NativeFailure<State.Failure>) in
-            try claim(&call, with: proof, council: council)
+        try call.withStagedProof(key, statement: statement, on: context) {
+            (call, claim) throws(NativeFailure<State.Failure>) in
+            _ = try active(call.caller, &call)
+            _ = try commitment(to: claim.evidenceID, &call)
+            try call.require(claim.chain == genesis.identity, "the statement is about another chain")
+            let judged = try council(claim.council.rlp, at: claim.height, inEraOf: claim.continuation, &call)
+            let conviction = Conviction(
+                rule: try call.verifyStagedProof(), height: claim.height, continuation: claim.continuation,
+                guilty: claim.guilty)
+            try slash(for: conviction, in: judged, &call)
         }
     }
 }

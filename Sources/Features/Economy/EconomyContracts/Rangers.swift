@@ -120,7 +120,7 @@ struct Rangers: SystemContract {
     }
 
     /// The block in which the caller has committed to `proof`; reverts where that is missing, or too young.
-    private func commitment<State: StateReader>(
+    func commitment<State: StateReader>(
         to proof: Hash32, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) -> Height {
         let hash = RangerCommitment.hash(of: proof, by: call.caller)
@@ -131,7 +131,7 @@ struct Rangers: SystemContract {
         return height
     }
 
-    func claim<State: StateReader>(
+    private func claim<State: StateReader>(
         _ call: inout SystemCall<State>, with encoded: Bytes, council: Bytes
     ) throws(NativeFailure<State.Failure>) {
         let ranger = call.caller
@@ -142,10 +142,20 @@ struct Rangers: SystemContract {
             return try flag(drill, by: ranger, committedAt: committed, with: proof, &call)
         }
         try requireNoDrill(of: fault, &call)
+        if rules.hasSafeSlashing { try requireNoUnrevealedDrill(in: proof, showing: fault, &call) }
+        let conviction = Conviction(
+            rule: fault.rule, height: fault.height, continuation: fault.continuation, guilty: fault.guilty)
+        try slash(for: conviction, in: judged, &call)
+    }
+
+    /// Takes the stakes and the memberships of the guilty, and pays the caller.
+    func slash<State: StateReader>(
+        for fault: Conviction, in judged: Council, _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) {
+        let ranger = call.caller
         var leaving = fault.guilty
         if rules.hasSafeSlashing {
             try requireInForce(fault, &call)
-            try requireNoUnrevealedDrill(in: proof, showing: fault, &call)
             leaving = try unpunished(for: fault, in: judged, &call)
         }
         let staking = Staking(rules, economy)
@@ -215,6 +225,17 @@ struct Rangers: SystemContract {
         }
         return judged
     }
+}
+
+/// What slashing needs to know of a proven fault.
+struct Conviction {
+    let rule: String
+    let height: Height
+    /// The recovery record of the fault's era; nil in the era of the genesis.
+    let continuation: Continuation?
+    let guilty: [Address]
+
+    var era: UInt64 { continuation?.era ?? 0 }
 }
 
 /// A ranger as its contract keeps it.

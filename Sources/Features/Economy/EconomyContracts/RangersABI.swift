@@ -13,8 +13,7 @@ public enum RangersABI {
         "commitment", "ranger", "hash", returns: "height")
     public static let commit = ABIMethod<Hash32, Void>.nonpayable("commit", "hash")
     public static let claim = ABIMethod<(Bytes, Bytes), Void>.nonpayable("claim", "proof", "council")
-    public static let claimStaged = ABIMethod<(Hash32, Bytes, Bytes), Void>.nonpayable(
-        "claimStaged", "key", "tail", "council")
+    public static let claimStaged = ABIMethod<(Hash32, Bytes), Void>.nonpayable("claimStaged", "key", "statement")
     public static let recordRecovery = ABIMethod<Bytes, Void>.nonpayable("recordRecovery", "record")
 
     public static let announceDrill = ABIMethod<(Address, Hash32, Bytes), Void>.nonpayable(
