@@ -197,9 +197,9 @@ let tools: [Target] = [
         "Simulator",
         uses: [
             "Primitives", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "Wasm",
-            "ChainAccess", "NativeCalls", "EconomyContracts", "EconomyAgents", "ChildChainContracts",
-            "ChildChainAgents", "CourtContracts", "CourtAgents", "SystemContracts", "Consensus", "Ranger", "Node",
-            "Misconduct", "Lab",
+            "Health", "ChainAccess", "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents",
+            "ChildChainContracts", "ChildChainAgents", "CourtContracts", "CourtAgents", "SystemContracts", "Consensus",
+            "Ranger", "Node", "Misconduct", "Lab",
         ]),
     // Reads the scenario files of the lab.
     shell("Scenarios", uses: ["Primitives", "JSON", "FaultProofs", "Configuration", "Lab"]),

@@ -3,18 +3,17 @@ import Testing
 
 @testable import Simulator
 
-/// Two chains with liars in either council, two relayers, and an attacker that corrupts their transactions.
+/// Two chains with Byzantine nodes in either council, two relayers, and an attacker that corrupts their transactions.
 @Suite struct ChainPairSimulationTests {
-    @Test func `nobody has more or less money on two chains than he had, whoever lies`() async {
-        var (letters, verdicts, rollbacks): (UInt64, UInt64, UInt64) = (0, 0, 0)
+    @Test func `no user gains or loses KLAY, whichever nodes are faulty`() async {
+        var (messages, operations): (Int, [SimulatedOperation]) = (0, [])
         for seed in UInt64(1)...12 {
-            let family = await Simulator.Family.run(seed: Seed(seed))
-            #expect(family.violation == nil, "seed \(seed)")
-            letters += min(family.course.down, family.course.up)
-            verdicts += family.course.era
-            rollbacks += family.rollbackCount
+            let run = await CombinedSimulation.run(CombinedPlan(childChainsFrom: Seed(seed)))
+            #expect(run.violation == nil, "replay with: firetower simulate --child-chains --seed \(seed) --trace")
+            messages += run.totals[0][SimulatedNetwork.chainID + 1].opened
+            operations += run.operations.done
         }
-        #expect(letters > 50 && verdicts > 1, "\(letters) letters each way, \(verdicts) ways back")
-        #expect(rollbacks > 4, "the parent has rolled back")
+        #expect(messages > 30)
+        #expect(operations.contains(.childForgery) && operations.contains(.rollbackKeepingTransactions))
     }
 }

@@ -36,7 +36,7 @@ import Testing
 
     @Test func `sends a lost transaction again`() async throws {
         var pair = try await ChainPair(relayers: 1)
-        pair.sendMessage(nonce: 0)
+        pair.sendMessage()
         try await pair.run(relaying: false) { $0.parent.sight().letters(to: ChainPair.childID).sent == 1 }
         let lost = try await pair.step(losingTransactions: true).child
         #expect(lost.count == 1 && pair.log.isEmpty)
@@ -49,7 +49,7 @@ import Testing
     @Test func `two relayers deliver each message once`() async throws {
         var pair = try await ChainPair(relayers: 2)
         for nonce in UInt64(0)..<3 {
-            pair.sendMessage(nonce: nonce)
+            pair.sendMessage()
             try await pair.run { $0.child.sight().letters(to: ChainPair.parentID).received == nonce + 1 }
         }
         try await pair.run { $0.relayers.allSatisfy { $0.pendingCount == 0 && $0.problems.isEmpty } }
@@ -94,12 +94,15 @@ import Testing
         for index in 0..<2 {
             let call = ContractCall(to: ChainPair.user.address, data: Bytes(repeating: 0, count: 90_000))
             let key = SimulatedNetwork.wallet(index)
-            let large = SimulatedNetwork.call(call, nonce: 0, gas: 1 << 24, of: key, on: ChainPair.childID)
+            let content = SimulatedNetwork.content(of: call, nonce: 0, gas: 1 << 24, under: pair.child.genesis.rules)
+            let large = Transaction.signed(content, by: key)
             for machine in pair.child.machines.indices { pair.child.offer(large.envelope, at: machine) }
         }
         try await pair.run { $0.uploads == 2 }
         pair.relayers = fresh
-        try await pair.run { $0.parent.sight().registration(of: ChainPair.childID)?.era == 1 }
+        try await pair.run {
+            $0.parent.sight().read(RegistryABI.child, ChainPair.childID, of: SystemAddress.chainRegistry)?.3 == 1
+        }
     }
 }
 
@@ -113,7 +116,7 @@ private struct ChainPair {
     private var now = Duration.zero
 
     static let parentID = SimulatedNetwork.chainID
-    static let childID = Simulator.Family.childID
+    static let childID = parentID + 1
     static let user = SimulatedNetwork.wallet(0)
     static let amount = SimulatedNetwork.klay(5)
     private static let timeMax = Duration.seconds(60)
@@ -121,22 +124,21 @@ private struct ChainPair {
     init(relayers count: Int, checkpointInterval: Height = 1_000, injecting fault: Injection? = nil) async throws {
         var scenario = SimulatedScenario(seed: Seed(1))
         (scenario.council, scenario.rangers, scenario.transfers) = (1, 0, 0)
-        var rules = SimulatedNetwork.parentGenesis(council: 1, accounts: [:], fortune: 1).rules
-        if !rules.hasStagedProofs { rules.features.append(.stagedProofs) }
+        var rules = SimulatedNetwork.treeRules(chainID: Self.parentID, root: nil, features: [])
+        rules.hasFixedBaseFee = true
         let wallets = (0..<4).map {
             GenesisAccount(address: SimulatedNetwork.wallet($0).address, balance: SimulatedNetwork.klay(1_000))
         }
         let genesis = SimulatedNetwork.genesis(council: 1, rules, wallets)
         parent = World(scenario, on: SimulatedNetwork.Origin(genesis))
         if let fault { (scenario.council, scenario.rangers, scenario.injections) = (4, 1, [fault]) }
-        let childGenesis = SimulatedNetwork.childGenesis(council: scenario.council, below: genesis)
+        let childGenesis = SimulatedNetwork.childGenesis(council: scenario.council, below: [genesis])
         child = World(scenario, on: SimulatedNetwork.Origin(childGenesis))
         try await run { $0.parent.sight().height > 0 && $0.child.sight().height > 0 }
         let call = ContractCall.registry(
             RegistryCall.register(child.genesis, window: 2), value: SimulatedNetwork.klay(400))
-        let founder = SimulatedNetwork.wallet(1)
-        parent.offerToSome(SimulatedNetwork.call(call, nonce: 0, gas: 4_000_000, of: founder, on: Self.parentID))
-        try await run { $0.parent.sight().registration(of: Self.childID) != nil }
+        parent.send(call, gas: 4_000_000, from: SimulatedNetwork.wallet(1))
+        try await run { $0.parent.sight().isRegistered(Self.childID) }
         let lineage = try await LineageGenesis(
             of: ChainLineage(ancestors: [#require(parent.view())], child: #require(child.view())))
         relayers = (0..<count).map {
@@ -144,9 +146,9 @@ private struct ChainPair {
         }
     }
 
-    mutating func sendMessage(nonce: UInt64) {
+    mutating func sendMessage() {
         let call = ContractCall.transfer(Self.amount, to: Self.user.address, on: Self.childID)
-        parent.offerToSome(SimulatedNetwork.call(call, nonce: nonce, gas: 300_000, of: Self.user, on: Self.parentID))
+        parent.send(call, gas: 300_000, from: Self.user)
     }
 
     mutating func rollBackParent(to height: Height) async throws {
@@ -165,7 +167,7 @@ private struct ChainPair {
     mutating func step(
         parentBaseFee: UInt256 = 0, losingTransactions: Bool = false
     ) async throws -> (parent: [Transaction], child: [Transaction]) {
-        let (above, below) = try (#require(parent.view()), #require(child.reportingView()))
+        let (above, below) = try (#require(parent.view()), #require(child.clientView()))
         let chains = ChainLineage(
             ancestors: [FixedFeeView(base: above, baseFee: parentBaseFee)], child: FixedFeeView(base: below, baseFee: 0)
         )

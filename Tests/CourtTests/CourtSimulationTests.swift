@@ -18,9 +18,9 @@ import Testing
         for seed in 1...SearchSize.of(UInt64(40)) {
             let run = await CourtSimulation.run(seed: Seed(seed), marketCode: marketCode)
             #expect(run.violation == nil, "replay with: firetower simulate --court --seed \(seed) --trace")
-            finished += run.tasks.count { $0.state == .finished }
-            refuted += run.moves.count { $0.move.parent == 0 && $0.verdict == .fallen }
-            kills += run.kills
+            finished += run.parties.tasks.count { $0.state == .finished }
+            refuted += run.parties.moves.count { $0.move.parent == 0 && $0.verdict == .fallen }
+            kills += run.parties.kills
         }
         #expect(finished > 0 && refuted > 0 && kills > 0, "\(finished) finished, \(refuted) refuted, \(kills) kills")
     }

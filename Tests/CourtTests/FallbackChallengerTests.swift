@@ -75,7 +75,7 @@ import Testing
     @Test mutating func `is not held off by a challenge of a correct segment`() async throws {
         claim = try await FalseClaim(window: Self.window, stride: 8)
         let view = try claim.view()
-        let entry = try await claim.network.moves(on: view)[0]
+        let entry = try await view.allCourtMoves()[0]
         let sham = CourtReply.challenge(segment: 0, parts: 2).data(to: entry)
         var accomplice = TransactionSender(key: CourtNetwork.account(5))
         try await accomplice.submit(
@@ -89,7 +89,7 @@ import Testing
         let view = try claim.view()
         var schedule = FallbackSchedule()
         try await schedule.read([1], on: view, at: start)
-        let (entry, head) = (try await claim.network.moves(on: view)[0], try await view.head())
+        let (entry, head) = (try await view.allCourtMoves()[0], try await view.head())
         #expect(!schedule.isTimeToCheck(entry, backlog: 1_000_000, at: head))
         #expect(schedule.isTimeToCheck(entry, backlog: CourtAgentSettings.defaultStepsMax, at: head))
         #expect(!schedule.isTimeToSend(.challenge(segment: 0, parts: 2), to: entry, at: head))

@@ -65,5 +65,5 @@ struct FalseClaim {
 
     func hasLogged(_ text: String) -> Bool { lines.contains { $0.firstRange(of: text) != nil } }
 
-    func verdicts() async throws -> [MoveVerdict] { try await network.moves(on: view()).map(\.verdict) }
+    func verdicts() async throws -> [MoveVerdict] { try await view().allCourtMoves().map(\.verdict) }
 }

@@ -47,6 +47,7 @@ run_simulations() {
     # Networks with agents take far longer than the others.
     "$program" simulate --count "$(((count + 49) / 50))" --jobs "$jobs" --quiet --child-chains
     "$program" simulate --count "$(((count + 49) / 50))" --jobs "$jobs" --quiet --court
+    "$program" simulate --count "$(((count + 9) / 10))" --jobs "$jobs" --quiet --combined
 }
 
 # Compares the program with the public interface of a release. The checker is in the directory above the fixtures.

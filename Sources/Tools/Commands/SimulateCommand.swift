@@ -45,6 +45,10 @@ struct SimulateCommand: AsyncParsableCommand {
     @Flag(help: "Simulate solvers and challengers that work on tasks, with crashes and a cheating solver.")
     var court = false
 
+    @Flag(
+        help: "Simulate any combination of features and operations, such as rollbacks, drills and forged child blocks.")
+    var combined = false
+
     @Option(help: "With --honest: run seeds until this many blocks are sealed in total.")
     var blocks: UInt64?
 
@@ -64,7 +68,8 @@ struct SimulateCommand: AsyncParsableCommand {
 
     @Flag(
         name: [.customLong("require-coverage"), .long],
-        help: "Also fail if some kind of event, such as a damaged vote log, occurred in no run.")
+        help: "Also fail if some kind of event, such as a damaged vote log or a pair of operations, occurred in no run."
+    )
     var reachAll = false
 
     @Flag(help: "Print only failures, progress and the summary.")
@@ -95,6 +100,11 @@ struct SimulateCommand: AsyncParsableCommand {
             throw ValidationError(
                 "--court can only be combined with --seed, --count, --jobs, --trace, --fail-fast and --quiet")
         }
+        guard !combined || !(conspiracy || honest || family || court || small || scenario != nil) else {
+            throw ValidationError(
+                "--combined can only be used with --seed, --count, --jobs, --trace, --fail-fast, --require-coverage "
+                    + "and --quiet")
+        }
         guard scenario == nil || (count == 1 && blocks == nil && !conspiracy && !honest && !family && !small) else {
             throw ValidationError(
                 "--scenario can only be combined with --seed and --trace")
@@ -104,7 +114,7 @@ struct SimulateCommand: AsyncParsableCommand {
 
     func run() async throws {
         if let file = scenario { return try runLab(file) }
-        let marketCode = court ? try ShippedFile.compiled("TaskMarket", "bytecode") : nil
+        let marketCode = court || combined ? try ShippedFile.compiled("TaskMarket", "bytecode") : []
         let series = Series(command: self)
         let clock = ContinuousClock()
         let start = clock.now
@@ -126,16 +136,18 @@ struct SimulateCommand: AsyncParsableCommand {
         }
         guard tally.failed.isEmpty else {
             say("failed seeds: \(tally.failed.map { "\($0.seed)" }.joined(separator: " "))")
-            if !small, !first, !family, !court { tally.failed.prefix(Self.smallMax).forEach { explain($0.seed) } }
+            if !small, !first, !family, !court, !combined {
+                tally.failed.prefix(Self.smallMax).forEach { explain($0.seed) }
+            }
             throw ExitCode(1)
         }
-        guard !reachAll || tally.unreached.isEmpty else { throw ExitCode(1) }
+        guard !reachAll || tally.isCovered else { throw ExitCode(1) }
     }
 
-    /// - Parameter marketCode: Set with --court.
-    private func simulate(_ seed: Seed, marketCode: Bytes?) async -> SimulationReport {
-        if let marketCode { return await Simulation.runCourt(seed: seed, marketCode: marketCode, keepsTrace: trace) }
-        if family { return await Simulation.runFamily(seed: seed, keepsTrace: trace) }
+    private func simulate(_ seed: Seed, marketCode: Bytes) async -> SimulationReport {
+        if combined { return await Simulation.runCombined(seed: seed, marketCode: marketCode, keepsTrace: trace) }
+        if court { return await Simulation.runCourt(seed: seed, marketCode: marketCode, keepsTrace: trace) }
+        if family { return await Simulation.runChildChains(seed: seed, keepsTrace: trace) }
         return Simulation.run(scenario(seed), keepsTrace: trace, keepsNotes: trace)
     }
 
@@ -169,7 +181,11 @@ struct SimulateCommand: AsyncParsableCommand {
     }
 
     private var kind: String {
-        conspiracy ? " --collusion" : honest ? " --honest" : family ? " --child-chains" : court ? " --court" : ""
+        let flags = [
+            (conspiracy, "collusion"), (honest, "honest"), (family, "child-chains"), (court, "court"),
+            (combined, "combined"),
+        ]
+        return flags.filter(\.0).map { " --\($1)" }.joined()
     }
 
     /// How a failing seed is run again.
@@ -217,7 +233,7 @@ private final class Series: Sendable {
             let seed = report.scenario.seed
             if let violation = report.violation {
                 say("seed \(seed): FAILED: \(violation)")
-                say("  \(report.scenario)")
+                say("  \(report.summary)")
                 say("  replay with: \(command.replay(seed))")
             } else if !command.quiet {
                 say("seed \(seed): \(Self.line(report))")

@@ -23,11 +23,15 @@ public struct Oracle: Sendable {
     public var liars: Set<Address> = []
     /// Nodes whose disks are damaged: what they send may not hold, and yet they accuse nobody and are not accused.
     public var unreliable: Set<Address> = []
+    /// The drill blocks that validators were about to send. A proof against one is no false accusation.
+    var drills: [(validator: Address, height: Height)] = []
     /// Heights whose blocks a lax council may seal although they are wrong.
     public var laxHeights: Set<Height> = []
     /// The lowest height at which it did, and what votes were signed for then.
     private var wrong: (height: Height, era: Hash32)?
     public var wrongHeight: Height? { wrong?.height }
+    /// Whether an invalid block was sealed, and no rollback has followed yet.
+    var needsRecovery: Bool { wrong?.era == eras.identity.genesis }
     /// Sealed blocks whose validity was checked.
     public private(set) var checkedCount = 0
 
@@ -42,7 +46,7 @@ public struct Oracle: Sendable {
     private var stateOrder: [Hash32] = []
     private let origin: SimulatedNetwork.Origin
     /// The latest decisions by which a machine goes on.
-    private var eras: Eras
+    private(set) var eras: Eras
     /// All that honest machines have sealed, in whatever era.
     private var everSealed: [Hash32: CertifiedBlock] = [:]
 
@@ -75,13 +79,14 @@ public struct Oracle: Sendable {
 
     /// Agreement, and validity by a replica that takes part in nothing.
     mutating func sealed(
-        _ block: SealedBlock, by machine: String, isRanger: Bool, in eras: Eras, executing executions: ExecutionCache
+        _ block: SealedBlock, by machine: String, isRanger: Bool, in eras: Eras, council: Council,
+        executing executions: ExecutionCache
     ) {
         everSealed[block.hash] = CertifiedBlock(block: block.block, certificate: block.certificate)
         heed(eras)
         // Whoever has not heard of the latest decision goes on as before, for a while.
         if eras == self.eras { agree(on: block, by: machine) }
-        check(block, in: eras, executing: executions)
+        check(block, in: eras, council: council, executing: executions)
         if isRanger, isAboveWrong(block, in: eras), let wrongHeight {
             report(.unnoticed(height: wrongHeight, by: machine))
         }
@@ -89,7 +94,7 @@ public struct Oracle: Sendable {
 
     /// The chain may go on from a block of its past: what was sealed above it is agreed on no more. Of two decisions at one
     /// time the later one may bring back what the other has left.
-    private mutating func heed(_ eras: Eras) {
+    mutating func heed(_ eras: Eras) {
         guard let latest = eras.latest, self.eras.isOutdated(by: latest), eras != self.eras else { return }
         self.eras = eras
         var (kept, next): ([CertifiedBlock], Hash32) = ([], latest.block)
@@ -122,8 +127,9 @@ public struct Oracle: Sendable {
         wrong.map { $0.height <= block.number && $0.era == eras.identity.genesis } ?? false
     }
 
-    private mutating func check(_ block: SealedBlock, in eras: Eras, executing executions: ExecutionCache) {
-        let council = origin.council(at: block.number, in: eras)
+    private mutating func check(
+        _ block: SealedBlock, in eras: Eras, council: Council, executing executions: ExecutionCache
+    ) {
         // Each machine may have been given other seals. Counted apart from the rule that all nodes share.
         let (seals, seats) = (Set(block.certificate.signers).count, council.members.count)
         guard seats < 4 ? seals == seats : 3 * seals >= 2 * seats else {
@@ -186,15 +192,16 @@ public struct Oracle: Sendable {
     mutating func recorded(_ fault: ProvenFault, by machine: String) {
         faults.append((fault, machine))
         for guilty in fault.guilty where !liars.contains(guilty) {
+            guard fault.isSealed || !drills.contains(where: { $0 == (guilty, fault.height) }) else { continue }
             report(.honestAccused(guilty, rule: fault.rule, by: machine))
         }
     }
 
     mutating func signs(
-        _ vote: Vote, in eras: Eras, by validator: Address, log: [VoteRecord], name: String
+        _ vote: Vote, in eras: Eras, council: Council, by validator: Address, log: [VoteRecord], name: String
     ) {
         guard !liars.contains(validator) else { return }
-        guard origin.council(at: vote.height, in: eras).member(validator) != nil else {
+        guard council.member(validator) != nil else {
             return report(.badSignature(by: name, vote: vote, why: "it is not a validator at this height"))
         }
         if let problem = signing.problem(

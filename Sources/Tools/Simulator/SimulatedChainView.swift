@@ -79,7 +79,7 @@ package final class SimulatedChainView: ChainView {
         }
     }
 
-    package func council(sealing block: BlockID) -> Council { origin.council(at: number(of: block), in: disk.eras) }
+    package func council(sealing block: BlockID) -> Council { origin.council(at: number(of: block), on: disk) }
 
     package func recoveryRecord(at block: BlockID) -> Decision? {
         block == .pending ? disk.eras.decisions.last : disk.eras.decision(at: number(of: block))

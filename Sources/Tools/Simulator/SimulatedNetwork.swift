@@ -20,9 +20,9 @@ enum SimulatedNetwork {
         index < keptKeys.count ? keptKeys[index] : makeNodeKey(index)
     }
 
-    private static func makeNodeKey(_ index: Int) -> NodePublicKey {
-        secret("node \(index)") { try NodeKey($0) }.publicKey
-    }
+    private static func makeNodeKey(_ index: Int) -> NodePublicKey { nodeSecret(index).publicKey }
+
+    static func nodeSecret(_ index: Int) -> NodeKey { secret("node \(index)") { try NodeKey($0) } }
 
     static func wallet(_ index: Int) -> AccountKey {
         index < keptWallets.count ? keptWallets[index] : makeWallet(index)
@@ -38,6 +38,10 @@ enum SimulatedNetwork {
         private(set) var rota: Rota
         let block: Block
         let ledger: MemoryLedger
+        /// The sum of the balances in `ledger`.
+        let supply: UInt256
+        /// Whether votes and slashing change the council, as on a real network. Otherwise `rota` decides.
+        let hasElectedCouncil: Bool
 
         init(council count: Int, hasEconomy: Bool = false) {
             self.init(
@@ -45,13 +49,14 @@ enum SimulatedNetwork {
                     council: count, wallets: SimulatedNetwork.keptWallets, hasEconomy: hasEconomy))
         }
 
-        init(_ genesis: Genesis) {
+        init(_ genesis: Genesis, hasElectedCouncil: Bool = false) {
             spec = genesis.spec(verifying: SimulatedScheme())
-            // Who lies stays: the oracle knows one council, but where a rota changes it.
-            spec.succession = nil
+            self.hasElectedCouncil = hasElectedCouncil
+            if !hasElectedCouncil { spec.succession = nil }
             rota = Rota(genesis)
             block = genesis.block()
             ledger = MemoryLedger(genesis)
+            supply = ledger.supply
         }
 
         /// The same start, with a council that changes.
@@ -63,9 +68,16 @@ enum SimulatedNetwork {
             return origin
         }
 
-        /// Who is in the council of `height`: whom a decision names, unless the council changes by a rota.
-        func council(at height: Height, in eras: Eras) -> Council {
-            (rota.isSteady ? eras.continuation(at: height)?.council : nil) ?? rota.council(at: height)
+        /// The council of `height`, for a node with this disk.
+        func council(at height: Height, on disk: SimulatedMachine.Disk) -> Council {
+            let recovery = rota.isSteady ? disk.eras.continuation(at: height) : nil
+            if hasElectedCouncil, height > 0 {
+                let blocks = disk.blocks.prefix(Int(height) - 1).dropFirst(Int(recovery?.height ?? 0))
+                for block in blocks.reversed() {
+                    if let elected = block.block.extension.nextCouncil { return elected }
+                }
+            }
+            return recovery?.council ?? rota.council(at: height)
         }
 
         /// Who agrees on `height`. No council of a simulation is larger than a committee.
@@ -123,7 +135,11 @@ enum SimulatedNetwork {
 
     /// - Parameter accounts: Beside `counter`.
     static func genesis(council count: Int, _ rules: ChainRules, _ accounts: [GenesisAccount]) -> Genesis {
-        guard let council = try? Council((0..<count).map(member)),
+        genesis(members: (0..<count).map(member), rules, accounts)
+    }
+
+    static func genesis(members: [CouncilMember], _ rules: ChainRules, _ accounts: [GenesisAccount]) -> Genesis {
+        guard let council = try? Council(members),
             let genesis = try? Genesis(
                 rules: rules, council: council, timestampMilliseconds: World.epoch - 1_000,
                 baseFeePerGas: rules.hasFixedBaseFee ? 0 : 1_000_000_000,
@@ -160,13 +176,14 @@ enum SimulatedNetwork {
     /// Each key lets the first one sign: clients hand a transaction to any node, however far behind that is.
     static func sponsored(_ content: Transaction.Content, by sender: AccountKey) -> Transaction {
         let (nonce, payer) = (content.nonce, wallet(0))
+        let isCall = content.to == counter || !content.data.isEmpty
         let purpose: KlaytnType.Purpose =
-            nonce % 6 == 2 ? .accountUpdate : content.to == counter ? .smartContractExecution : .valueTransfer
+            nonce % 6 == 2 ? .accountUpdate : isCall ? .smartContractExecution : .valueTransfer
         let keys = [sender, payer].map { KlaytnKey.Weighted(weight: nonce + 1, key: $0.signer.key) }
         let fields = KlaytnTransaction(
-            KlaytnType(purpose, nonce.isMultiple(of: 2) ? .byFeePayer : .shared), chainID: chainID, nonce: nonce,
-            gasPrice: content.maxFeePerGas, gasLimit: content.gasLimit, from: sender.address, to: content.to,
-            value: content.value, input: content.data, key: .multisig(threshold: 1, keys), feeRatio: 30,
+            KlaytnType(purpose, nonce.isMultiple(of: 2) ? .byFeePayer : .shared), chainID: content.chainID ?? chainID,
+            nonce: nonce, gasPrice: content.maxFeePerGas, gasLimit: content.gasLimit, from: sender.address,
+            to: content.to, value: content.value, input: content.data, key: .multisig(threshold: 1, keys), feeRatio: 30,
             feePayer: payer.address)
         guard let transaction = try? Transaction(fields.signed(by: [sender], paidBy: [payer])) else {
             preconditionFailure("what both parties have signed is a transaction")

@@ -15,6 +15,14 @@ public struct SimulationReport: Sendable {
     public let faultsRecorded: Int
     /// Everything as it was in the end.
     public let world: World
+    /// The chains below `world`.
+    var descendants: [World] = []
+    /// The features of a combined run, and the operations that took effect, in their order.
+    var combination: (features: [SimulatedFeature], operations: [SimulatedOperation])?
+    var plan: String?
+
+    /// What was simulated, on one line.
+    public var summary: String { plan ?? scenario.description }
 }
 
 /// Runs scenarios: bad weather first, then calm, and the oracles throughout.

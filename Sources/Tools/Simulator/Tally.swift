@@ -31,6 +31,8 @@ public struct SimulationTally: Sendable {
     public private(set) var reached = [UInt64](repeating: 0, count: Reach.allCases.count)
     /// Forks without a connected ranger: nobody could be asked.
     public private(set) var forksWithoutRanger: UInt64 = 0
+    /// Nil unless the runs were combined ones.
+    private var pairs: PairCoverage?
 
     public init() {}
 
@@ -38,13 +40,18 @@ public struct SimulationTally: Sendable {
 
     /// Adds one run.
     public mutating func add(_ report: SimulationReport) {
-        let oracle = report.world.oracle
         seeds += 1
-        blocks += report.height
-        rangerBlocks += report.world.rangerBlocks
-        checkedBlocks += UInt64(oracle.checkedCount)
-        faults += UInt64(report.faultsRecorded)
-        for (index, count) in report.world.reached.enumerated() { reached[index] += count }
+        for world in [report.world] + report.descendants {
+            blocks += UInt64(world.oracle.sealedBlocks.count)
+            rangerBlocks += world.rangerBlocks
+            checkedBlocks += UInt64(world.oracle.checkedCount)
+            faults += UInt64(world.oracle.faults.count)
+            for (index, count) in world.reached.enumerated() { reached[index] += count }
+        }
+        if let (features, operations) = report.combination {
+            pairs = pairs ?? PairCoverage()
+            pairs?.add(features: features, operations: operations)
+        }
         if let violation = report.violation {
             failed.append((report.scenario.seed, violation))
             if case .honestAccused = violation { honestAccused += 1 }
@@ -75,34 +82,12 @@ public struct SimulationTally: Sendable {
             rules.sort { $0.rule < $1.rule }
         }
     }
-
-    /// Adds what others have counted.
-    public mutating func add(_ other: SimulationTally) {
-        seeds += other.seeds
-        failed += other.failed
-        blocks += other.blocks
-        rangerBlocks += other.rangerBlocks
-        checkedBlocks += other.checkedBlocks
-        faults += other.faults
-        for (index, count) in other.reached.enumerated() { reached[index] += count }
-        honestAccused += other.honestAccused
-        sameRoundForks += other.sameRoundForks
-        crossRoundForks += other.crossRoundForks
-        convicted += other.convicted
-        leastSurplus = Self.least(leastSurplus, other.leastSurplus)
-        for (rule, number) in other.rules { count(rule, number) }
-        provableForks += other.provableForks
-        provenForks += other.provenForks
-        leastRangerSurplus = Self.least(leastRangerSurplus, other.leastRangerSurplus)
-        forksWithoutRanger += other.forksWithoutRanger
-    }
-
-    private static func least(_ one: Int?, _ other: Int?) -> Int? {
-        [one, other].compactMap(\.self).min()
-    }
 }
 
 extension SimulationTally {
+    /// Whether every situation occurred, or for combined runs every pair of features and operations.
+    public var isCovered: Bool { pairs?.missing.isEmpty ?? unreached.isEmpty }
+
     /// Where no run has been.
     public var unreached: [Reach] { Reach.allCases.filter { reached[$0.rawValue] == 0 } }
 }
@@ -116,6 +101,7 @@ extension SimulationTally: CustomStringConvertible {
             "faults recorded \(faults.grouped), honest validators accused \(honestAccused.grouped)",
         ]
         lines += Reach.allCases.filter { reached[$0.rawValue] > 0 }.map { "  \($0) \(reached[$0.rawValue].grouped)" }
+        if let pairs { return (lines + pairs.lines).joined(separator: "\n") }
         if !unreached.isEmpty { lines.append("not covered: " + unreached.map { "\($0)" }.joined(separator: ", ")) }
         guard forks > 0 else { return (lines + ["forks 0"]).joined(separator: "\n") }
         lines.append(

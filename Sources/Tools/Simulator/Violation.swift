@@ -33,6 +33,20 @@ extension Oracle {
         case moneyLost(wallet: Int, peb: UInt256)
         /// Letters between two chains have not come.
         case lettersWait(down: UInt64, up: UInt64)
+        /// The balances of a chain do not add up to what was allocated, minted, burned and deposited.
+        case wrongSupply(chain: UInt64, expected: UInt256, found: UInt256)
+        /// A cross-chain message was skipped, repeated, or refunded wrongly.
+        case messageMishandled(chain: UInt64, why: String)
+        /// The checkpoint of an invalid block can no longer be refuted.
+        case forgeryFinal(chain: UInt64, height: Height)
+        /// A validator was slashed without an offence, for one that a rollback has undone, or twice for one.
+        case wronglySlashed(Address, height: Height)
+        /// A validator keeps its stake after a proven fault.
+        case unpunished(Address, height: Height)
+        /// All health checks passed, but a test message that was sent then has not arrived.
+        case falseHealth(String)
+        /// The network has not recovered from its operations.
+        case unrecovered(String)
         /// A node went back as somebody had decided whom it does not trust.
         case usurped(machine: String, height: Height)
         /// A node cannot read what it has written itself.
@@ -81,6 +95,16 @@ extension Oracle {
             case .moneyLost(let wallet, let peb): "balances: wallet \(wallet) lost \(peb.formattedKLAY)"
             case .lettersWait(let down, let up):
                 "cross-chain messages: \(down.grouped) undelivered to the child chain, \(up.grouped) to the parent chain"
+            case .wrongSupply(let chain, let expected, let found):
+                "supply: chain \(chain) has \(found) peb, expected \(expected)"
+            case .messageMishandled(let chain, let why): "exactly once: chain \(chain) \(why)"
+            case .forgeryFinal(let chain, let height): "finality: invalid block \(height) of chain \(chain) is final"
+            case .wronglySlashed(let validator, let height):
+                "false slashing: \(validator.short) was slashed for height \(height)"
+            case .unpunished(let validator, let height):
+                "slashing: \(validator.short) keeps its stake after its fault at height \(height)"
+            case .falseHealth(let reason): "health: the network was healthy, but \(reason)"
+            case .unrecovered(let reason): "recovery: \(reason)"
             case .falseResult(let task): "court: the false result of task \(task) became final"
             case .depositLost(let move, let owner): "deposits: honest \(owner.short) lost its deposit on move \(move)"
             case .courtStalled(let reason): "court liveness: \(reason)"

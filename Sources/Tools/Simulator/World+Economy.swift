@@ -1,8 +1,10 @@
 import Chain
+import ChainAccess
 import Crypto
 import EconomyAgents
 import EconomyContracts
 import FaultProofs
+import Misconduct
 import NativeCalls
 import Node
 public import Primitives
@@ -11,10 +13,14 @@ import Validation
 
 // Rangers that are paid for their finds, and a thief who would like to be, with friends among the proposers.
 extension World {
-    /// Has a ranger that was just started take care of its account, from what is on its disk.
+    /// Starts the staking agent of a machine that has just booted. Validators have one only on a chain whose council is
+    /// elected, because there alone does slashing remove them.
     mutating func startStakingAgent(at index: Int) {
-        guard let economy = origin.spec.rules.economy, isRanger(index) else { return }
-        machines[index].stakingAgent = StakingAgent(SimulatedNetwork.rangerAccount(index), in: economy)
+        guard let economy = origin.spec.rules.economy, isRanger(index) || origin.hasElectedCouncil else { return }
+        let nodeKey = isRanger(index) ? nil : SimulatedNetwork.nodeSecret(index)
+        var agent = StakingAgent(SimulatedNetwork.rangerAccount(index), of: nodeKey, in: economy)
+        agent.sign = { SimulatedScheme().sign($0, by: $1.publicKey) }
+        machines[index].stakingAgent = agent
         for (proof, fault) in machines[index].disk.proofs { claim(proof, fault, of: index, isOwn: true) }
     }
 
@@ -35,18 +41,35 @@ extension World {
     /// The machine's staking agent looks at the new head, and the thief at what the staking agent sends.
     mutating func runStakingAgent(of index: Int) {
         guard var agent = machines[index].stakingAgent else { return }
+        if let circulated = machines[index].byzantine?.circulated { agent.noteDrill(circulated) }
         let store = machines[index].disk.store
         let order: Transaction?
         do throws(StateGap) {
-            order = try agent.act(after: store.tail, reading: store.ledger, NoArchive(), on: spec(of: index))
+            let archive = DiskArchive(origin: origin, disk: machines[index].disk, accessLists: accessLists)
+            order = try agent.act(after: store.tail, reading: store.ledger, archive, on: spec(of: index))
         } catch {
             preconditionFailure("a simulated ledger is whole: \(error)")
         }
+        if let order, isUnderpriced(order, at: index) { agent.noteUnderpricedReplacement(order) }
         machines[index].stakingAgent = agent
+        if let (height, stateRoot) = agent.drill?.dueBlock, height > store.tail.height,
+            machines[index].byzantine?.circulated?.number != height
+        {
+            oracle.drills.append((machines[index].address, height))
+            machines[index].byzantine?.hold(DrillOrder(height: height, stateRoot: stateRoot))
+        }
         if let order { offer(order.envelope, at: index) }
         for envelope in thief?.plot(against: order, at: store.tail.height) ?? [] {
             for machine in machines.indices where machines[machine].node != nil { offer(envelope, at: machine) }
         }
+    }
+
+    /// Whether the machine's pool would keep another transaction with the same nonce.
+    private func isUnderpriced(_ transaction: Transaction, at index: Int) -> Bool {
+        do throws(ChainError) { try view(of: index)?.submit(transaction) } catch {
+            return error.rejection == .nonceTaken
+        }
+        return false
     }
 
     /// What a proposer takes: a liar leaves the claims of others out, and puts the thief's transactions first.
@@ -57,11 +80,26 @@ extension World {
     }
 }
 
-/// Blocks that are gone: simulated rangers are asked nothing about them.
-private struct NoArchive: BlockArchive {
-    func sealedHeader(at height: Height) -> (CertifiedHeader, BlockExtension)? { nil }
-    func accessList(ofBlockAt height: Height) -> BlockAccessList? { nil }
-    func council(sealing height: Height) -> Council? { nil }
+/// The sealed blocks of one machine, for its staking agent.
+private struct DiskArchive: BlockArchive {
+    let origin: SimulatedNetwork.Origin
+    let disk: SimulatedMachine.Disk
+    let accessLists: [Hash32: BlockAccessList]
+
+    private func block(at height: Height) -> CertifiedBlock? {
+        height >= 1 && height <= disk.blocks.count ? disk.blocks[Int(height) - 1] : nil
+    }
+
+    func sealedHeader(at height: Height) -> (CertifiedHeader, BlockExtension)? {
+        block(at: height).map {
+            (CertifiedHeader(header: $0.block.header, certificate: $0.certificate), $0.block.extension)
+        }
+    }
+
+    func accessList(ofBlockAt height: Height) -> BlockAccessList? {
+        block(at: height).flatMap { accessLists[$0.block.hash] }
+    }
+    func council(sealing height: Height) -> Council? { origin.council(at: height, on: disk) }
 }
 
 /// Somebody who finds nothing and wants to be paid: it copies hashes and proofs, repeats them, and bends them.

@@ -18,10 +18,18 @@ extension World {
         return spec
     }
 
+    /// The council of `height`, according to the blocks of machine `index`.
+    func council(at height: Height, of index: Int) -> Council { origin.council(at: height, on: machines[index].disk) }
+
     /// - Returns: False if the machine is off or has halted.
     @discardableResult
-    mutating func decide(at index: Int, back blocks: Height) -> Bool {
-        guard let decision = decision(at: index, back: blocks, by: Self.decider) else { return false }
+    mutating func decide(
+        at index: Int, back blocks: Height, without guilty: [Address] = [], keepsTransactions: Bool = true
+    ) -> Bool {
+        guard
+            let decision = decision(
+                at: index, back: blocks, by: Self.decider, without: guilty, keepsTransactions: keepsTransactions)
+        else { return false }
         if keepsTrace { record("\(name(index)) rolls the chain back to block \(decision.continuation.height)") }
         plan(.decided(decision), for: index, at: now)
         return true
@@ -42,18 +50,25 @@ extension World {
         keepsTransactions: Bool = true
     ) -> Decision? {
         guard let node = machines[index].node, node.halted == nil else { return nil }
-        let disk = machines[index].disk
-        let height = disk.store.tail.height - min(blocks, disk.store.tail.height)
-        let old = origin.council(at: height + 1, in: node.eras)
+        let head = machines[index].disk.store.tail.height
+        let height = head - min(blocks, head)
+        let old = council(at: height + 1, of: index)
         let staying = old.members.filter { !guilty.contains($0.address) }
         guard let council = try? Council(staying, committeeSize: old.committeeSize) else { return nil }
-        let continuation = node.eras.next(
-            from: height, height == 0 ? genesis.hash : disk.blocks[Int(height) - 1].block.hash,
-            council, decidedAt: UInt64(now.milliseconds), keepsTransactions: keepsTransactions)
+        return signed(
+            node.eras.next(
+                from: height, hash(at: height, of: index), council, decidedAt: UInt64(now.milliseconds),
+                keepsTransactions: keepsTransactions), by: key)
+    }
+
+    func hash(at height: Height, of index: Int) -> Hash32 {
+        height == 0 ? genesis.hash : machines[index].disk.blocks[Int(height) - 1].block.hash
+    }
+
+    func signed(_ continuation: Continuation, by key: NodePublicKey = decider) -> Decision {
         let digest = continuation.identity(of: genesis.identity).genesis
         return Decision(
-            continuation,
-            seals: [Seal(validator: key.address, signature: SimulatedScheme().sign(digest, by: key))])
+            continuation, seals: [Seal(validator: key.address, signature: SimulatedScheme().sign(digest, by: key))])
     }
 
     /// Carries out `Action.goOn`.
@@ -67,8 +82,9 @@ extension World {
         }
         let blocks = machines[index].disk.blocks
         let height = machines[index].disk.eras.lastShared(with: eras, head: Height(blocks.count)) {
-            $0 == 0 ? genesis.hash : blocks[Int($0) - 1].block.hash
+            hash(at: $0, of: index)
         }
+        oracle.heed(eras)
         let keepsTransactions = eras.latest?.keepsTransactions ?? true
         let left = keepsTransactions ? blocks[Int(height)...].flatMap(\.block.transactions) : []
         if !keepsTransactions { machines[index].disk.journal = [] }
@@ -112,7 +128,7 @@ extension World {
                     try validate(
                         block.block,
                         after: Ancestry(
-                            after: parent, council: origin.council(at: block.block.number, in: disk.eras),
+                            after: parent, council: origin.council(at: block.block.number, on: disk),
                             under: origin.spec.rules),
                         reading: ledger, on: spec(of: index), round: .sealed(block.certificate.round)))
                 next += 1

@@ -41,7 +41,7 @@ extension World {
         case .heard: break
         case .record(let proof, let fault, let isOwn):
             record(proof, fault, at: index)
-            if thief != nil { claim(proof, fault, of: index, isOwn: isOwn) }
+            if origin.spec.rules.economy != nil { claim(proof, fault, of: index, isOwn: isOwn) }
         case .goOn(let eras): goOn(by: eras, at: index)
         case .setTimer(let timer, let after): set(timer, after: after, at: index)
         case .cancelTimer(let timer): machines[index].timers[timer] = nil
@@ -81,8 +81,8 @@ extension World {
 
     private mutating func sign(_ vote: Vote, at index: Int) {
         oracle.signs(
-            vote, in: machines[index].disk.eras, by: machines[index].address,
-            log: machines[index].disk.votes, name: name(index))
+            vote, in: machines[index].disk.eras, council: council(at: vote.height, of: index),
+            by: machines[index].address, log: machines[index].disk.votes, name: name(index))
         plan(.signed(signed(vote, by: index)), for: index, at: now)
     }
 
@@ -137,10 +137,12 @@ extension World {
         if isHonest {
             let (name, isRanger) = (name(index), isRanger(index))
             oracle.sealed(
-                block, by: name, isRanger: isRanger, in: machines[index].disk.eras, executing: executions)
+                block, by: name, isRanger: isRanger, in: machines[index].disk.eras,
+                council: council(at: block.number, of: index), executing: executions)
         }
         if !hadForked, oracle.fork != nil { revealAfterFork() }
         if !block.block.transactions.isEmpty { receipts[block.hash] = block.validated.receipts }
+        if origin.spec.rules.economy != nil { accessLists[block.hash] = block.validated.accessList }
         let delay = scenario.losesLatestBlocks ? generator.pick(1...100) : 0
         machines[index].disk.settle(at: now)
         machines[index].disk.append(

@@ -65,13 +65,15 @@ public struct World: Sendable {
     let origin: SimulatedNetwork.Origin
     /// The receipts of each block with transactions that a machine has appended.
     var receipts: [Hash32: [Receipt]] = [:]
+    /// The access list of each block that a machine has appended, on a chain with an economy.
+    var accessLists: [Hash32: BlockAccessList] = [:]
     let calls = SimulatedCalls()
     var thief: Thief?
     var nonces: [UInt64]
     /// What clients have handed in; the number of a ticket is one more than the place here.
     var deposits: [Deposit] = []
     /// How often the run was where, by `Reach`.
-    public private(set) var reached = [UInt64](repeating: 0, count: Reach.allCases.count)
+    public internal(set) var reached = [UInt64](repeating: 0, count: Reach.allCases.count)
 
     /// Something that is going to happen, to a machine only unless it has restarted meanwhile.
     enum Happening: Sendable {
@@ -126,7 +128,9 @@ public struct World: Sendable {
         for index in 0..<voters where scenario.isHandmade { machines[index].disk.lacksVotes = true }
         for (number, liar) in twins.enumerated() { machines.append(newTwin(count + number, of: liar)) }
         nameLiars()
-        thief = origin.spec.rules.economy.map { Thief(key: SimulatedNetwork.thief, bond: $0.rangerBond.klay) }
+        if scenario.hasEconomy {
+            thief = origin.spec.rules.economy.map { Thief(key: SimulatedNetwork.thief, bond: $0.rangerBond.klay) }
+        }
         for index in 0..<count { boot(index) }
         plan()
     }
@@ -288,6 +292,12 @@ public struct World: Sendable {
     mutating func record(_ text: String) {
         guard keepsTrace, trace.count < Self.traceMax else { return }
         trace.append("\(now.milliseconds) ms  \(text)")
+    }
+
+    /// Adds a line to the digest and the trace.
+    mutating func log(_ text: String) {
+        for byte in text.utf8 { fold(UInt64(byte)) }
+        record(text)
     }
 
     mutating func take(_ note: Note, of index: Int) {

@@ -25,7 +25,7 @@ struct Mailbox: SystemContract {
         .plain("data"), .plain("answers"))
     static let delivered = ContractEvent<UInt64, Address, UInt64, Bool, Bytes>(
         "Delivered", .indexed("chain"), .indexed("to"), .plain("number"), .plain("succeeded"), .plain("output"))
-    private static let returned = ContractEvent<UInt64, Address, UInt64, UInt256, Bytes>(
+    static let returned = ContractEvent<UInt64, Address, UInt64, UInt256, Bytes>(
         "Returned", .indexed("chain"), .indexed("from"), .plain("number"), .plain("value"), .plain("reason"))
     private static let followed = ContractEvent<UInt64, Hash32>("Followed", .plain("height"), .plain("council"))
 

@@ -47,6 +47,8 @@ public enum MailboxABI {
 
     /// Emitted on the destination chain for each message, whether or not its call succeeded.
     public static let delivered = Mailbox.delivered
+    /// Emitted on the source chain when a failed message is refunded.
+    public static let returned = Mailbox.returned
 
     /// Not a function of the mailbox: it calls this on the sender of a message that failed on the other chain.
     public static let letterReturned = ABIMethod<(UInt64, UInt64, Bytes), Void>.payable(

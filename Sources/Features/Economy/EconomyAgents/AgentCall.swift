@@ -40,11 +40,8 @@ struct AgentCall {
             data: RangerCall.watch(header, blockExtension, entries: UInt64(count), nodes: recording.witness.nodes))
     }
 
-    static func announceDrill(_ commitment: Hash32, by key: NodeKey, on chain: ChainIdentity) -> AgentCall {
-        let signature = key.sign(Drill.digest(commitment, on: chain))
-        return AgentCall(
-            contract: SystemAddress.rangers,
-            data: RangerCall.announceDrill(by: key.publicKey.address, commitment, signature))
+    static func announceDrill(_ commitment: Hash32, by node: Address, _ signature: NodeSignature) -> AgentCall {
+        AgentCall(contract: SystemAddress.rangers, data: RangerCall.announceDrill(by: node, commitment, signature))
     }
 
     static func openDrill(_ header: Header, _ secret: Hash32, by node: Address) -> AgentCall {

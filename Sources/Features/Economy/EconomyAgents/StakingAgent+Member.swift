@@ -43,7 +43,9 @@ extension StakingAgent {
         drill?.since = since
         guard let height = DrillPlan.height(for: key, after: head, in: council, economy) else { return nil }
         let secret = DrillSecret(of: key, at: height, in: chain.eras.continuation(at: height))
-        let order = AgentCall.announceDrill(secret.commitment(under: chain.rules), by: key, on: chain.genesis.identity)
+        let commitment = secret.commitment(under: chain.rules)
+        let signature = sign(Drill.digest(commitment, on: chain.genesis.identity), key)
+        let order = AgentCall.announceDrill(commitment, by: key.publicKey.address, signature)
         guard let order = try ifPossible(order, in: sandbox) else { return nil }
         drill?.secret = secret
         return order

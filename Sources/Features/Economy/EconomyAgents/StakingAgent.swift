@@ -26,6 +26,8 @@ public struct StakingAgent: Sendable {
     public let key: AccountKey
     /// The key of the node, if that is to have a seat in the council; nil for a ranger.
     private let nodeKey: NodeKey?
+    /// Signs a digest with the node's key. Simulated networks use a deterministic scheme.
+    public var sign: @Sendable (Hash32, NodeKey) -> NodeSignature = { $1.sign($0) }
     public var isRanger: Bool { nodeKey == nil }
     let economy: EconomyRules
     /// Settled ones stay, because a rollback can discard a claim and keep its fault.

@@ -1,0 +1,64 @@
+import ABI
+import Chain
+import ChainAccess
+import ChildChainContracts
+import EVM
+import Primitives
+import Validation
+
+/// The state after the last valid sealed block, as the oracle knows it. Unlike a node's view, it never lags.
+struct Sight {
+    fileprivate let state: SimulatedCalls.State
+    fileprivate let calls: SimulatedCalls
+    fileprivate let oracle: Oracle
+    let genesisSupply: UInt256
+
+    var rules: ChainRules { state.spec.rules }
+    var chainID: UInt64 { rules.chainID }
+    var block: Block { state.block }
+    var height: Height { block.number }
+    /// The sum of all balances.
+    var supply: UInt256 { state.ledger.supply }
+
+    /// Whether the block was sealed in any era, and it and all blocks before it are valid.
+    func isValid(_ block: Hash32) -> Bool { oracle.ledger(after: block) != nil }
+
+    func account(_ address: Address) -> Account {
+        readingWholeLedger { () throws(StateGap) in try state.ledger.account(address) } ?? Account()
+    }
+
+    /// Nil if the call reverts.
+    func read<Arguments, Results>(
+        _ method: ABIMethod<Arguments, Results>, _ arguments: Arguments, of contract: Address
+    ) -> Results? {
+        let output = try? calls.output(of: ContractCall(to: contract, data: method.data(arguments)), on: state).get()
+        return output.flatMap { try? method.decode($0) }
+    }
+
+    func isRegistered(_ child: UInt64) -> Bool {
+        read(RegistryABI.child, child, of: SystemAddress.chainRegistry) != nil
+    }
+
+    /// The messages sent to and received from a neighbor, and the peb held for its users.
+    func letters(to neighbor: UInt64) -> (sent: UInt64, received: UInt64, held: UInt256) {
+        read(MailboxABI.lane, neighbor, of: SystemAddress.mailbox) ?? (0, 0, 0)
+    }
+
+    func mailboxWord(_ slot: UInt256) -> UInt256 {
+        readingWholeLedger { () throws(StateGap) in try state.ledger.storage(SystemAddress.mailbox, slot) }
+    }
+}
+
+extension MemoryLedger {
+    var supply: UInt256 { allAccounts.reduce(0) { $0 + $1.account.balance } }
+}
+
+extension World {
+    func sight() -> Sight {
+        let last = oracle.sealedBlocks.last { oracle.ledger(after: $0.block.hash) != nil }?.block ?? origin.block
+        let ledger = oracle.ledger(after: last.hash) ?? origin.ledger
+        return Sight(
+            state: SimulatedCalls.State(spec: origin.spec, block: last, ledger: ledger, isInNextBlock: false),
+            calls: calls, oracle: oracle, genesisSupply: origin.supply)
+    }
+}

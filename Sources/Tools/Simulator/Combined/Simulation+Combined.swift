@@ -1,0 +1,44 @@
+import Chain
+public import Primitives
+
+extension Simulation {
+    /// Runs a chain tree with any combination of features and operations.
+    ///
+    /// - Parameter marketCode: The creation code of contracts/TaskMarket.vy.
+    public static func runCombined(seed: Seed, marketCode: Bytes, keepsTrace: Bool = false) async -> SimulationReport {
+        let run = await CombinedSimulation.run(CombinedPlan(seed: seed), marketCode: marketCode, keepsTrace: keepsTrace)
+        var report = run.report
+        report.combination = (run.plan.features, run.operations.done)
+        return report
+    }
+
+    /// Runs a root and a child, with Byzantine nodes in either council, and users who send KLAY in both directions.
+    public static func runChildChains(seed: Seed, keepsTrace: Bool = false) async -> SimulationReport {
+        await CombinedSimulation.run(CombinedPlan(childChainsFrom: seed), keepsTrace: keepsTrace).report
+    }
+}
+
+extension CombinedSimulation {
+    fileprivate var report: SimulationReport {
+        var scenario = worlds[0].scenario
+        scenario.seed = plan.seed
+        var report = SimulationReport(
+            scenario: scenario, violation: violation, height: Height(worlds[0].oracle.sealedBlocks.count),
+            digest: worlds.reduce(0) { $0 ^ $1.digest }, trace: trace, faultsRecorded: worlds[0].oracle.faults.count,
+            world: worlds[0])
+        (report.descendants, report.plan) = (Array(worlds.dropFirst()), plan.description)
+        return report
+    }
+
+    /// What happened on all chains, in the order of time.
+    private var trace: [String] {
+        let lines = zip(["root", "child", "grandchild"], worlds).flatMap { name, world in
+            world.trace.map { line in
+                let parts = line.split(separator: " ms  ", maxSplits: 1)
+                return (time: Int(parts[0]) ?? 0, text: "\(parts[0]) ms  \(name): \(parts.dropFirst().joined())")
+            }
+        }
+        return lines.enumerated().sorted { ($0.element.time, $0.offset) < ($1.element.time, $1.offset) }
+            .map(\.element.text)
+    }
+}

@@ -1,0 +1,89 @@
+import Chain
+import ChainAccess
+import Crypto
+import NativeCalls
+import Primitives
+
+/// The accounts of a simulated chain tree, other than the users' wallets. Each has the same key on every chain.
+enum TreeAccounts {
+    /// Registers the children, and pays their stakes.
+    static let founder = SimulatedNetwork.rangerAccount(100)
+    /// Sends corrupted copies of the relayers' transactions ahead of them.
+    static let attacker = SimulatedNetwork.rangerAccount(101)
+    /// Sends the transactions of large blocks.
+    static let bulkSender = SimulatedNetwork.rangerAccount(102)
+    /// For the test messages to a chain's parent and to its child.
+    static let probers = (103...104).map(SimulatedNetwork.rangerAccount)
+    /// For each child: the relayer in its first ranger, and the careless one.
+    static let relayers = [105, 107].map { (0...1).map($0.advanced(by:)).map(SimulatedNetwork.rangerAccount) }
+    /// By machine: the account that receives a validator's rewards, owns its stake, and casts its votes.
+    static let voters = (120..<127).map(SimulatedNetwork.rangerAccount)
+    /// By machine: the account of its staking agent.
+    static let agents = (0..<9).map(SimulatedNetwork.rangerAccount)
+
+    static let balance = SimulatedNetwork.klay(100_000)
+    /// What each user's wallet has at first, all on the root.
+    static let fortune = SimulatedNetwork.klay(1_000)
+
+    static var funded: [GenesisAccount] {
+        let keys = [founder, attacker, bulkSender] + probers + relayers.joined() + voters + agents
+        let wallets = (0..<SimulatedNetwork.walletCount).map(SimulatedNetwork.wallet)
+        return keys.map { GenesisAccount(address: $0.address, balance: balance) }
+            + wallets.map { GenesisAccount(address: $0.address, balance: fortune) }
+    }
+}
+
+// The genesis of each chain of a tree, with the rules that the launcher gives a new network.
+extension SimulatedNetwork {
+    /// Covers the highest base fee that a council votes for.
+    private static let gasPriceMax: UInt256 = 100_000_000_000
+    private static let tip: UInt256 = 1_000_000_000
+
+    static func rootGenesis(council count: Int, features: [SimulatedFeature]) -> Genesis {
+        var rules = treeRules(chainID: chainID, root: nil, features: features)
+        rules.hasCourt = features.contains(.court)
+        if features.contains(.economy) {
+            var economy = EconomyRules()
+            economy.epochLength = 20
+            (rules.economy, rules.pocFund) = (economy, SystemAddress.contributions)
+        }
+        let accounts = TreeAccounts.funded + (rules.hasCourt ? CourtNetwork.fundedAccounts : [])
+        return genesis(members: votingMembers(count), rules, accounts)
+    }
+
+    /// - Parameter ancestors: From the root to the parent.
+    static func childGenesis(council count: Int, below ancestors: [Genesis], features: [SimulatedFeature] = [])
+        -> Genesis
+    {
+        let root = ancestors[0]
+        var rules = treeRules(
+            chainID: chainID + UInt64(ancestors.count),
+            root: ChainTreeRules.Root(genesis: root.hash, era: 0, recoveryKey: World.decider), features: features)
+        (rules.blockReward, rules.hasFixedBaseFee) = (0, true)
+        rules.parent = ParentTerms(
+            chainID: root.rules.chainID, identity: root.hash, council: root.council.hash,
+            committeeSizeMax: UInt64(root.rules.committeeSizeMax), line: ancestors.dropFirst().map(\.rules.chainID))
+        return genesis(members: votingMembers(count), rules, [])
+    }
+
+    static func treeRules(chainID: UInt64, root: ChainTreeRules.Root?, features: [SimulatedFeature]) -> ChainRules {
+        var rules = ChainRules(chainID: chainID, pocFund: address("poc"), kirFund: address("kir"))
+        (rules.canHaveChildren, rules.hasCouncilVotes, rules.hasParameterVotes) = (true, true, true)
+        rules.hasKlaytnTransactions = features.contains(.klaytnTransactions)
+        let tree = ChainTreeRules(recoveryKey: World.decider, root: root).entry
+        rules.features = ChainFeature.amendments.map { $0.name == tree.name ? tree : FeatureEntry(name: $0.name) }
+        return rules
+    }
+
+    private static func votingMembers(_ count: Int) -> [CouncilMember] {
+        (0..<count).map { CouncilMember(publicKey: nodeKey($0), rewardAddress: TreeAccounts.voters[$0].address) }
+    }
+
+    static func content(of call: ContractCall, nonce: UInt64, gas: Gas, under rules: ChainRules) -> Transaction.Content
+    {
+        let (tip, cap) = rules.hasFixedBaseFee ? (0, 0) : (tip, gasPriceMax)
+        return Transaction.Content(
+            chainID: rules.chainID, nonce: nonce, maxPriorityFeePerGas: tip, maxFeePerGas: cap, gasLimit: gas,
+            to: call.to, value: call.value, data: call.data)
+    }
+}

@@ -1,0 +1,78 @@
+import Chain
+import ChainAccess
+import Crypto
+import EVM
+import Misconduct
+import Node
+import Primitives
+import Ranger
+
+// What users, agents and the operator of a chain tree do with one of its chains.
+extension World {
+    /// The first ranger. It is always honest.
+    var ranger: Int { scenario.council }
+
+    /// Hands a transaction to two machines that are up.
+    mutating func offerToSome(_ transaction: Transaction) {
+        let running = machines.indices.filter { machines[$0].isOn }
+        guard !running.isEmpty else { return }
+        for _ in 0..<2 { offer(transaction.envelope, at: generator.oneOf(running)) }
+    }
+
+    /// Sends `call` without following it. Nothing happens if an earlier transaction of the account is still pending.
+    mutating func send(_ call: ContractCall, gas: Gas, from key: AccountKey, skipping nonces: UInt64 = 0) {
+        let nonce = sight().account(key.address).nonce + nonces
+        offerToSome(.signed(SimulatedNetwork.content(of: call, nonce: nonce, gas: gas, under: genesis.rules), by: key))
+    }
+
+    private var currentMachines: [Int] {
+        machines.indices.filter { machines[$0].isOn && machines[$0].disk.eras.identity == oracle.eras.identity }
+    }
+
+    /// The honest machines of the latest era that have stopped at a fault.
+    var stoppedMachines: [Int] {
+        currentMachines.filter { machines[$0].node?.standstill?.1.fault ?? .zero != .zero && isHonest($0) }
+    }
+
+    private func isHonest(_ index: Int) -> Bool { !oracle.liars.contains(machines[index].address) }
+
+    /// The node that a client with failover uses: one that has stopped at a fault, and otherwise the furthest.
+    func clientView() -> SimulatedChainView? {
+        view(ofFurthest: stoppedMachines) ?? view(ofFurthest: Array(machines.indices))
+    }
+
+    /// An honest machine of the latest era, which can decide a rollback.
+    var operatorMachine: Int? {
+        currentMachines.filter(isHonest).max { machines[$0].disk.blocks.count < machines[$1].disk.blocks.count }
+    }
+
+    /// Orders a fault. Only `liars` get the order, so nobody else can become guilty if the council changes first.
+    mutating func order(_ injection: Injection, to liars: [Address]) {
+        if injection.level == .sealed { oracle.laxHeights.insert(injection.height) }
+        oracle.liars.formUnion(liars)
+        for index in machines.indices where machines[index].isOn && liars.contains(machines[index].address) {
+            agenda.plan(.order(injection, machine: index, life: machines[index].life), at: now)
+        }
+    }
+
+    /// Replaces the chain by an earlier copy, and starts it in a new era as `snapshot restore` does.
+    mutating func restore(_ saved: World, at time: Duration) {
+        let history = (trace, digest, reached, generator)
+        self = saved
+        ((trace, digest, reached, generator), now, partition) = (history, time, nil)
+        for index in machines.indices { powerOff(index) }
+        // A root keeps what all its nodes have. A child keeps everything, because its parent may have a checkpoint of it.
+        let current = machines.indices.filter { machines[$0].disk.eras.identity == oracle.eras.identity }
+            .sorted { machines[$0].disk.blocks.count < machines[$1].disk.blocks.count }
+        let source = genesis.rules.parent == nil ? current[0] : current[current.count - 1]
+        var eras = machines[source].disk.eras
+        let height = Height(machines[source].disk.blocks.count)
+        eras.begin(
+            signed(
+                eras.next(
+                    from: height, hash(at: height, of: source), council(at: height + 1, of: source),
+                    decidedAt: UInt64(now.milliseconds), keepsTransactions: false)))
+        for index in machines.indices { goOn(by: eras, at: index) }
+        for index in machines.indices { boot(index) }
+    }
+}
