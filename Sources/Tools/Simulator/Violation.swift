@@ -39,6 +39,8 @@ extension Oracle {
         case messageMishandled(chain: UInt64, why: String)
         /// The checkpoint of an invalid block can no longer be refuted.
         case forgeryFinal(chain: UInt64, height: Height)
+        /// A child has discarded a block that its parent holds to be final.
+        case discardedFinal(chain: UInt64, height: Height)
         /// A validator was slashed without an offence, for one that a rollback has undone, or twice for one.
         case wronglySlashed(Address, height: Height)
         /// A validator keeps its stake after a proven fault.
@@ -99,6 +101,7 @@ extension Oracle {
                 "supply: chain \(chain) has \(found) peb, expected \(expected)"
             case .messageMishandled(let chain, let why): "exactly once: chain \(chain) \(why)"
             case .forgeryFinal(let chain, let height): "finality: invalid block \(height) of chain \(chain) is final"
+            case .discardedFinal(let chain, let height): "finality: chain \(chain) has discarded final block \(height)"
             case .wronglySlashed(let validator, let height):
                 "false slashing: \(validator.short) was slashed for height \(height)"
             case .unpunished(let validator, let height):

@@ -83,14 +83,17 @@ extension ChainLineage {
 
     /// A block of the parent that has all messages that survived `recovery`. Nil while the parent's node is syncing.
     private func referenceHeight(after recovery: Continuation, hasFollowed: Bool) async throws(ChainError) -> Height? {
-        // The root may send the same messages again, which some nodes would see and others not.
-        if ancestors.count == 1, !hasFollowed { return recovery.height }
+        // The parent may send the same messages again, which some nodes would see and others not.
+        if !hasFollowed {
+            if ancestors.count == 1 { return recovery.height }
+            if let own = try await parent.latestRecovery(), own.rootEra == recovery.era { return own.height }
+        }
         let needed = ancestors.count == 1 ? recovery.height : try await finalHeights()[ancestors.count - 1]
         let head = try await parent.height()
         return head >= needed ? head : nil
     }
 
-    private func hasSent(_ inbox: Inbox, by height: Height) async throws(ChainError) -> Bool {
+    func hasSent(_ inbox: Inbox, by height: Height) async throws(ChainError) -> Bool {
         let slot = Lane(to: child.chainID).slot(ofLetter: inbox.count)
         return try await parent.storage(of: SystemAddress.mailbox, [slot], at: .height(height))[0].hash == inbox.hash
     }

@@ -33,7 +33,12 @@ extension RelayPlanner {
         }
         guard count > 0 else { return nil }
         let inbox = try await Inbox(of: child, from: parent.chainID, at: heights[count - 1])
-        let data = RegistryABI.endorse.data((id, Array(blocks.prefix(count)), inbox.count, inbox.hash))
+        // In this order: a rollback of the parent is then either seen here, or discards `anchor` with the messages.
+        let anchor = try await parent.head()
+        guard try await chains.hasSent(inbox, by: anchor.height), try await chains.requiredRollback(genesis) == nil
+        else { return nil }
+        let data = RegistryABI.endorseAt.data(
+            (id, Array(blocks.prefix(count)), inbox.count, inbox.hash, anchor.height, anchor.hash))
         return RelayAction(
             duty: .endorse, position: heights[0], call: .registry(data),
             logLine: "endorsed the checkpoint for block \(heights[count - 1]) of chain \(id)")

@@ -15,6 +15,7 @@ extension ChainRegistry {
         [
             SystemFunction(RegistryABI.setRangers, body: setRangers),
             SystemFunction(RegistryABI.endorse, body: endorse),
+            SystemFunction(RegistryABI.endorseAt, body: endorseAt),
             SystemFunction(RegistryABI.rangers) {
                 (call: inout SystemCall<State>, id: UInt64) throws(NativeFailure<State.Failure>) in
                 try ChildChain(id, &call).rangers(&call)
@@ -45,6 +46,22 @@ extension ChainRegistry {
             try child.setEndorsed(index, height: checkpoint.height, since: call.moment, &call)
         }
         try call.emit(Self.rangersSet, id, rangers)
+    }
+
+    /// An endorsement that a rollback of this chain makes void.
+    ///
+    /// A rollback may return both a discarded deposit and an endorsement to the pool. The child discards the blocks that
+    /// have received that deposit, although it is sent again, so the hash of the messages does not protect them.
+    ///
+    /// - Parameter parentBlock: A block of this chain, at `parentHeight`, by which it had sent those messages.
+    private func endorseAt<State: StateReader>(
+        _ call: inout SystemCall<State>, _ id: UInt64, _ blocks: [Hash32], received: UInt64, receivedHash: Hash32,
+        parentHeight: UInt64, parentBlock: Hash32
+    ) throws(NativeFailure<State.Failure>) {
+        let known = try call.blockHash(parentHeight)
+        try call.require(
+            known != .zero && known == parentBlock, "block \(parentHeight) of this chain was discarded, or is too old")
+        try endorse(&call, id, blocks, received: received, receivedHash: receivedHash)
     }
 
     /// Checkpoints are endorsed in order and by hash, because `commit` does not check that one extends the other.

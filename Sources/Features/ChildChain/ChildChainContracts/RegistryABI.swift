@@ -36,6 +36,8 @@ public enum RegistryABI {
     public static let rangers = ABIMethod<UInt64, [Address]>.view("rangers", "child", returns: "rangers")
     public static let endorse = ABIMethod<(UInt64, [Hash32], UInt64, Hash32), Void>.nonpayable(
         "endorse", "child", "blocks", "received", "receivedHash")
+    public static let endorseAt = ABIMethod<(UInt64, [Hash32], UInt64, Hash32, UInt64, Hash32), Void>.nonpayable(
+        "endorseAt", "child", "blocks", "received", "receivedHash", "parentHeight", "parentBlock")
     public static let unendorsed = ABIMethod<UInt64, ([UInt64], [Hash32])>.view(
         "unendorsed", "child", returns: "heights", "blocks")
     public static let resume = ABIMethod<(UInt64, Bytes), Void>.nonpayable("resume", "child", "record")

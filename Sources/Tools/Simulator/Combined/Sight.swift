@@ -23,6 +23,10 @@ struct Sight {
     /// Whether the block was sealed in any era, and it and all blocks before it are valid.
     func isValid(_ block: Hash32) -> Bool { oracle.ledger(after: block) != nil }
 
+    func contains(_ block: Hash32, at height: Height) -> Bool {
+        height == 0 || oracle.sealedBlocks.dropFirst(Int(height) - 1).first?.block.hash == block
+    }
+
     func account(_ address: Address) -> Account {
         readingWholeLedger { () throws(StateGap) in try state.ledger.account(address) } ?? Account()
     }

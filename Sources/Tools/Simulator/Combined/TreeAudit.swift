@@ -75,13 +75,18 @@ struct TreeAudit {
 
     private func violation(ofLinkTo level: Int) -> Oracle.Violation? {
         let (parent, child) = (chains[level - 1].sight, chains[level].sight)
-        if let (height, block, _) = parent.read(RegistryABI.finalized, id(level), of: SystemAddress.chainRegistry),
-            !child.isValid(block)
-        {
+        let final = parent.read(RegistryABI.finalized, id(level), of: SystemAddress.chainRegistry)
+        if let (height, block, _) = final, !child.isValid(block) {
             return .forgeryFinal(chain: id(level), height: height)
         }
         // A chain that is about to roll back may have anything from below.
         guard (1..<level).allSatisfy(hasFollowedParent) else { return nil }
+        // Without rangers, only the challenge period stands between a discarded block and finality.
+        if let (height, block, _) = final, !child.contains(block, at: height),
+            parent.read(RegistryABI.rangers, id(level), of: SystemAddress.chainRegistry)?.isEmpty == false
+        {
+            return .discardedFinal(chain: id(level), height: height)
+        }
         guard hasSent(level, to: level - 1) else {
             return .messageMishandled(chain: id(level), why: "has discarded a message that its parent has delivered")
         }
