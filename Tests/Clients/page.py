@@ -142,8 +142,6 @@ def own_node_is_missed(page):
     expect("killed" in page.text("output.done"), page.text("output"))
     press(page, f"Start {own}")
     page.wait("no trouble any more", lambda: page.text(".calm"))
-    # The browser writes down each question that nobody answered.
-    page.complaints = [words for words in page.complaints if "ERR_CONNECTION" not in words]
 
 
 def halves_are_mended(page):
@@ -284,7 +282,10 @@ def run(nodes, network, options):
         chain_is_repaired(page, ranger)
         if "economy" not in ranger.ask("rpc_modules"):
             badge_follows_the_health_reports(page, ranger)
-        expect(not page.complaints, "the console has errors:\n" + "\n".join(page.complaints))
+        # The browser logs each request that the killed node has refused, and a slow browser does so long afterwards.
+        killed = nodes[0].url.removeprefix("http://").rstrip("/") + "/"
+        errors = [words for words in page.complaints if "ERR_CONNECTION" not in words or killed not in words]
+        expect(not errors, "the console has errors:\n" + "\n".join(errors))
     print("the page shows blocks, votes, transactions and faults, and names the guilty")
 
 
