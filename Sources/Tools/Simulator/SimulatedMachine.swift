@@ -69,6 +69,8 @@ public struct SimulatedMachine: Sendable {
     var voteLogFree = Duration.zero
     /// Takes care of a ranger's account, where there is an economy.
     var stakingAgent: StakingAgent?
+    /// Pays the fees of the transactions that its injected faults need.
+    var sponsor = SimulatedNetwork.wallet(0)
     /// Milliseconds by which its clock was set wrong.
     var clockError: Int64 = 0
 
@@ -111,7 +113,7 @@ public struct SimulatedMachine: Sendable {
     /// Lets `node` run, which was not told to lie yet.
     mutating func run(_ node: Node<SimulatedScheme>) {
         let (key, eras) = (publicKey, disk.eras)
-        byzantine = ByzantineNode(node, sponsor: SimulatedNetwork.wallet(0)) { Self.signed($0, by: key, eras) }
+        byzantine = ByzantineNode(node, sponsor: sponsor) { Self.signed($0, by: key, eras) }
     }
 
     func signed(_ vote: Vote) -> SignedVote { Self.signed(vote, by: publicKey, disk.eras) }

@@ -11,6 +11,9 @@ extension World {
     /// Whose decisions all machines follow.
     static let decider = SimulatedNetwork.nodeKey(999)
 
+    /// Milliseconds since 1970.
+    var wallClock: UInt64 { Self.epoch + UInt64(now.milliseconds) }
+
     /// The chain as machine `index` knows it.
     func spec(of index: Int) -> ChainSpec {
         var spec = origin.spec
@@ -57,7 +60,7 @@ extension World {
         guard let council = try? Council(staying, committeeSize: old.committeeSize) else { return nil }
         return signed(
             node.eras.next(
-                from: height, hash(at: height, of: index), council, decidedAt: UInt64(now.milliseconds),
+                from: height, hash(at: height, of: index), council, decidedAt: wallClock,
                 keepsTransactions: keepsTransactions), by: key)
     }
 
@@ -93,9 +96,10 @@ extension World {
         milestones += 1
         if let node = machines[index].node { machines[index].run(node) }
         corrupt([index])
+        // The thread that rolls back first finishes the blocks that it was asked to build in the old era.
         agenda.plan(
             .wentBack(leaving: left, machine: index, life: machines[index].life),
-            at: now + .milliseconds(generator.pick(1...20)))
+            at: max(now, machines[index].ledgerFree) + .milliseconds(generator.pick(1...20)))
     }
 
     /// The disk has gone back: the node begins anew, and what stood in blocks waits again.

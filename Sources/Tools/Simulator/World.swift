@@ -127,6 +127,8 @@ public struct World: Sendable {
         let voters = scenario.handovers.isEmpty ? scenario.council : count
         for index in 0..<voters where scenario.isHandmade { machines[index].disk.lacksVotes = true }
         for (number, liar) in twins.enumerated() { machines.append(newTwin(count + number, of: liar)) }
+        // `recover` returns the valid ones among those transactions to the pool, and no user is to pay for them.
+        for index in machines.indices where origin.hasElectedCouncil { machines[index].sponsor = TreeAccounts.sponsor }
         nameLiars()
         if scenario.hasEconomy {
             thief = origin.spec.rules.economy.map { Thief(key: SimulatedNetwork.thief, bond: $0.rangerBond.klay) }

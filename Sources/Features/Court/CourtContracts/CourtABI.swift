@@ -30,4 +30,7 @@ public enum CourtABI {
 
     public static let replayed = ContractEvent<UInt64, UInt64, Address, UInt64, UInt64>(
         "Replayed", .indexed("id"), .indexed("root"), .indexed("caller"), .plain("first"), .plain("steps"))
+
+    /// Emitted when a move is upheld or falls, with what is paid and burned of its deposit.
+    public static let verdictEvent = Court.decided
 }

@@ -1,8 +1,10 @@
 import ABI
 import Chain
 import ChildChainContracts
+import CourtContracts
 import EconomyContracts
 import Primitives
+import Validation
 
 /// What a chain's blocks add up to, computed from their transactions and logs alone.
 struct ChainTotals: Sendable {
@@ -18,11 +20,12 @@ struct ChainTotals: Sendable {
 
     /// The base fees, which a chain without an economy burns.
     private(set) var baseFees: UInt256 = 0
-    /// The burned half of the slashed stakes of children.
+    /// The burned part of children's slashed stakes, and of deposits lost in the court.
     private(set) var burnedStakes: UInt256 = 0
     /// By user.
     private(set) var fees = [UInt256](repeating: 0, count: SimulatedNetwork.walletCount)
-    private(set) var convictions: [(validator: Address, height: Height)] = []
+    /// With the height of the offence, or 0 if the block names none.
+    private(set) var slashings: [(validator: Address, height: Height)] = []
     private(set) var revealedDrills: [Height] = []
     private(set) var violation: Oracle.Violation?
     private var lanes: [UInt64: Lane] = [:]
@@ -32,8 +35,10 @@ struct ChainTotals: Sendable {
 
     subscript(neighbor: UInt64) -> Lane { lanes[neighbor] ?? Lane() }
 
-    /// - Parameter users: Who pays the fee of a transaction, by its hash. Other transactions are not listed.
-    mutating func add(_ block: Block, _ receipts: [Receipt], users: [Hash32: Int]) {
+    /// - Parameters:
+    ///   - users: Who pays the fee of a transaction, by its hash. Other transactions are not listed.
+    ///   - slashed: The validators whose stake is lower after the block.
+    mutating func add(_ block: Block, _ receipts: [Receipt], users: [Hash32: Int], slashed: [Address]) {
         let baseFee = block.header.baseFeePerGas
         baseFees = baseFees + baseFee * UInt256(block.header.gasUsed)
         var gasBefore: Gas = 0
@@ -45,6 +50,15 @@ struct ChainTotals: Sendable {
             gasBefore = receipt.cumulativeGasUsed
             for log in receipt.logs { add(log) }
         }
+        // A conviction also names validators that have nothing left to lose for it.
+        for validator in slashed {
+            let heights = receipts.lazy.flatMap(\.logs).compactMap { log -> Height? in
+                let event = EconomyEvent(from: log.address, topics: log.topics, data: log.data)
+                guard case .convicted(_, _, let height, let guilty, _, _) = event else { return nil }
+                return guilty.contains(validator) ? height : nil
+            }
+            slashings.append((validator, heights.first ?? 0))
+        }
     }
 
     private mutating func add(_ log: Log) {
@@ -52,10 +66,13 @@ struct ChainTotals: Sendable {
         if log.address == SystemAddress.chainRegistry, log.topics.first == RegistryCall.wentBackTopic {
             burnedStakes = burnedStakes + (RegistryCall.verdict(in: log.data)?.toFinder ?? 0)
         }
-        switch EconomyEvent(from: log.address, topics: log.topics, data: log.data) {
-        case .convicted(_, _, let height, let guilty, _, _): convictions += guilty.map { ($0, height) }
-        case .drillOpened(_, let height, _): revealedDrills.append(height)
-        default: break
+        if log.address == SystemAddress.court,
+            let verdict = try? CourtABI.verdictEvent.decode(topics: log.topics, data: log.data)
+        {
+            burnedStakes = burnedStakes + verdict.5
+        }
+        if case .drillOpened(_, let height, _) = EconomyEvent(from: log.address, topics: log.topics, data: log.data) {
+            revealedDrills.append(height)
         }
     }
 
@@ -96,9 +113,27 @@ struct TotalsCache: Sendable {
         let known = blocks.lastIndex { totals[$0.block.hash] != nil }
         var sum = known.flatMap { totals[blocks[$0].block.hash] } ?? ChainTotals(chainID: world.genesis.rules.chainID)
         for sealed in blocks.dropFirst(known.map { $0 + 1 } ?? 0) {
-            sum.add(sealed.block, world.receipts[sealed.block.hash] ?? [], users: users)
+            let (block, receipts) = (sealed.block, world.receipts[sealed.block.hash] ?? [])
+            sum.add(block, receipts, users: users, slashed: world.validatorsSlashed(by: block))
             totals[sealed.block.hash] = sum
         }
         return sum
+    }
+}
+
+extension World {
+    /// No simulated validator withdraws its stake, so any loss is a slashing.
+    fileprivate func validatorsSlashed(by block: Block) -> [Address] {
+        guard genesis.rules.economy != nil else { return [] }
+        func stake(of member: CouncilMember, after block: Hash32) -> UInt256 {
+            let slot = StakingSlots.slot(.staked, of: member.address, member.rewardAddress)
+            return readingWholeLedger { () throws(StateGap) in
+                try oracle.ledger(after: block)?.storage(SystemAddress.staking, slot) ?? 0
+            }
+        }
+        return genesis.council.members.filter {
+            stake(of: $0, after: block.hash) < stake(of: $0, after: block.header.parentHash)
+        }
+        .map(\.address)
     }
 }

@@ -110,7 +110,7 @@ struct CombinedPlan: Sendable {
         var chain = SimulatedScenario(seed: Seed(generator.next()))
         chain.council = level == 0 ? generator.oneOf([4, 4, 4, 4, 5, 1]) : generator.oneOf([4, 4, 1])
         chain.rangers = level == 0 && has(.economy) && generator.chance(25) ? 2 : 1
-        chain.blockTime = .milliseconds(has(.court) ? 1_000 : generator.oneOf([500, 1_000]))
+        chain.blockTime = .milliseconds(has(.court) ? 1_000 : generator.oneOf([500, 1_000, 1_000, 1_000]))
         chain.delay = 1...generator.oneOf([5, 20, 60])
         (chain.loss, chain.duplication) = (generator.oneOf([0, 0, 0, 1]), generator.oneOf([0, 0, 5]))
         (chain.transfers, chain.safetyPhase) = (0, busyPhase)

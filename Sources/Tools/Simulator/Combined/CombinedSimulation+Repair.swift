@@ -41,11 +41,10 @@ extension CombinedSimulation {
         (operations.recoveryTime, operations.lastDisturbance) = (time, now)
         guard now >= time else { return }
         let canRemove = stop.guilty.count < worlds[0].council(at: height + 1, of: machine).members.count
-        let isStarted =
-            generator.chance(20)
-            ? rollBack(.revert, blocks: generator.pick(0...3))
-            : rollBack(.recover, blocks: 0, without: canRemove && generator.chance(50) ? stop.guilty : [])
-        if isStarted { worlds[0].log("operator: responds to invalid block \(stop.height)") }
+        let kind: SimulatedOperation = generator.chance(20) ? .revert : .recover
+        let guilty = kind == .recover && canRemove && generator.chance(50) ? stop.guilty : []
+        guard rollBack(kind, blocks: kind == .recover ? 0 : generator.pick(0...3), without: guilty) else { return }
+        worlds[0].log("operator: \(kind.name), removing \(guilty.count.counted("validator"))")
     }
 
     /// What `up` still has to do for a child: a call and its chain, or no call while it waits. Nil if nothing.

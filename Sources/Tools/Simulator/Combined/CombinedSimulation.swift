@@ -54,7 +54,10 @@ struct CombinedSimulation: Sendable {
         }
         await startLinks()
         guard plan.has(.court) else { return }
-        let (tasks, jobs) = (CourtParties.drawTasks(countMax: 2, &generator), SimulatedJobRunner(seed: plan.seed))
+        var tasks = CourtParties.drawTasks(countMax: 2, &generator)
+        // Above the court's minimum at any base fee that the council votes for.
+        for index in tasks.indices { tasks[index].deposit = SimulatedNetwork.klay(8) }
+        let jobs = SimulatedJobRunner(seed: plan.seed)
         let owner = TaskOwner(marketCode: marketCode, tasks: tasks, loops: UInt8(generator.pick(1...4)))
         let own = SeededGenerator(seed: generator.next())
         court = (owner, CourtParties(market: owner.market, taskCount: tasks.count, jobs: jobs, drawingFrom: own), jobs)

@@ -15,7 +15,8 @@ struct HealthProbe: Sendable {
     private let deadline: Duration
     private var nextAttempt = Duration.zero
 
-    private static let timeout = Duration.seconds(30)
+    /// If the gossip of a transaction is lost, its node announces it again after 30 seconds.
+    private static let timeout = Duration.seconds(60)
     private static let retryInterval = Duration.seconds(2)
     private static let gas: Gas = 300_000
 

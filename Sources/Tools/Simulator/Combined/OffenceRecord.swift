@@ -35,9 +35,9 @@ struct OffenceRecord: Sendable {
 
     /// Each slashing needs an offence of its own.
     func violation(in totals: ChainTotals) -> Oracle.Violation? {
-        let wrong = totals.convictions.first { conviction in
-            totals.convictions.count { $0 == conviction }
-                > offences.count { $0.height == conviction.height && $0.liars.contains(conviction.validator) }
+        let wrong = totals.slashings.first { slashing in
+            totals.slashings.count { $0 == slashing }
+                > offences.count { $0.height == slashing.height && $0.liars.contains(slashing.validator) }
         }
         return wrong.map { .wronglySlashed($0.validator, height: $0.height) }
     }

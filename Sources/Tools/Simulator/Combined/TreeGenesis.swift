@@ -12,6 +12,7 @@ enum TreeAccounts {
     static let attacker = SimulatedNetwork.rangerAccount(101)
     /// Sends the transactions of large blocks.
     static let bulkSender = SimulatedNetwork.rangerAccount(102)
+    static let sponsor = SimulatedNetwork.rangerAccount(109)
     /// For the test messages to a chain's parent and to its child.
     static let probers = (103...104).map(SimulatedNetwork.rangerAccount)
     /// For each child: the relayer in its first ranger, and the careless one.
@@ -26,7 +27,7 @@ enum TreeAccounts {
     static let fortune = SimulatedNetwork.klay(1_000)
 
     static var funded: [GenesisAccount] {
-        let keys = [founder, attacker, bulkSender] + probers + relayers.joined() + voters + agents
+        let keys = [founder, attacker, bulkSender, sponsor] + probers + relayers.joined() + voters + agents
         let wallets = (0..<SimulatedNetwork.walletCount).map(SimulatedNetwork.wallet)
         return keys.map { GenesisAccount(address: $0.address, balance: balance) }
             + wallets.map { GenesisAccount(address: $0.address, balance: fortune) }

@@ -71,7 +71,7 @@ extension World {
             signed(
                 eras.next(
                     from: height, hash(at: height, of: source), council(at: height + 1, of: source),
-                    decidedAt: UInt64(now.milliseconds), keepsTransactions: false)))
+                    decidedAt: wallClock, keepsTransactions: false)))
         for index in machines.indices { goOn(by: eras, at: index) }
         for index in machines.indices { boot(index) }
     }

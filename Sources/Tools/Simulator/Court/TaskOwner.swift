@@ -15,8 +15,9 @@ struct TaskOwner: Sendable {
     let tasks: [TaskTerms]
     private let marketCode: Bytes
     private let module: Bytes
-    private var sender = TransactionSender(key: CourtNetwork.account(0))
+    private var sender = newSender
 
+    private static let newSender = TransactionSender(key: CourtNetwork.account(0), ownsAccount: true)
     private static let marketDeploymentGas: Gas = 3_000_000
 
     /// - Parameters:
@@ -27,7 +28,7 @@ struct TaskOwner: Sendable {
         (self.marketCode, self.tasks, module) = (marketCode, tasks, Self.echoModule(loops: loops))
     }
 
-    mutating func restart() { sender = TransactionSender(key: CourtNetwork.account(0)) }
+    mutating func restart() { sender = Self.newSender }
 
     /// Sends one transaction at a time. It decides from the chain alone, because a rollback can undo any of them.
     mutating func step(on chain: SimulatedChainView) async throws(ChainError) {
