@@ -3,6 +3,7 @@ import Chain
 import ChainAccess
 import ChainClient
 import Configuration
+import Crypto
 import EconomyContracts
 import JSON
 import Primitives
@@ -31,6 +32,26 @@ extension Processes {
             ]
             for part in parts {
                 #expect(story.output.contains(part), "\(part): \(story.output)")
+            }
+        }
+
+        @Test
+        func `up funds a ranger again whose funding was rolled back`() async throws {
+            try await TestNetwork.run(EconomyDemo.manifest) { network in
+                let place = ["--dir", network.folder.path]
+                let before = try await network.network.chainClient().height()
+                for command in [["add", "ranger"], ["rollback", "\(before)"], ["up"]] {
+                    let result = try await run(command + place)
+                    try #require(result.succeeded, "\(result.testDescription)")
+                }
+                let grown = try LocalNetwork(network.folder)
+                let ranger = try #require(grown.record.rangers.last)
+                let key = try NodeKeyFile.read(network.folder.keyPath(of: ranger.name))
+                let accounts = try [
+                    #require(try grown.accountKey(for: ranger)).address, Provision.challengerAddress(of: key),
+                ]
+                try await network.advance(2, grown.record.nodes)
+                for account in accounts { #expect(try await !grown.chainClient().balance(of: account).isZero) }
             }
         }
 

@@ -1,6 +1,7 @@
 package import Commands
 import CourtAgents
 import CourtService
+import Launcher
 import NodeHost
 
 extension Feature {
@@ -27,6 +28,9 @@ extension Feature {
                     ).run()
                 }
             ])
+        feature.afterUp = { network, isNew in
+            if !isNew { try await network.restoreChallengerFunds { say($0) } }
+        }
         feature.scenarioActions = [PostTaskAction.self, StartSolverAction.self, StartChallengerAction.self]
         feature.scenarioConditions = [RefutedClaimCondition.self, FinishedTaskCondition.self]
         return feature

@@ -32,6 +32,9 @@ extension Feature {
             let lines = await EconomySurvey.lines(of: network)
             return lines.isEmpty ? [] : [""] + lines
         }
+        feature.afterUp = { network, isNew in
+            if !isNew { try await restoreNodeFunds(in: network) }
+        }
         feature.membership = .economy
         feature.scenarioActions = [DrillAction.self]
         feature.scenarioConditions = [DrillFlaggedCondition.self, SlashedCondition.self]

@@ -20,6 +20,17 @@ private func fundAccount(of node: NodeRecord, in network: LocalNetwork) async th
     _ = try await network.fund(key.address, with: (bond + Provision.purse).klay)
 }
 
+/// Funds the accounts of added nodes again, if a rollback has discarded that.
+func restoreNodeFunds(in network: LocalNetwork) async throws(TestnetError) {
+    guard try network.genesis().rules.economy != nil else { return }
+    for node in network.record.nodes {
+        guard let key = try network.accountKey(for: node), try await network.hasLostFunding(key.address) else {
+            continue
+        }
+        try await fundAccount(of: node, in: network)
+    }
+}
+
 /// Raises the node's stake to the minimum for a validator, after any slashing that is due.
 private func stake(
     for node: NodeRecord, in network: LocalNetwork, on chain: ChainClient

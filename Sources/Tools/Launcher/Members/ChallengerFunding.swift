@@ -1,7 +1,10 @@
+internal import Chain
+internal import ChainAccess
+internal import ChainClient
 internal import Configuration
 internal import CourtAgents
 internal import Crypto
-internal import Primitives
+package import Primitives
 
 extension LocalNetwork {
     /// Gives the challenger of a new ranger the balance that those in the genesis have.
@@ -9,12 +12,8 @@ extension LocalNetwork {
     /// A fallback challenger is a default that the user did not ask for. If it cannot be funded, the ranger is still
     /// added, and `report` receives the command that funds it later.
     func fundChallenger(of ranger: NodeRecord, _ report: (String) -> Void) async throws(TestnetError) {
-        let (settings, key) = try configured { () throws(ConfigurationError) in
-            let settings = try NodeConfiguration(file: folder.configPath(of: ranger.name))
-            return (settings, try NodeKeyFile.read(settings.keyPath))
-        }
-        guard settings.rangersChallenge != .never, settings.parentNode == nil else { return }
-        let (address, amount) = (try Provision.challengerAddress(of: key), RangerChallenger.startingBalance)
+        guard let (address, settings) = try challenger(of: ranger) else { return }
+        let amount = RangerChallenger.startingBalance
         do throws(TestnetError) {
             if settings.rangersChallenge == .fallback { try await requireNewBlocks() }
             _ = try await fund(address, with: amount)
@@ -24,6 +23,37 @@ extension LocalNetwork {
                 "\(ranger.name) cannot challenge false claims until you run "
                     + "\(command("fund \(address.hex) \(RangerChallenger.startingKLAY)")) (\(error))")
         }
+    }
+
+    /// Funds the challengers of added rangers again, if a rollback has discarded that.
+    package func restoreChallengerFunds(_ report: (String) -> Void) async throws(TestnetError) {
+        for ranger in record.rangers {
+            guard let (address, _) = try challenger(of: ranger), try await hasLostFunding(address) else { continue }
+            try await fundChallenger(of: ranger, report)
+        }
+    }
+
+    /// Whether an account that was funded after the genesis is unused and empty, on a root chain that can fund it now.
+    package func hasLostFunding(_ address: Address) async throws(TestnetError) -> Bool {
+        let genesis = try genesis()
+        guard genesis.rules.parent == nil, !genesis.accounts.contains(where: { $0.address == address }),
+            case let condition = await ChainCondition(of: self), condition.goesOn, condition.cause != .fault
+        else { return false }
+        let chain = chainClient()
+        return try await onChain { () throws(ChainError) in
+            let balance = try await chain.balance(of: address)
+            return try await chain.nonce(of: address, at: .latest) == 0 && balance.isZero
+        }
+    }
+
+    /// Nil if the ranger does not challenge, or gets its KLAY from a parent chain.
+    private func challenger(of ranger: NodeRecord) throws(TestnetError) -> (Address, NodeConfiguration)? {
+        let (settings, key) = try configured { () throws(ConfigurationError) in
+            let settings = try NodeConfiguration(file: folder.configPath(of: ranger.name))
+            return (settings, try NodeKeyFile.read(settings.keyPath))
+        }
+        guard settings.rangersChallenge != .never, settings.parentNode == nil else { return nil }
+        return (try Provision.challengerAddress(of: key), settings)
     }
 
     /// Funding waits for a block that honest nodes accept.
