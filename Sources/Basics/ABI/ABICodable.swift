@@ -9,6 +9,19 @@ public protocol ABICodable: Sendable {
 
     /// - Throws: `.mismatch` if `value` is not one of `abiType`.
     init(abiValue: ABIValue) throws(ABIError)
+
+    /// How an array of this type is encoded. Only `UInt8` differs, and a cast would convert its bytes one by one.
+    static func abiValue(of array: [Self]) -> ABIValue
+    static func array(from abiValue: ABIValue) throws(ABIError) -> [Self]
+}
+
+extension ABICodable {
+    public static func abiValue(of array: [Self]) -> ABIValue { .array(array.map(\.abiValue)) }
+
+    public static func array(from abiValue: ABIValue) throws(ABIError) -> [Self] {
+        guard case .array(let values) = abiValue else { throw .mismatch(expected: [Self].abiType, found: abiValue) }
+        return try values.map { (value) throws(ABIError) in try Self(abiValue: value) }
+    }
 }
 
 extension UInt256: ABICodable {
@@ -42,6 +55,13 @@ extension UInt8: ABICodable {
             throw .mismatch(expected: Self.abiType, found: abiValue)
         }
         self = number
+    }
+
+    public static func abiValue(of array: Bytes) -> ABIValue { .bytes(array) }
+
+    public static func array(from abiValue: ABIValue) throws(ABIError) -> Bytes {
+        guard case .bytes(let bytes) = abiValue else { throw .mismatch(expected: .bytes, found: abiValue) }
+        return bytes
     }
 }
 
@@ -109,24 +129,9 @@ extension String: ABICodable {
 extension Array: ABICodable where Element: ABICodable {
     public static var abiType: ABIType { Element.self == UInt8.self ? .bytes : .array(of: Element.abiType) }
 
-    public var abiValue: ABIValue {
-        if let bytes = self as? Bytes { return .bytes(bytes) }
-        return .array(map(\.abiValue))
-    }
+    public var abiValue: ABIValue { Element.abiValue(of: self) }
 
-    public init(abiValue: ABIValue) throws(ABIError) {
-        switch abiValue {
-        case .bytes(let bytes):
-            guard let bytes = bytes as? [Element] else { throw .mismatch(expected: Self.abiType, found: abiValue) }
-            self = bytes
-        case .array(let values) where Element.self != UInt8.self:
-            self.init()
-            reserveCapacity(values.count)
-            for value in values { append(try Element(abiValue: value)) }
-        default:
-            throw .mismatch(expected: Self.abiType, found: abiValue)
-        }
-    }
+    public init(abiValue: ABIValue) throws(ABIError) { self = try Element.array(from: abiValue) }
 }
 
 extension ABICodable {
