@@ -1,6 +1,7 @@
 import Chain
 import Configuration
 import Crypto
+import Lab
 import Launcher
 import Logging
 import NativeCalls
@@ -29,12 +30,14 @@ struct NewEra {
             let key = try NodeKeyFile.read(settings.keyPath)
             disks.append((try NodeDisk.open(settings, chain: genesis, key: key, log: log), key))
         }
-        // A root keeps what all its nodes have. A child keeps everything, because its parent may have a checkpoint of it.
         // A node that has missed a rollback may have discarded blocks.
         let era = disks.map { $0.disk.chain.eras.latest?.era ?? 0 }.max()
-        let sorted = disks.map(\.disk).filter { $0.chain.eras.latest?.era ?? 0 == era }
-            .sorted { $0.store.head.height < $1.store.head.height }
-        guard let last = sorted.first?.chain.rules.parent == nil ? sorted.first : sorted.last else { return 0 }
+        let current = disks.map(\.disk).filter { $0.chain.eras.latest?.era ?? 0 == era }
+        let heads = current.map { (height: $0.store.head.height, isHalted: $0.memory.frozen != nil) }
+        guard let index = RestorePoint.node(among: heads, isChild: current.first?.chain.rules.parent != nil) else {
+            return 0
+        }
+        let last = current[index]
         let (chain, head) = (last.chain, last.store.head)
         let council = last.memory.councils?.council(at: head.height + 1) ?? chain.genesis.council
         let continuation = chain.eras.next(

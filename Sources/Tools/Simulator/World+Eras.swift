@@ -119,6 +119,8 @@ extension World {
         guard height > 0 else {
             return SimulatedMachine.Store(ledger: origin.ledger, tail: ChainHead(origin.block, certificate: nil))
         }
+        // Also if that block is invalid.
+        if height == disk.store.tail.height { return disk.store }
         var (ledger, next) = (origin.ledger, 0)
         for position in (0..<Int(height)).reversed() {
             guard let known = oracle.ledger(after: disk.blocks[position].block.hash) else { continue }

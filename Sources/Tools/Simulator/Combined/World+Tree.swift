@@ -2,6 +2,7 @@ import Chain
 import ChainAccess
 import Crypto
 import EVM
+import Lab
 import Misconduct
 import Node
 import Primitives
@@ -61,10 +62,11 @@ extension World {
         self = saved
         ((trace, digest, reached, generator), now, partition) = (history, time, nil)
         for index in machines.indices { powerOff(index) }
-        // A root keeps what all its nodes have. A child keeps everything, because its parent may have a checkpoint of it.
         let current = machines.indices.filter { machines[$0].disk.eras.identity == oracle.eras.identity }
-            .sorted { machines[$0].disk.blocks.count < machines[$1].disk.blocks.count }
-        let source = genesis.rules.parent == nil ? current[0] : current[current.count - 1]
+        let heads = current.map {
+            (height: machines[$0].disk.store.tail.height, isHalted: machines[$0].disk.frozen != nil)
+        }
+        let source = current[RestorePoint.node(among: heads, isChild: genesis.rules.parent != nil) ?? 0]
         var eras = machines[source].disk.eras
         let height = Height(machines[source].disk.blocks.count)
         eras.begin(

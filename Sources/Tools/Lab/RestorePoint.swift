@@ -1,0 +1,15 @@
+public import Primitives
+
+/// Where the copy of a network continues, in an era of its own.
+public enum RestorePoint {
+    /// The position of the node whose head is the last block to keep. Nil if there are no nodes.
+    ///
+    /// A root keeps what all its nodes have. A child keeps everything, because its parent may have a checkpoint of it,
+    /// but never a block that one of its nodes has proven invalid.
+    ///
+    /// - Parameter heads: Of the nodes in the latest era, and whether each has stopped at an invalid block.
+    public static func node(among heads: [(height: Height, isHalted: Bool)], isChild: Bool) -> Int? {
+        let ascending = heads.indices.sorted { heads[$0].height < heads[$1].height }
+        return isChild ? ascending.first { heads[$0].isHalted } ?? ascending.last : ascending.first
+    }
+}
