@@ -449,7 +449,7 @@ let tests: [Target] = [
         "SimulatorTests",
         uses: [
             "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts", "Consensus",
-            "Ranger", "Node", "Misconduct", "Lab", "Simulator",
+            "Ranger", "Node", "Misconduct", "Configuration", "Lab", "Simulator",
         ]),
     tests(
         "LauncherTests",

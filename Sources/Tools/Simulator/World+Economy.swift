@@ -59,6 +59,11 @@ extension World {
             machines[index].byzantine?.hold(DrillOrder(height: height, stateRoot: stateRoot))
         }
         if let order { offer(order.envelope, at: index) }
+        if let order, keepsTrace {
+            record(
+                "\(name(index)) calls \(order.data.prefix(4).map(\.self).hex) with nonce \(order.nonce), \(order.data.count.counted("byte"))"
+            )
+        }
         for envelope in thief?.plot(against: order, at: store.tail.height) ?? [] {
             for machine in machines.indices where machines[machine].node != nil { offer(envelope, at: machine) }
         }

@@ -31,8 +31,8 @@ extension StakingAgent {
                 continue
             }
             guard find.proof.rlp.count <= Self.claimBytesMax || find.staged != nil else { continue }
+            let hash = RangerCommitment.hash(of: find.id, by: address)
             guard let first = find.claimableFrom else {
-                let hash = RangerCommitment.hash(of: find.id, by: address)
                 // It may have committed to it before this process was started.
                 if find.attempts == 0, let height = try commitment(to: hash, in: sandbox) {
                     finds[index].claimableFrom = height + economy.claimDelay
@@ -47,6 +47,12 @@ extension StakingAgent {
                 return order
             }
             guard head + 1 >= first, !find.isOver else { continue }
+            // Another transaction may have taken the commitment's nonce, such as one that a rollback returned to the pool.
+            let committed = try commitment(to: hash, in: sandbox)
+            guard find.isSent || committed != nil else {
+                (finds[index].claimableFrom, finds[index].attempts) = (nil, find.patience)
+                continue
+            }
             for record in recoveries {
                 if let order = try ifPossible(.recordRecovery(record), in: sandbox) { return order }
             }

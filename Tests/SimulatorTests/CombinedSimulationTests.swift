@@ -1,0 +1,36 @@
+import Configuration
+import Primitives
+import Testing
+
+@testable import Simulator
+
+/// A few runs in a debug build. `scripts/test simulations` runs many more.
+@Suite struct CombinedSimulationTests {
+    private let marketCode: Bytes
+
+    init() throws { marketCode = try ShippedFile.compiled("TaskMarket", "bytecode") }
+
+    /// Each of these has found a bug.
+    @Test(arguments: [147, 377] as [UInt64])
+    func `no invariant is violated`(seed: UInt64) async {
+        let run = await CombinedSimulation.run(CombinedPlan(seed: Seed(seed)), marketCode: marketCode)
+        #expect(run.violation == nil, "replay with: firetower simulate --combined --seed \(seed) --trace")
+        #expect(!run.operations.done.isEmpty)
+    }
+
+    @Test func `the same seed gives the same trace`() async {
+        let first = await Simulation.runCombined(seed: Seed(2), marketCode: marketCode, keepsTrace: true)
+        let second = await Simulation.runCombined(seed: Seed(2), marketCode: marketCode, keepsTrace: true)
+        #expect(first.height > 0 && !first.trace.isEmpty)
+        #expect(first.digest == second.digest && first.trace == second.trace)
+    }
+
+    @Test func `two operations count as a pair only in the order in which they took effect`() {
+        var coverage = PairCoverage()
+        let all = coverage.missing
+        coverage.add(features: [.economy, .child], operations: [.drill, .revert])
+        let met = Set(all).subtracting(coverage.missing)
+        #expect(met.count == 6)
+        #expect(met.contains("drill then revert") && !met.contains("revert then drill"))
+    }
+}
