@@ -12,7 +12,6 @@ from testbed import Trouble
 
 # How long an accident lasts, in seconds: longer than a round of the council, shorter than a coffee.
 LASTS = (1, 8)
-NOTICE = "15s"
 SEALED_FAULTS = (
     "wrong-state-root", "bad-transaction-signature", "nonce-replay", "overspend", "wrong-reward", "hidden-mint",
     "wrong-storage-write", "wrong-fee-payer", "forged-fee-payer", "replaced-key", "fork", "cross-round-fork")
@@ -31,6 +30,9 @@ class LeftOut(Exception):
 
 class Stage:
     """Where accidents take place."""
+
+    # How long nodes may take to detect an injected fault.
+    notice = "15s"
 
     def __init__(self, testbed, load, watch, witness):
         self.testbed, self.load, self.watch, self.witness = testbed, load, watch, witness
@@ -259,7 +261,8 @@ def snapshot(stage, dice):
 
 def inject(stage, dice, faults, *level):
     fault = dice.choice(faults)
-    found = stage.testbed.command("inject", fault, *level, "--wait", NOTICE, "--seed", str(dice.randrange(1000)), "--json")
+    found = stage.testbed.command(
+        "inject", fault, *level, "--wait", stage.notice, "--seed", str(dice.randrange(1000)), "--json")
     stage.witness.listen()
     if "this ranger has no peers" in found.stderr:
         raise LeftOut("the ranger is still banned for its previous false report")

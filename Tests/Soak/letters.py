@@ -23,13 +23,14 @@ from eth_utils import keccak
 from vyper import compile_code
 
 import verdict
+from console import say, show_laws
+from contracts import MAILBOX, REGISTRY, event_topic
 from crew import Crew
 from rpc import Refused, Silent
 from testbed import Testbed, Trouble
 from transactions import words
 
 CONTRACT = "0x" + "5001".zfill(40)
-REGISTRY, MAILBOX = ("0x" + str(number).zfill(40) for number in (406, 407))
 SOURCE = pathlib.Path(__file__).with_name("Burst.vy")
 # Letters of one transaction, which may have 16,777,216 gas. Each takes some 80,000.
 BURST = 150
@@ -42,10 +43,6 @@ ARRIVAL_SECONDS = 1_800
 CALM = (2, 5)
 # A node answers 10,000 logs at most, and a block has up to 2,000 letters.
 BLOCKS_ASKED = 4
-
-
-def say(text):
-    print(f"{time.strftime('%H:%M:%S')} {text}", file=sys.stderr, flush=True)
 
 
 class Chain(Testbed):
@@ -69,10 +66,6 @@ class Chain(Testbed):
 
     def head(self):
         return int(self.read("eth_blockNumber"), 16)
-
-    @property
-    def id(self):
-        return self.record["chainId"]
 
 
 class Contract:
@@ -193,10 +186,6 @@ def sent(chain, other):
     return sums
 
 
-def event_topic(entry):
-    return "0x" + keccak(text=f"{entry['name']}({','.join(field['type'] for field in entry['inputs'])})").hex()
-
-
 def lanes(chain, other):
     """How many letters have left for another chain, and come from it, after each block."""
     data = "0x" + (keccak(text="lane(uint64)")[:4] + words(other.id)).hex()
@@ -284,10 +273,7 @@ def main():
         for chain in reversed(chains):
             chain.reset()
         shutil.rmtree(folder, ignore_errors=True)
-    for law in laws:
-        print(f"{'passed' if law.holds else 'FAILED'} {law.name}: {law.evidence}")
-        for detail in law.details:
-            print(f"       {detail}")
+    show_laws(law._asdict() for law in laws)
     sys.exit(0 if all(law.holds for law in laws) else 1)
 
 

@@ -14,7 +14,6 @@ import pathlib
 import random
 import shlex
 import shutil
-import signal
 import sys
 import tempfile
 import time
@@ -23,6 +22,7 @@ from types import SimpleNamespace
 
 import verdict
 from accidents import ACCIDENTS, LeftOut, Stage, plan
+from console import allow_interrupts, ignore_interrupts, say, show_laws
 from disk import enter_own_view
 from kills import Votes, kill_and_time, percentile
 from ledger import Ledger
@@ -57,7 +57,7 @@ def limits(rate):
 def options():
     parser = argparse.ArgumentParser(
         prog="scripts/soak", description=__doc__.split("\n")[0], formatter_class=argparse.RawDescriptionHelpFormatter,
-        epilog="kinds of failure: " + ", ".join(ACCIDENTS))
+        epilog="kinds of failure: " + ", ".join(ACCIDENTS) + "\nother modes: --combined --help, --messages N --help")
     parser.add_argument("--minutes", type=float, help="how long to inject failures")
     parser.add_argument("--kills-only", type=int, metavar="N", help="only kill validators, N times, and time their recovery")
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 32), help="random seed for failures and load")
@@ -83,10 +83,6 @@ def options():
     if found.dir and found.dir.exists() and any(found.dir.iterdir()):
         parser.error(f"{found.dir} is not empty")
     return found
-
-
-def say(text):
-    print(f"{time.strftime('%H:%M:%S')} {text}", file=sys.stderr, flush=True)
 
 
 class Soak:
@@ -229,11 +225,7 @@ def report(soak, laws, again):
 
 
 def show(found):
-    for law in found["laws"]:
-        word = {True: "passed", False: "FAILED", None: "?     "}[law["holds"]]
-        print(f"{word} {law['name']}: {law['evidence']}")
-        for detail in law["details"]:
-            print(f"       {detail}")
+    show_laws(found["laws"])
     for name, words in (("firstVote", "first vote"), ("firstCommit", "first commit received by a peer")):
         if name in found:
             times = ", ".join(f"{word} {seconds:.2f} s" for word, seconds in found[name].items())
@@ -257,16 +249,10 @@ def call_again(chosen):
     return shlex.join(words)
 
 
-def interrupt(*_):
-    raise KeyboardInterrupt
-
-
 def main():
     enter_own_view()
     chosen = options()
-    # Also where a shell has started this in the background, and so told it to overlook Ctrl-C.
-    signal.signal(signal.SIGINT, interrupt)
-    signal.signal(signal.SIGTERM, interrupt)
+    allow_interrupts()
     folder = chosen.dir or pathlib.Path(tempfile.mkdtemp(prefix="firetower-soak-"))
     folder.mkdir(parents=True, exist_ok=True)
     again = call_again(chosen)
@@ -295,9 +281,7 @@ def main():
         say("interrupted: there is no result")
         sys.exit(130)
     finally:
-        # A second Ctrl-C must not leave half of it behind.
-        signal.signal(signal.SIGINT, signal.SIG_IGN)
-        signal.signal(signal.SIGTERM, signal.SIG_IGN)
+        ignore_interrupts()
         stays = holds is False or (holds and chosen.keep)
         if testbed and stays:
             testbed.command("down")

@@ -33,6 +33,9 @@ class Testbed(Network):
         self.record_lock = threading.Lock()
         # The longest that each command took, in seconds.
         self.longest = {}
+        self.launch(node, folder, base_port, manifest, shape, *settings)
+
+    def launch(self, node, folder, base_port, manifest, shape, *settings):
         try:
             super().__init__(
                 node, shape.block_time, shape.council, shape.rangers, folder, base_port, ("--manifest", str(manifest), *settings))
@@ -46,6 +49,8 @@ class Testbed(Network):
         command = [self.node, "testnet", words[0], "--dir", self.path, *words[1:]]
         if words[0] == "snapshot":
             command = [self.node, "testnet", *words, "--dir", self.path]
+        elif words[0] == "task":
+            command = [self.node, *words, "--dir", self.path]
         begin = time.monotonic()
         # In a session of its own: Ctrl-C shall reach this script, which then puts everything in order.
         process = subprocess.Popen(
@@ -70,9 +75,14 @@ class Testbed(Network):
             raise Trouble(f"`{' '.join(words)}` exited with code {found.returncode}: {said[-600:]}")
         return found.stdout
 
+    @property
+    def directory(self):
+        """The directory of `network.json` and of the nodes."""
+        return pathlib.Path(self.path)
+
     def refresh(self):
         """Learns which nodes there are now."""
-        record = json.loads(pathlib.Path(self.path, "network.json").read_text(encoding="utf-8"))
+        record = json.loads((self.directory / "network.json").read_text(encoding="utf-8"))
         with self.record_lock:
             self.record = record
 
@@ -83,6 +93,10 @@ class Testbed(Network):
 
     def names(self, role=None):
         return [node["name"] for node in self.nodes if role in (None, node["role"])]
+
+    @property
+    def id(self):
+        return self.record["chainId"]
 
     def name(self, address):
         return next((node["name"] for node in self.nodes if node["address"] == address), address)

@@ -29,6 +29,9 @@ class Fault(NamedTuple):
     guilty: tuple
     summary: str
     node: str
+    kind: str = ""
+    rule: str = ""
+    block: str | None = None
 
 
 class Sample(NamedTuple):

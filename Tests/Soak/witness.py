@@ -35,8 +35,9 @@ class Witness:
         while found := caller.ask("ranger_getFaults", hex(start), hex(FAULTS_AT_ONCE)):
             for fault in found:
                 guilty = tuple(address.lower() for address in fault["guilty"])
-                self.faults.setdefault(
-                    fault["id"], Fault(fault["id"], int(fault["height"], 16), guilty, fault["summary"], node["name"]))
+                self.faults.setdefault(fault["id"], Fault(
+                    fault["id"], int(fault["height"], 16), guilty, fault["summary"], node["name"], fault["kind"],
+                    fault["rule"], fault.get("block")))
             start += len(found)
 
     def chains(self):

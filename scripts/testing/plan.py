@@ -182,11 +182,16 @@ class Plan:
         linters = ["eslint", "tsc", "scripts/lint-requirements.txt"]
         release = ["build-release"]
         wasmtime = [PYTHON, "Tests/WasmTrial/compare.py", "--ours", ".build/release/wasm-trial", "2000"]
+        soak_step = [
+            "scripts/soak", "--combined", "--node", self._program, "--seed", "1", "--features", "economy,child,klaytn",
+            "--only", "revert", "--steps", "1", "--block-time", "250ms"]
         return [
             Part("lint", Lane.CPU, ["scripts/lint"], installs=linters),
             Part("lint-checks", Lane.CPU, ["python3", "Tests/Scripts/linters.py"], installs=linters),
             Part("mutant-list", Lane.CPU, ["python3", "Tests/Mutants/mutants.py", "--check"]),
             Part("soak-checks", Lane.CPU, [PYTHON, "Tests/Soak/test_verdict.py"], installs=[CLIENT_PACKAGES]),
+            Part("soak-invariants", Lane.CPU, [PYTHON, "Tests/Soak/test_invariants.py"], installs=[CLIENT_PACKAGES]),
+            Part("soak-step", Lane.TIMED, soak_step, needs=release, installs=[CLIENT_PACKAGES]),
             Part("toolchain", Lane.TIMED, ["python3", "Tests/Scripts/toolchain.py"]),
             Part("test-runner", Lane.TIMED, ["python3", "Tests/Scripts/runner.py"]),
             Part("manual", Lane.TIMED, ["python3", "Tests/Scripts/manual.py"], needs=release),
