@@ -7,7 +7,7 @@ from contracts import COURT, DEVELOPMENT, REGISTRY, REWARDS, Events, decode, sel
 from invariants import Block, ChainState, Claim, Transaction
 from testbed import Trouble
 
-# Receipts contain the input of their transactions, so the response for a large block is large.
+# The response for a large block has megabytes.
 BLOCKS_AT_ONCE = 10
 
 
@@ -56,14 +56,14 @@ class History:
         calls = []
         for height in heights:
             calls += [
-                ("eth_getBlockByNumber", hex(height), False), ("klay_getBlockReceipts", hex(height)),
+                ("eth_getBlockByNumber", hex(height), True), ("klay_getBlockReceipts", hex(height)),
                 view(REWARDS, height, "blockReward")]
         answers = self.chain.read_all(calls)
         for height, header, receipts, reward in zip(heights, answers[::3], answers[1::3], answers[2::3]):
             if not header or header["parentHash"] != self.blocks[-1].hash:
                 raise Trouble(f"{self.chain.label} rolled back below block {height} after it was reported healthy")
             self.accounts.add(header["miner"].lower())
-            transactions = tuple(map(self.transaction, receipts))
+            transactions = tuple(map(self.transaction, header["transactions"], receipts))
             events = [event for transaction in transactions for event in transaction.events]
             is_refuted = any(event["event"] == "WentBack" for event in events)
             self.blocks.append(Block(
@@ -71,19 +71,19 @@ class History:
                 transactions, self.finalized(height, events),
                 self.bond(height - 1) - self.bond(height) if is_refuted else 0))
 
-    def transaction(self, receipt):
+    def transaction(self, sent, receipt):
         fee = number(receipt["gasUsed"]) * number(receipt["effectiveGasPrice"])
         payer = receipt.get("feePayer")
         percent = number(receipt.get("feeRatio") or "0x64") if payer else 0
         recipient = receipt.get("to") or receipt.get("contractAddress")
         found = Transaction(
             receipt["from"].lower(), recipient and recipient.lower(),
-            number(receipt.get("value") or "0x0") if number(receipt["status"]) == 1 else 0,
+            number(sent["value"]) if number(receipt["status"]) == 1 else 0,
             fee, payer and payer.lower(), fee * percent // 100, tuple(self.events.decode(receipt["logs"])))
         types = ["address", "uint256"]
-        is_faucet = found.recipient == DEVELOPMENT and receipt["input"][2:10] == selector("addBalance", types).hex()
+        is_faucet = found.recipient == DEVELOPMENT and sent["input"][2:10] == selector("addBalance", types).hex()
         if is_faucet and number(receipt["status"]) == 1:
-            funded, amount = decode(types, "0x" + receipt["input"][10:])
+            funded, amount = decode(types, "0x" + sent["input"][10:])
             found = found._replace(minted=amount)
             self.accounts.add(funded)
         self.accounts |= {found.sender, found.recipient} - {None}

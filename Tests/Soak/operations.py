@@ -138,13 +138,14 @@ def child_fault(run, dice):
 
 
 @contextlib.contextmanager
-def rolling_back(run, dice, height=None):
-    """Surrounds a rollback of the root to `height`. In half of the cases, a node misses it. Yields that as text."""
+def rolling_back(run, dice, height):
+    """Surrounds a rollback that keeps the root's block `height`. Half of the time a node misses it; yields which."""
     tree = run.tree
     run.rolled_back |= {chain.label for chain in tree.chains}
     chain, role, is_absent = dice.choice(tree.chains), dice.choice(["council", "ranger"]), dice.random() < 0.5
-    # A council that is not at full strength needs all its validators.
-    if chain is tree.root and not (height and chain.has_full_council() and chain.has_full_council(height + 1)):
+    # A council that is not at full strength, or is about to be slashed, needs all its validators.
+    has_faults = any(at > run.rollback_floor for at, _ in tree.root.punishable)
+    if chain is tree.root and (has_faults or not chain.has_full_council() or not chain.has_full_council(height + 1)):
         role = "ranger"
     name = dice.choice(chain.names(role))
     if is_absent:
@@ -177,9 +178,9 @@ def after_rollback(run, kind, height):
 
 def recover(run, dice):
     root, keep = run.tree.root, dice.random() < 0.5
-    fault = inject(run, root, dice, SEALED_FAULTS)
+    height, fault = root.head(), inject(run, root, dice, SEALED_FAULTS)
     pause(dice)
-    with rolling_back(run, dice) as absent:
+    with rolling_back(run, dice, height) as absent:
         root.do("recover", *["--keep"] * keep)
     return f"{fault}{', --keep' * keep}{absent}"
 
