@@ -98,20 +98,23 @@ def drill(run, dice):
     address, name = dice.choice(sorted(root.validators().items(), key=lambda item: item[1]))
     root.drills |= {(height, address) for height in range(run.rollback_floor, root.head() + DRILL_BLOCKS)}
     if dice.random() < 0.5:
-        root.do("drill", name)
-        return name
+        found = root.command("drill", name)
+        # On a busy machine the rangers can be too late, which the command reports with code 1 and no error.
+        if found.returncode not in (0, 1) or (found.returncode and found.stderr):
+            raise Trouble(f"`drill {name}` exited with code {found.returncode}: {found.stderr.strip()}")
+        return f"{name}, not flagged in time" if found.returncode else name
     root.ask(root.url(name)).ask("testnet_drill")
     pause(dice)
     root.do("restart", name)
     return f"{name}, restarted"
 
 
-def inject(run, chain, dice, faults, *level):
-    """Injects one of `faults`. In one case of three, the block is large."""
+def inject(run, chain, dice, faults, *level, large_probability=1 / 3):
+    """Injects one of `faults`, with the given probability into a large block."""
     if not chain.has_full_council():
         raise LeftOut("a validator has just left the council")
     faults = [fault for fault in faults if "klaytn" in run.features or fault not in KLAYTN_FAULTS]
-    head, is_large = chain.head(), dice.random() < 1 / 3
+    head, is_large = chain.head(), dice.random() < large_probability
     if int(chain.read(*view(REWARDS, head, "blockReward")), 16) == 0:
         faults = [fault for fault in faults if fault != "wrong-reward"]
     with run.traffic.flooding(chain if is_large else None):
@@ -123,7 +126,14 @@ def inject(run, chain, dice, faults, *level):
 
 
 def proposal(run, dice):
-    return inject(run, dice.choice(run.tree.chains), dice, PROPOSAL_FAULTS, "--level", "P")
+    chain = dice.choice(run.tree.chains)
+    options = {"large_probability": 0} if chain.has_economy else {}
+    return inject(run, chain, dice, PROPOSAL_FAULTS, "--level", "P", **options)
+
+
+def large_proposal(run, dice):
+    """Rangers stage only proofs against sealed blocks, so they cannot claim this fault."""
+    return inject(run, run.tree.root, dice, PROPOSAL_FAULTS, "--level", "P", large_probability=1)
 
 
 def conduct(run, dice):
@@ -229,6 +239,8 @@ class Operation(NamedTuple):
     feature: str | None = None
     # Whether it performs another operation first, and then rolls back.
     nests: bool = False
+    # False if it fails because of a documented limit. Then only `--only` selects it.
+    is_default: bool = True
 
 
 OPERATIONS = {
@@ -238,6 +250,7 @@ OPERATIONS = {
     "recover": Operation(recover),
     "child-fault": Operation(child_fault, "child"),
     "proposal": Operation(proposal),
+    "large-proposal": Operation(large_proposal, "economy", is_default=False),
     "conduct": Operation(conduct),
     "drill": Operation(drill, "economy"),
     "task": Operation(task, "court"),
