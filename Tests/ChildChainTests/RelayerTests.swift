@@ -8,6 +8,7 @@ import EVM
 import FaultProofs
 import Misconduct
 import NativeCalls
+import Node
 import Primitives
 import Testing
 
@@ -61,7 +62,7 @@ import Testing
     @Test func `a stale delivery cannot force a child to roll back again`() async throws {
         var pair = try await ChainPair(relayers: 1)
         let kept = pair.parent.sight().height
-        pair.sendMessage(nonce: 0)
+        pair.sendMessage()
         try await pair.run(relaying: false) { $0.parent.sight().letters(to: ChainPair.childID).sent == 1 }
         let stale = try #require(await pair.step().child.first)
         try await pair.run { $0.log.contains(Self.delivery) }
@@ -71,18 +72,15 @@ import Testing
             record.rootEra == 1
                 && record.decidedAt == pair.parent.view()?.recoveryRecord(at: .pending)?.continuation.decidedAt)
         #expect(try Continuation(rlp: record.rlp) == record)
-        pair.child.followVerdict(record, at: 0)
+        pair.child.plan(.decided(pair.child.signed(record)), for: 0, at: pair.child.now)
         try await pair.run(relaying: false) { $0.child.view()?.recoveryRecord(at: .latest) != nil }
 
-        let replay = SimulatedNetwork.call(
-            ContractCall(to: stale.to, data: stale.data), nonce: 0, gas: stale.gasLimit, of: ChainPair.user,
-            on: ChainPair.childID)
-        pair.child.offerToSome(replay)
+        pair.child.send(ContractCall(to: stale.to, data: stale.data), gas: stale.gasLimit, from: ChainPair.user)
         try await pair.run(relaying: false) { $0.child.sight().account(ChainPair.user.address).nonce == 1 }
         #expect(pair.child.sight().letters(to: ChainPair.parentID).received == 0)
         #expect(try await pair.requiredRollback() == nil)
 
-        pair.sendMessage(nonce: 0)
+        pair.sendMessage()
         try await pair.run { $0.child.sight().account(ChainPair.user.address).balance == ChainPair.amount }
     }
 
@@ -153,8 +151,8 @@ private struct ChainPair {
 
     mutating func rollBackParent(to height: Height) async throws {
         let blocks = parent.sight().height - height
-        let record = try #require(parent.decision(at: 0, back: blocks, by: World.decider, keepsTransactions: false))
-        parent.followVerdict(record.continuation, at: 0)
+        let isDecided = parent.decide(at: 0, back: blocks, keepsTransactions: false)
+        try #require(isDecided)
         try await run(relaying: false) { $0.parent.view()?.recoveryRecord(at: .latest) != nil }
     }
 
