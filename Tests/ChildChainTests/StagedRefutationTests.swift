@@ -120,6 +120,21 @@ struct `A refutation with a staged proof` {
         #expect(try tree.isBondWhole())
     }
 
+    @Test func `does not refute a child for a block that was only proposed`() throws {
+        var tree = try StagingTree()
+        let built = try tree.child.build(tree.child.candidates(.oneCostlyTransaction)).block
+        var header = built.header
+        header.stateRoot = keccak256([1])
+        let block = Block(header: header, transactions: built.transactions, extension: built.extension)
+        let proof = try #require(
+            proveInvalid(
+                block, by: .proposed(try tree.child.proposal(of: block, round: 0)), after: tree.child.ancestry,
+                reading: tree.child.ledger, on: tree.child.spec))
+        try tree.stage(proof)
+        _ = try tree.send(tree.lastStep(proof, of: tree.address(0)))
+        #expect(try tree.isBondWhole())
+    }
+
     @Test func `is the only one in its block, and has the same verdict on every chain that accepts it`() throws {
         var tree = try StagingTree()
         let staged = try #require(tree.staged(try tree.forgery(.wrongStateRoot, among: .oneCostlyTransaction)))

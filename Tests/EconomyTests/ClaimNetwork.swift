@@ -51,13 +51,14 @@ struct ClaimNetwork {
     /// The heights of the ranger's transactions, without its registration.
     var claimBlocks: [Int] { Array(chain.blocks.indices.filter { !chain.blocks[$0].transactions.isEmpty }.dropFirst()) }
 
-    /// A quorum seals these transactions with a wrong state root.
-    mutating func forge(_ candidates: [SentTransaction]) throws {
+    /// A quorum seals these transactions with a wrong state root, or one validator proposes them.
+    mutating func forge(_ candidates: [SentTransaction], isSealed: Bool = true) throws {
         let built = try chain.build(candidates, conduct: Conduct()).block
         try #require(built.transactions.count == candidates.count)
         var header = built.header
         header.stateRoot = keccak256([1])
-        try seal(Block(header: header, transactions: built.transactions, extension: built.extension))
+        try seal(
+            Block(header: header, transactions: built.transactions, extension: built.extension), isSealed: isSealed)
     }
 
     mutating func sealOversizedBlock(transactions count: Int, bytesEach: Int) throws {
@@ -75,10 +76,12 @@ struct ClaimNetwork {
     }
 
     /// The ranger forgets earlier proofs.
-    private mutating func seal(_ block: Block) throws {
+    private mutating func seal(_ block: Block, isSealed: Bool = true) throws {
+        let accusation: Accusation =
+            try isSealed ? .sealed(chain.certificate(of: block)) : .proposed(chain.proposal(of: block, round: 0))
         let proof = try #require(
             proveInvalid(
-                block, by: .sealed(try chain.certificate(of: block)), after: chain.ancestry, reading: chain.ledger,
+                block, by: accusation, after: chain.ancestry, reading: chain.ledger,
                 on: chain.spec))
         reports.append((proof, try verify(FaultProof(checking: proof.rlp), on: chain.spec, scheme: P256())))
         startRanger()

@@ -22,6 +22,20 @@ struct `A ranger with the proof against a large sealed block` {
         )
     }
 
+    @Test func `has the proposer slashed if the block was only proposed`() throws {
+        var network = try ClaimNetwork()
+        try network.forge(Array(network.chain.candidates(.twoMegabytes).prefix(4)), isSealed: false)
+        try #require(!network.fault.isSealed && network.proof.rlp.count > StakingAgent.claimBytesMax)
+        try network.growUntilSlashed()
+    }
+
+    @Test func `cannot stage an empty proposal, which may be a drill`() throws {
+        var network = try ClaimNetwork()
+        try network.forge([], isSealed: false)
+        let genesis = network.chain.genesis
+        #expect(StagedProof(network.proof, of: genesis, judgedBy: genesis.council, isOwnChain: true) == nil)
+    }
+
     @Test func `resumes after a restart and after a rollback, and repeats no step`() throws {
         var undisturbed = try ClaimNetwork(.twoMegabytes, count: 4)
         try undisturbed.growUntilSlashed()

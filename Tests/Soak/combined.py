@@ -39,7 +39,7 @@ def parse_options():
     add("--steps", type=int, default=25, help="steps per network (default 25)")
     add("--seed", type=int, default=random.randrange(1 << 32), help="random seed of the first network")
     add("--features", help=f"comma-separated features, or {NO_FEATURES} (default: drawn for each network)")
-    add("--only", help="comma-separated operations (default: all except large-proposal)")
+    add("--only", help="comma-separated operations (default: all)")
     add("--rate", type=float, default=4, help="transactions per second, over all chains (default 4)")
     add("--block-time", default="500ms", help="minimum time between blocks (default 500ms)")
     add("--node", metavar="PATH", required=True, help="the program to test, instead of building one")
@@ -48,8 +48,7 @@ def parse_options():
     add("--keep", action="store_true", help="keep the networks' directories even if every check passes")
     add("--json", action="store_true", help="print the result as JSON")
     options = parser.parse_args()
-    defaults = [kind for kind, operation in OPERATIONS.items() if operation.is_default]
-    options.kinds = options.only.split(",") if options.only else defaults
+    options.kinds = options.only.split(",") if options.only else list(OPERATIONS)
     named = [] if options.features in (None, NO_FEATURES) else options.features.split(",")
     for noun, names, known in (("operation", options.kinds, OPERATIONS), ("feature", named, FEATURES)):
         if unknown := [name for name in names if name not in known]:

@@ -109,12 +109,12 @@ def drill(run, dice):
     return f"{name}, restarted"
 
 
-def inject(run, chain, dice, faults, *level, large_probability=1 / 3):
+def inject(run, chain, dice, faults, *level):
     """Injects one of `faults`, with the given probability into a large block."""
     if not chain.has_full_council():
         raise LeftOut("a validator has just left the council")
     faults = [fault for fault in faults if "klaytn" in run.features or fault not in KLAYTN_FAULTS]
-    head, is_large = chain.head(), dice.random() < large_probability
+    head, is_large = chain.head(), dice.random() < 1 / 3
     if int(chain.read(*view(REWARDS, head, "blockReward")), 16) == 0:
         faults = [fault for fault in faults if fault != "wrong-reward"]
     with run.traffic.flooding(chain if is_large else None):
@@ -126,14 +126,7 @@ def inject(run, chain, dice, faults, *level, large_probability=1 / 3):
 
 
 def proposal(run, dice):
-    chain = dice.choice(run.tree.chains)
-    options = {"large_probability": 0} if chain.has_economy else {}
-    return inject(run, chain, dice, PROPOSAL_FAULTS, "--level", "P", **options)
-
-
-def large_proposal(run, dice):
-    """Rangers stage only proofs against sealed blocks, so they cannot claim this fault."""
-    return inject(run, run.tree.root, dice, PROPOSAL_FAULTS, "--level", "P", large_probability=1)
+    return inject(run, dice.choice(run.tree.chains), dice, PROPOSAL_FAULTS, "--level", "P")
 
 
 def conduct(run, dice):
@@ -239,8 +232,6 @@ class Operation(NamedTuple):
     feature: str | None = None
     # Whether it performs another operation first, and then rolls back.
     nests: bool = False
-    # False if it fails because of a documented limit. Then only `--only` selects it.
-    is_default: bool = True
 
 
 OPERATIONS = {
@@ -250,7 +241,6 @@ OPERATIONS = {
     "recover": Operation(recover),
     "child-fault": Operation(child_fault, "child"),
     "proposal": Operation(proposal),
-    "large-proposal": Operation(large_proposal, "economy", is_default=False),
     "conduct": Operation(conduct),
     "drill": Operation(drill, "economy"),
     "task": Operation(task, "court"),

@@ -5,7 +5,7 @@ package import FaultProofs
 package import Primitives
 import Validation
 
-/// Splits the proof against a sealed block into steps, if it is too large or too costly for one transaction.
+/// Splits the proof against a block into steps, if it is too large or too costly for one transaction.
 ///
 /// The next step depends only on the sessions on the chain, so a sender can resume after a restart or a rollback.
 package struct StagedProof: Sendable {
@@ -19,16 +19,22 @@ package struct StagedProof: Sendable {
     /// A longer proof is staged. This leaves room for a genesis and a council in a transaction of 96 KiB.
     private static let inlineBytesMax = 64 << 10
 
-    /// Nil if the proof is not about a sealed block, or exceeds what any chain verifies.
+    /// Nil if the proof is about votes or an empty proposal, or exceeds what any chain verifies.
     ///
     /// - Parameters:
     ///   - genesis: Of the accused chain.
     ///   - isOwnChain: Whether that chain is also the judging one.
     package init?(_ proof: FaultProof, of genesis: Genesis, judgedBy council: Council, isOwnChain: Bool) {
-        guard case .sealed(let certificate) = proof.accusation else { return nil }
+        guard let accusation = proof.accusation, proof.canBeStaged else { return nil }
+        let (guilty, isSealed): ([Address], Bool) =
+            switch accusation {
+            case .sealed(let certificate): (certificate.signers, true)
+            case .proposed(let proposal): ([proposal.validator], false)
+            }
         var content = StagedContent(genesis: isOwnChain ? [] : genesis.rlp, isOversizeEvidence: false, evidence: [])
         let (shortened, nested) = proof.withoutStagedProof() ?? (proof, nil)
-        if case .body(let body) = proof.evidence, let oversize = OversizeEvidence(body, under: genesis.rules) {
+        if isSealed, case .body(let body) = proof.evidence, let oversize = OversizeEvidence(body, under: genesis.rules)
+        {
             (content.isOversizeEvidence, content.evidence) = (true, oversize.rlp)
         } else {
             content.evidence = shortened.rlp
@@ -40,8 +46,8 @@ package struct StagedProof: Sendable {
         }
         let statement = StagedStatement(
             chain: genesis.identity, carriesGenesis: !isOwnChain, features: genesis.rules.features.withoutParameters,
-            council: council, height: proof.height, continuation: proof.continuation, guilty: certificate.signers,
-            evidenceID: keccak256(content.evidence),
+            council: council, height: proof.height, continuation: proof.continuation, guilty: guilty,
+            isSealed: isSealed, evidenceID: keccak256(content.evidence),
             gas: content.price(of: content.isOversizeEvidence ? nil : shortened), chunks: codes.map { keccak256($0) },
             tail: Bytes(data.suffix(ProofStaging.tailBytesMax)), assumption: nested?.outcome)
         guard codes.count <= ProofStaging.chunksMax, ProofStaging.verificationGas.contains(statement.gas) else {

@@ -3,7 +3,7 @@ import Crypto
 import FaultProofs
 package import Primitives
 
-/// The argument of the last transaction of a staged proof: who sealed an invalid block, and which data shows that.
+/// The argument of the last transaction of a staged proof: who signed an invalid block, and which data shows that.
 ///
 /// It has everything that a contract needs except the verdict. The verdict is a pure function of the statement and its
 /// chunks, the same on every chain that accepts the statement. So one chain can find out what another should have found.
@@ -17,6 +17,8 @@ package struct StagedStatement: Sendable {
     package var height: Height
     package var continuation: Continuation?
     package var guilty: [Address]
+    /// Otherwise the guilty validator has only proposed the block.
+    package var isSealed: Bool
     /// The hash of the evidence, to which the reporter has committed.
     package var evidenceID: Hash32
     /// What is paid for the verification.
@@ -34,7 +36,8 @@ package struct StagedStatement: Sendable {
         else { return nil }
         let replayed = judge.replayedChain(of: genesis, verifying: judge.scheme, assuming: assumption)
         guard let fault = fault(shownBy: content, on: replayed, scheme: judge.scheme), !replayed.monitor.isAbandoned,
-            fault.isSealed, fault.height == height, fault.guilty == guilty, fault.continuation == continuation
+            fault.isSealed == isSealed, fault.height == height, fault.guilty == guilty,
+            fault.continuation == continuation
         else { return nil }
         return fault.rule
     }
@@ -56,7 +59,9 @@ package struct StagedStatement: Sendable {
             return try? OversizeEvidence(rlp: content.evidence)
                 .verify(on: replayed.spec, in: continuation, councils: councils, scheme: scheme)
         }
-        guard let proof = try? FaultProof(checking: content.evidence), content.price(of: proof) <= gas else {
+        guard let proof = try? FaultProof(checking: content.evidence), proof.canBeStaged,
+            content.price(of: proof) <= gas
+        else {
             return nil
         }
         return try? verify(proof, on: replayed.spec, councils: councils, scheme: scheme)
@@ -157,6 +162,7 @@ extension StagedStatement: RLPEncodable, RLPDecodable {
             list.append(height)
             list.append(list: continuation.map { [$0] } ?? [])
             list.append(list: guilty)
+            list.append(isSealed)
             list.append(evidenceID)
             list.append(gas)
             list.append(list: chunks)
@@ -174,12 +180,21 @@ extension StagedStatement: RLPEncodable, RLPDecodable {
         height = try list.uint64()
         continuation = try list.array(of: Continuation.self, max: 1).first
         guilty = try list.array(of: Address.self, max: Council.memberMax)
+        isSealed = try list.bool()
         evidenceID = try list.hash()
         gas = try list.uint64()
         chunks = try list.array(of: Hash32.self, max: ProofStaging.chunksMax)
         tail = try list.bytes(max: ProofStaging.tailBytesMax)
         assumption = try list.array(of: StagedOutcome.self, max: 1).first
         try list.finish()
+    }
+}
+
+extension FaultProof {
+    /// False for an empty proposal. It may be a drill, which only `claim` can recognize, and its proof is small.
+    var canBeStaged: Bool {
+        guard case .execution(let evidence) = evidence, case .proposed = evidence.accusation else { return true }
+        return !evidence.block.transactions.isEmpty
     }
 }
 

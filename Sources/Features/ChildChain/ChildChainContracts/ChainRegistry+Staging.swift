@@ -15,6 +15,7 @@ extension ChainRegistry {
     ) throws(NativeFailure<State.Failure>) {
         try call.withStagedProof(key, statement: statement, on: context) {
             (call, claim) throws(NativeFailure<State.Failure>) in
+            try call.require(claim.isSealed, "only a sealed block refutes a chain")
             var child = try ChildChain(claim.chain.chainID, &call)
             try requireAnnouncement(of: claim.evidenceID, &call)
             let cast = claim.continuation?.identity(of: claim.chain) ?? claim.chain

@@ -8,7 +8,7 @@ import Primitives
 struct ClaimableFind {
     let proof: FaultProof
     let council: Council
-    /// Set by `prepare` if a quorum is at fault and the chain takes staged proofs.
+    /// Set by `prepare` if the proof is about a block and the chain takes staged proofs.
     private(set) var staged: StagedProof?
     private var isPrepared = false
     let accused: [CouncilMember]
@@ -31,7 +31,11 @@ struct ClaimableFind {
         _ proof: FaultProof, showing fault: ProvenFault, judgedBy council: Council, isOwn: Bool, patience: UInt64
     ) {
         self.patience = patience
-        mayBeDrill = isOwn && !fault.isSealed && fault.kind == .execution
+        if isOwn, !fault.isSealed, case .execution(let evidence) = proof.evidence {
+            mayBeDrill = evidence.block.transactions.isEmpty
+        } else {
+            mayBeDrill = false
+        }
         (self.proof, self.council) = (proof, council)
         (self.fault, blocks) = (fault, proof.accusedBlocks)
         accused = fault.guilty.compactMap { council.member($0) }

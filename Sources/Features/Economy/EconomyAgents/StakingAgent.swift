@@ -74,7 +74,6 @@ public struct StakingAgent: Sendable {
             let header = evidence.block.header
             return keep(header, ifMadeWith: DrillSecret(of: nodeKey, at: header.number, in: proof.continuation))
         }
-        guard proof.rlp.count <= Self.claimBytesMax || fault.isSealed else { return }
         let isFirst = isOwn || fault.isSealed
         let find = ClaimableFind(
             proof, showing: fault, judgedBy: council, isOwn: isOwn, patience: isFirst ? 0 : 4 * economy.claimDelay)

@@ -15,7 +15,7 @@ extension Rangers {
         ]
     }
 
-    /// Only sealed faults are staged, so no drill can excuse this one.
+    /// A drill is an empty proposal, which cannot be staged, so no drill excuses this fault.
     private func claimStaged<State: StateReader>(
         _ call: inout SystemCall<State>, key: Hash32, statement: Bytes
     ) throws(NativeFailure<State.Failure>) {
