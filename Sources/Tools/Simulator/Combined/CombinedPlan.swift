@@ -27,6 +27,9 @@ enum SimulatedOperation: Int, CaseIterable, Sendable {
         "\(self)".reduce(into: "") { $0 += $1.isUppercase ? " " + $1.lowercased() : String($1) }
     }
 
+    /// Whether a node of the root decides it.
+    var isRollback: Bool { self == .revert || self == .rollbackKeepingTransactions || self == .recover }
+
     var requiredFeature: SimulatedFeature? { self == .drill ? .economy : self == .childForgery ? .child : nil }
 }
 

@@ -71,6 +71,9 @@ extension CombinedSimulation {
             let world = worlds[operation.level]
             if operation.hasTakenEffect(world) {
                 operations.done.append(operation.kind)
+            } else if operation.kind.isRollback {
+                // A node rolls back at once, so this one was stopped first.
+                continue
             } else if world.oracle.eras.identity.genesis == operation.era, world.sight().height <= operation.deadline {
                 operations.started.append(operation)
             }
@@ -111,7 +114,7 @@ extension CombinedSimulation {
     mutating func rollBack(_ kind: SimulatedOperation, blocks: Height, without guilty: [Address] = []) -> Bool {
         let era = worlds[0].oracle.eras.identity
         // Two records for the same era would compete.
-        guard !operations.started.contains(where: { $0.kind.rawValue <= SimulatedOperation.recover.rawValue }),
+        guard !operations.started.contains(where: { $0.kind.isRollback }),
             let machine = kind == .recover ? worlds[0].stoppedMachines.first : worlds[0].operatorMachine,
             worlds[0].decide(at: machine, back: blocks, without: guilty, keepsTransactions: kind != .revert)
         else { return false }

@@ -49,7 +49,8 @@ extension World {
 
     /// Orders a fault. Only `liars` get the order, so nobody else can become guilty if the council changes first.
     mutating func order(_ injection: Injection, to liars: [Address]) {
-        if injection.level == .sealed { oracle.laxHeights.insert(injection.height) }
+        // Slashing may leave a faulty proposer alone in the council, and then it seals its own proposal.
+        oracle.laxHeights.insert(injection.height)
         oracle.liars.formUnion(liars)
         for index in machines.indices where machines[index].isOn && liars.contains(machines[index].address) {
             agenda.plan(.order(injection, machine: index, life: machines[index].life), at: now)
