@@ -136,7 +136,12 @@ extension Processes {
                         for (subscription, flag) in zip(subscriptions, flags) {
                             let (ear, faults, verdicts) = subscription
                             try await until("\(ear.node.name) tells of the fault") {
-                                try ear.news(of: faults, in: "ranger").contains(flag)
+                                // Only a query says whether a rollback has undone the fault since.
+                                try ear.news(of: faults, in: "ranger").contains { news in
+                                    guard case .object(var fields) = flag, fields.removeValue(forKey: "undone") == false
+                                    else { return false }
+                                    return news == .object(fields)
+                                }
                             }
                             let told = try ear.news(of: faults, in: "ranger")
                             #expect(Set(told.map { $0["id"] }).count == told.count)

@@ -96,8 +96,11 @@ extension RPCContext {
         return { fault in
             let known = sealed + [fault]
             // A parent that punishes a child rolls it back to a checkpoint, which can be far below the invalid block.
+            // Unlike a restored snapshot or a rollback with the root, that keeps the transactions.
+            let next = eras.decisions.first { $0.continuation.era > fault.era }?.continuation
             let isPunished =
-                isChild && known.contains { $0.isSealed && ($0.era, $0.height) == (fault.era, fault.height) }
+                isChild && next?.keepsTransactions == true
+                && known.contains { $0.isSealed && ($0.era, $0.height) == (fault.era, fault.height) }
             return !isPunished && eras.hasUndone(fault, among: known)
         }
     }
