@@ -29,6 +29,7 @@ struct ChainTotals: Sendable {
     private(set) var revealedDrills: [Height] = []
     private(set) var violation: Oracle.Violation?
     private var lanes: [UInt64: Lane] = [:]
+    private var childStake = TreeAccounts.childStake
     private let chainID: UInt64
 
     init(chainID: UInt64) { self.chainID = chainID }
@@ -63,8 +64,12 @@ struct ChainTotals: Sendable {
 
     private mutating func add(_ log: Log) {
         if log.address == SystemAddress.mailbox { return addMessage(log) }
-        if log.address == SystemAddress.chainRegistry, log.topics.first == RegistryCall.wentBackTopic {
-            burnedStakes = burnedStakes + (RegistryCall.verdict(in: log.data)?.toFinder ?? 0)
+        if log.address == SystemAddress.chainRegistry, log.topics.first == RegistryCall.wentBackTopic,
+            let verdict = RegistryCall.verdict(in: log.data)
+        {
+            let (guilty, others) = (UInt64(verdict.guilty.count), UInt64(verdict.continuation.council.members.count))
+            let lost = childStake * UInt256(guilty) / UInt256(guilty + others)
+            (childStake, burnedStakes) = (childStake - lost, burnedStakes + lost - verdict.toFinder)
         }
         if log.address == SystemAddress.court,
             let verdict = try? CourtABI.verdictEvent.decode(topics: log.topics, data: log.data)

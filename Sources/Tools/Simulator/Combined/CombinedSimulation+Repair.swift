@@ -13,7 +13,6 @@ import Ranger
 // is never repaired.
 extension CombinedSimulation {
     private static let responseMilliseconds: ClosedRange<UInt64> = 0...2_500
-    private static let childStake = SimulatedNetwork.klay(400)
     /// Enough to request missing blocks.
     private static let relayerFunds = SimulatedNetwork.klay(20)
 
@@ -52,12 +51,14 @@ extension CombinedSimulation {
         let (level, child) = (link.level - 1, worlds[link.level].genesis)
         let (parent, id) = (worlds[level].sight(), child.rules.chainID)
         guard let rangers = parent.read(RegistryABI.rangers, id, of: SystemAddress.chainRegistry) else {
-            if parent.account(TreeAccounts.founder.address).balance >= Self.childStake {
+            if parent.account(TreeAccounts.founder.address).balance >= TreeAccounts.childStake {
                 return (
-                    level, .registry(RegistryCall.register(child, window: plan.challengePeriod), value: Self.childStake)
+                    level,
+                    .registry(
+                        RegistryCall.register(child, window: plan.challengePeriod), value: TreeAccounts.childStake)
                 )
             }
-            return deposit(Self.childStake, for: TreeAccounts.founder.address)
+            return deposit(TreeAccounts.childStake, for: TreeAccounts.founder.address)
         }
         if rangers.isEmpty { return (level, .registry(RegistryABI.setRangers.data((id, [link.endorser])))) }
         return level > 0 && parent.account(link.endorser).balance.isZero

@@ -23,6 +23,7 @@ enum TreeAccounts {
     static let agents = (0..<9).map(SimulatedNetwork.rangerAccount)
 
     static let balance = SimulatedNetwork.klay(100_000)
+    static let childStake = SimulatedNetwork.klay(400)
     /// What each user's wallet has at first, all on the root.
     static let fortune = SimulatedNetwork.klay(1_000)
 
