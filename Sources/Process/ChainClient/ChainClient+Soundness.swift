@@ -12,7 +12,8 @@ extension ChainClient {
         guard await hasHalted(at: nodes) else { return }
         throw .failed(
             "the council has sealed an invalid block, so results on this chain cannot be trusted",
-            reason: "`firetower status` shows the fault, and `firetower recover` resumes from the last valid block")
+            reason: "`firetower status` shows the fault. `firetower recover` resumes a root chain from its last valid "
+                + "block, and a child chain is rolled back or frozen by its parent")
     }
 
     /// Whether one of `nodes` has stopped for a proven fault.

@@ -36,7 +36,7 @@ package struct ParentFollower: Sendable {
                 "the ancestor chain \(frozen) is frozen",
                 reason: genesis.tree == nil
                     ? "funds on this chain cannot be withdrawn"
-                    : "users can withdraw their funds with `firetower exit` (forced exit)")
+                    : "users can withdraw their funds with a forced exit: see `exit --help`")
         }
         guard let missing = try await gap.missingHeight(on: chains, at: now) else { return .proceed(published: nil) }
         return .proceed(published: try await parent.publishedBlock(missing, of: id))

@@ -21,7 +21,7 @@ package enum FamilySurvey {
             lines += below(
                 child,
                 advice: own.map { "\($0.command("reset")) withdraws its users' funds and then removes it" }
-                    ?? "Users can withdraw their funds with `\(Invocation.testnet("exit"))`")
+                    ?? "Users can withdraw their funds with a forced exit: see `exit --help`")
         }
         return lines
     }

@@ -115,7 +115,9 @@ struct Farewell {
         guard held.isZero else {
             throw TestnetError.operation(
                 "cannot withdraw the remaining \(held.formattedKLAY)",
-                reason: "it belongs to contracts, or to accounts whose private keys this network does not have")
+                reason:
+                    "it belongs to contracts or to accounts whose private keys this network does not have, or it was "
+                    + "burned there as fees or as a slashed stake")
         }
     }
 

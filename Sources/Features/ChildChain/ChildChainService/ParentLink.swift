@@ -100,7 +100,7 @@ package final class ParentLink: Sendable {
             problems = [
                 .failed(
                     "this chain is frozen because its whole council sealed an invalid block or withheld blocks",
-                    reason: "users can withdraw their funds with `firetower exit` (forced exit)")
+                    reason: "users can withdraw their funds with a forced exit: see `exit --help`")
             ]
         case .proceed(let published?):
             host.log.info("block \(published.block.number) was published on the parent chain")

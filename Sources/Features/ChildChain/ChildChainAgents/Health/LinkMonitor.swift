@@ -120,7 +120,7 @@ package struct LinkMonitor: Sendable {
             HealthFinding(
                 .linkFrozen, .critical, subject: subject,
                 "the chain is frozen because its whole council sealed an invalid block or withheld blocks",
-                advice: "Users can withdraw their funds with `firetower exit` (forced exit).")
+                advice: "Users can withdraw their funds with a forced exit: see `exit --help`.")
         case .disconnected(let reason):
             HealthFinding(
                 .linkDisconnected, .warning, subject: subject, reason,
