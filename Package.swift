@@ -196,8 +196,8 @@ let tools: [Target] = [
     pure(
         "Simulator",
         uses: [
-            "Primitives", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "Wasm",
-            "Health", "ChainAccess", "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents",
+            "Primitives", "Health", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs",
+            "Wasm", "ChainAccess", "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents",
             "ChildChainContracts", "ChildChainAgents", "CourtContracts", "CourtAgents", "SystemContracts", "Consensus",
             "Ranger", "Node", "Misconduct", "Lab",
         ]),
@@ -399,7 +399,8 @@ let tests: [Target] = [
         "ChildChainTests",
         uses: [
             "Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess", "NativeCalls",
-            "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Misconduct", "Simulator", "SampleChain",
+            "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Node", "Misconduct", "Simulator",
+            "SampleChain",
             "ContractCases",
         ]),
     tests(
