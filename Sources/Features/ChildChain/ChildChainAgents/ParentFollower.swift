@@ -67,8 +67,21 @@ package struct ParentFollower: Sendable {
         let final = try await chains.finalHeights()[chains.ancestors.count - 1]
         guard let judged = try await parent.registration(of: id, at: .height(final)), judged.identity != identity
         else { return nil }
-        // A relayer is about to report this era.
-        if genesis.tree?.recoveryKey != nil, judged.era < own?.era ?? 0 { return nil }
+        if let own, genesis.tree?.recoveryKey != nil, judged.era < own.era {
+            // Usually a relayer is about to report this era.
+            let verdict = try await parent.verdict(on: id, through: final) {
+                genesis.childIdentity(in: $0) == judged.identity
+            }?.continuation
+            guard let verdict, verdict.height < own.height,
+                case let next = try await chains.child.recoveryRecord(at: .height(verdict.height + 1))?.continuation,
+                next != verdict, next?.era ?? 0 <= verdict.era
+            else { return nil }
+            // A rollback of the root has replaced the verdict that this chain followed, so the registry rejects the
+            // seals of every block since.
+            return try await chains.recoveryRecord(
+                after: own, era: own.era + 1, keeping: verdict.height, council: verdict.council,
+                decidedAt: verdict.decidedAt, rootEra: own.rootEra, genesis)
+        }
         if let verdict = try await parent.verdict(on: id, ending: identity, through: final) {
             return verdict.continuation
         }
