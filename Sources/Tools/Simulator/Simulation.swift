@@ -15,7 +15,7 @@ public struct SimulationReport: Sendable {
     public let faultsRecorded: Int
     /// Everything as it was in the end.
     public let world: World
-    /// The chains below `world`.
+    /// The descendants of `world`.
     var descendants: [World] = []
     /// The features of a combined run, and the operations that took effect, in their order.
     var combination: (features: [SimulatedFeature], operations: [SimulatedOperation])?

@@ -182,10 +182,10 @@ extension CombinedSimulation {
         let injection = Injection(
             fault: fault, level: kind == .validatorFault ? fault.levels[fault.levels.count - 1] : .sealed,
             height: height, seed: generator.next())
-        guard let liars = InjectionCast(injection, in: council.whole)?.liars else { return false }
-        worlds[level].order(injection, to: liars)
+        guard let offenders = InjectionCast(injection, in: council.whole)?.liars else { return false }
+        worlds[level].order(injection, to: offenders)
         worlds[level].record("\(fault.rawValue) is ordered for block \(height)")
-        if level == 0 { offences.add(at: height, by: liars) }
+        if level == 0 { offences.add(at: height, by: offenders) }
         let known = worlds[level].oracle.faults.count
         track(kind, on: level, within: 3) { world in
             world.oracle.faults[known...].contains {

@@ -9,15 +9,15 @@ struct OffenceRecord: Sendable {
     private struct Offence {
         let era: UInt64
         let height: Height
-        let liars: [Address]
+        let offenders: [Address]
     }
 
     /// Those that no rollback has undone.
     private var offences: [Offence] = []
     private var lastRecovery: Continuation?
 
-    mutating func add(at height: Height, by liars: [Address]) {
-        offences.append(Offence(era: lastRecovery?.era ?? 0, height: height, liars: liars))
+    mutating func add(at height: Height, by offenders: [Address]) {
+        offences.append(Offence(era: lastRecovery?.era ?? 0, height: height, offenders: offenders))
     }
 
     /// A rollback undoes the faults in the discarded blocks. A recovery keeps those at the height of the invalid block.
@@ -37,7 +37,7 @@ struct OffenceRecord: Sendable {
     func violation(in totals: ChainTotals) -> Oracle.Violation? {
         let wrong = totals.slashings.first { slashing in
             totals.slashings.count { $0 == slashing }
-                > offences.count { $0.height == slashing.height && $0.liars.contains(slashing.validator) }
+                > offences.count { $0.height == slashing.height && $0.offenders.contains(slashing.validator) }
         }
         return wrong.map { .wronglySlashed($0.validator, height: $0.height) }
     }
@@ -49,7 +49,7 @@ struct OffenceRecord: Sendable {
         for (_, fault) in root.machines[root.ranger].disk.faults {
             let offence = offences.first { ($0.era, $0.height) == (fault.era, fault.height) }
             for member in fault.guilty.compactMap(root.genesis.council.member)
-            where offence?.liars.contains(member.address) == true {
+            where offence?.offenders.contains(member.address) == true {
                 let arguments = (member.address, member.rewardAddress, fault.height)
                 let isDrill = !fault.isSealed && root.oracle.drills.contains { $0 == (member.address, fault.height) }
                 if !isDrill, sight.read(StakingABI.seizable, arguments, of: SystemAddress.staking)?.isZero != true {

@@ -47,12 +47,12 @@ extension World {
         currentMachines.filter(isHonest).max { machines[$0].disk.blocks.count < machines[$1].disk.blocks.count }
     }
 
-    /// Orders a fault. Only `liars` get the order, so nobody else can become guilty if the council changes first.
-    mutating func order(_ injection: Injection, to liars: [Address]) {
+    /// Orders a fault. Only `offenders` get the order, so nobody else can become guilty if the council changes first.
+    mutating func order(_ injection: Injection, to offenders: [Address]) {
         // Slashing may leave a faulty proposer alone in the council, and then it seals its own proposal.
         oracle.laxHeights.insert(injection.height)
-        oracle.liars.formUnion(liars)
-        for index in machines.indices where machines[index].isOn && liars.contains(machines[index].address) {
+        oracle.liars.formUnion(offenders)
+        for index in machines.indices where machines[index].isOn && offenders.contains(machines[index].address) {
             agenda.plan(.order(injection, machine: index, life: machines[index].life), at: now)
         }
     }
