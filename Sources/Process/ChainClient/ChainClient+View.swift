@@ -156,6 +156,16 @@ extension ChainClient {
             .map { (balance) throws(ChainError) in try balance.uint256() }
     }
 
+    /// Every account that has KLAY, in the order of addresses.
+    public func holders(at block: BlockID) async throws(ChainError) -> [(account: Address, balance: UInt256)] {
+        guard case .object(let members) = try await request(RPCRequest("debug_getBalances", block.json)) else {
+            throw .malformed("expected balances by address")
+        }
+        return try members.sorted { $0.key < $1.key }.map { (member) throws(ChainError) in
+            try (JSONTree.string(member.key).accountAddress(), member.value.uint256())
+        }
+    }
+
     /// The nonces of many accounts, in few requests.
     public func nonces(of accounts: [Address], at block: BlockID) async throws(ChainError) -> [UInt64] {
         try await request(accounts.map { .nonce(of: $0, at: block) })

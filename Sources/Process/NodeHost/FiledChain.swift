@@ -112,6 +112,11 @@ extension FiledChain {
         }
     }
 
+    package func addresses(at height: Height, countMax: Int) throws(ChainReadError) -> [Address] {
+        try checkState(at: height)
+        return try readFarBack { (view) throws(StorageError) in try view.addresses(at: height, countMax: countMax) }
+    }
+
     package func stateRoot(
         at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
     ) throws(ChainReadError) -> Hash32 {

@@ -227,6 +227,19 @@ public struct StoreView {
         return Array(found)
     }
 
+    /// Every account that may exist after block `height`, each once, in no order.
+    ///
+    /// - Throws: `.tooMany` if there are more than `countMax`.
+    public func addresses(at height: Height, countMax: Int) throws(StorageError) -> [Address] {
+        try checkState(at: height)
+        var found = Set(try tables.state.addresses(countMax: countMax + 1))
+        found.formUnion(
+            try tables.history.accountsChanged(above: height, through: flushedHeight, countMax: countMax + 1))
+        for block in recent where block.height <= height { found.formUnion(block.changes.accounts.map(\.address)) }
+        guard found.count <= countMax else { throw .tooMany("accounts", countMax: countMax) }
+        return Array(found)
+    }
+
     /// The code with this hash, of any height.
     public func code(_ hash: Hash32) throws(StorageError) -> Bytes {
         if hash == Account.emptyCodeHash { return [] }

@@ -81,6 +81,11 @@ public protocol ChainReader: StateHistory {
     /// - Throws: `.notRetained` where there are more than `countMax`.
     func slots(of address: Address, at height: Height, countMax: Int) throws(ChainReadError) -> [UInt256]
 
+    /// Every account that may exist in the state at `height`, each once, in no order.
+    ///
+    /// - Throws: `.notRetained` if there are more than `countMax`.
+    func addresses(at height: Height, countMax: Int) throws(ChainReadError) -> [Address]
+
     /// The Merkle proof of the account and slots against the state root at `height`.
     func proof(
         of address: Address, slots: [UInt256], at height: Height
@@ -107,6 +112,10 @@ extension ChainReader {
     /// What a reader says that knows slots only by their numbers.
     public func slots(of address: Address, at height: Height, countMax: Int) throws(ChainReadError) -> [UInt256] {
         throw .notRetained("the storage slots of an account cannot be listed")
+    }
+
+    public func addresses(at height: Height, countMax: Int) throws(ChainReadError) -> [Address] {
+        throw .notRetained("the accounts of this chain cannot be listed")
     }
 
     /// What a reader without tries says.

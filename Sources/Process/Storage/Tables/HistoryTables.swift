@@ -111,13 +111,7 @@ final class HistoryTables {
     func accountsChanged(
         above height: Height, through last: Height, countMax: Int
     ) throws(StorageError) -> [Address] {
-        var found: [Address] = []
-        changedAccounts.bind(1, height).bind(2, last).bind(3, Int64(countMax))
-        try changedAccounts.rows { (row) throws(StorageError) in
-            found.append(try row.address(0))
-            return true
-        }
-        return found
+        try changedAccounts.bind(1, height).bind(2, last).bind(3, Int64(countMax)).addresses()
     }
 
     /// The words of storage that blocks above `height` up to `last` changed, each once; at most `countMax`.

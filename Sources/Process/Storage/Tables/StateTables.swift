@@ -7,7 +7,7 @@ internal import Trie
 /// The latest state as of `meta.state_height`: accounts, storage, code, trie nodes, and where transactions stand.
 final class StateTables {
     private let path: String
-    private let readAccount, writeAccount, deleteAccount: Statement
+    private let readAccount, writeAccount, deleteAccount, readAddresses: Statement
     private let readSlot, writeSlot, deleteSlot, readSlots: Statement
     private let readCode, writeCode: Statement
     private let readNode, writeNode, deleteNode: Statement
@@ -19,6 +19,7 @@ final class StateTables {
         writeAccount = try database.prepare(
             "INSERT OR REPLACE INTO accounts(address, nonce, balance, code_hash, crc) VALUES (?1, ?2, ?3, ?4, ?5)")
         deleteAccount = try database.prepare("DELETE FROM accounts WHERE address = ?1")
+        readAddresses = try database.prepare("SELECT address FROM accounts LIMIT ?1")
         readSlot = try database.prepare("SELECT value, crc FROM storage WHERE address = ?1 AND slot = ?2")
         writeSlot = try database.prepare(
             "INSERT OR REPLACE INTO storage(address, slot, value, crc) VALUES (?1, ?2, ?3, ?4)")
@@ -53,6 +54,11 @@ final class StateTables {
         } else {
             try deleteAccount.bind(1, address).run()
         }
+    }
+
+    /// The addresses of at most `countMax` accounts.
+    func addresses(countMax: Int) throws(StorageError) -> [Address] {
+        try readAddresses.bind(1, Int64(countMax)).addresses()
     }
 
     // MARK: Storage
@@ -262,5 +268,17 @@ extension Statement {
         checksum.add(slot.hash)
         checksum.add(value.hash)
         return UInt64(checksum.value)
+    }
+}
+
+extension Statement {
+    /// The first column of every row.
+    func addresses() throws(StorageError) -> [Address] {
+        var found: [Address] = []
+        try rows { (row) throws(StorageError) in
+            found.append(try row.address(0))
+            return true
+        }
+        return found
     }
 }
