@@ -22,8 +22,8 @@ struct TreeRegistry {
         parent = try ParentChain(hasTreeRules: true)
         let entry = ChainTreeRules(recoveryKey: recoveryKey.publicKey, root: nil).entry
         child = try SampleChain(changingRules: { $0.features = [entry] })
-        try #require(try parent.register(child).status == .success)
-        try #require(try parent.call(RegistryABI.setRangers.data((Self.id, rangers))).status == .success)
+        let registration = RegistryCall.register(child.genesis, window: 2, rangers: rangers)
+        try #require(try parent.call(registration, value: 400 * SampleChain.klay).status == .success)
     }
 
     /// Submits a checkpoint for a new block.
@@ -93,6 +93,17 @@ struct TreeRegistry {
         #expect(try tree.parent.call(none).status == .success)
         #expect(try tree.parent.height(of: "finalized") == 0)
         #expect(try tree.finalLater() == 1)
+    }
+
+    @Test func `only the owner closes a child that still has an escrow, and only once nothing can be refuted`() throws {
+        var tree = try TreeRegistry()
+        let (block, close) = (try tree.checkpoint(), RegistryABI.forceClose.data((TreeRegistry.id, 5)))
+        tree.parent.height += 3
+        #expect(try tree.parent.call(close).status == .reverted)
+        #expect(try tree.endorse([block]))
+        #expect(try tree.parent.call(close, from: TreeRegistry.ranger).status == .reverted)
+        #expect(try tree.parent.call(close).status == .success)
+        #expect(try tree.parent.balance(of: Notebook.someone) == 1_000 * ParentChain.klay)
     }
 
     @Test func `publishing a demanded block does not replace the endorsement`() throws {

@@ -51,9 +51,9 @@ private struct Tree {
         }
     }
 
-    func waitUntilFrozen(_ name: String) async throws {
+    func waitUntilFrozen(_ name: String, below parent: String = "") async throws {
         try await until("\(name) is frozen", within: .seconds(40)) {
-            try await network("").chainClient().registration(of: network(name).record.chainID)?.isFrozen == true
+            try await network(parent).chainClient().registration(of: network(name).record.chainID)?.isFrozen == true
         }
     }
 }
@@ -209,6 +209,31 @@ extension Processes {
                 // The blocks that the deletion depended on are gone.
                 try await until("the root has grown again") { try await client.height() > afterDeposit }
                 try await tree.run("rewind", "\(withFunds)")
+            }
+        }
+
+        @Test func `is deleted although it has burned a slashed stake, but not while a stranger has KLAY`() async throws
+        {
+            try await withTree { tree, root in
+                try await tree.create("shop")
+                try await tree.create("shop/till")
+                let (client, shop) = (root.network.chainClient(), try tree.network("shop").chainClient())
+                try await tree.run("inject", "hidden-mint", on: "shop/till")
+                try await tree.waitUntilFrozen("shop/till", below: "shop")
+                let stranger = try AccountKey(keccak256([7]))
+                try await shop.send(ContractCall(to: stranger.address, value: UInt64(3).klay), from: tree.user)
+                let holders = try await shop.holders(at: .latest)
+                #expect(holders.first { $0.account == stranger.address }?.balance == UInt64(3).klay)
+
+                let refusal = try await tree.run("reset", on: "shop", succeeds: false)
+                #expect(refusal.errors.lowercased().contains(stranger.address.hex))
+                let refund = try ContractCall.transfer(UInt64(3).klay, to: tree.user.address, on: client.chainID)
+                try await shop.send(refund, from: stranger, fees: .minimal)
+                try await tree.run("reset", on: "shop")
+                #expect(try await tree.klay(on: "") == 10_000)
+                #expect(try await client.registration(of: shop.chainID)?.bond == 0)
+                // Half of the stake of till's council, which was 40% of the first account's KLAY on shop.
+                #expect(try await client.messageCounts(with: shop.chainID).held > UInt64(100).klay)
             }
         }
 

@@ -37,9 +37,6 @@ package struct ExitResult: Sendable {
 
 // The KLAY of single accounts and contracts on the last chain.
 extension ExitLine {
-    /// How many of an account's first nonces `fundedContracts` tries.
-    private static let creationsMax: UInt64 = 10_000
-
     func withdrawBalance(of account: Address, paidBy key: AccountKey) async throws(ChainError) -> ExitResult {
         var prover = ExitProver(self)
         let balance = try await client(last).balance(of: account, at: .height(height(last)))
@@ -107,19 +104,5 @@ extension ExitLine {
         }
         try await payer.send(.mailbox(call(prover.proof.encoded)), from: key)
         return .paid(funds, of: contract, to: payee, by: self)
-    }
-
-    /// The contracts with KLAY that have named a beneficiary, or that one of `creators` has created.
-    func fundedContracts(createdBy creators: [Address]) async throws(ChainError) -> [Address] {
-        let (chain, height) = (client(last), try await height(last))
-        let query = LogQuery(contract: SystemAddress.mailbox, topics: [[MailboxABI.beneficiarySet.topic]])
-        var found = Set(
-            try await chain.allLogs(matching: query, in: 0...height).map { Address(lastBytesOf: $0.topics[1]) })
-        for (creator, count) in zip(creators, try await chain.nonces(of: creators, at: .height(height))) {
-            found.formUnion((0..<min(count, Self.creationsMax)).map { createAddress(sender: creator, nonce: $0) })
-        }
-        let candidates = found.sorted()
-        return zip(candidates, try await chain.balances(of: candidates, at: .height(height))).filter { !$1.isZero }.map(
-            \.0)
     }
 }

@@ -72,8 +72,10 @@ extension LocalNetwork {
         }
         let bond = min(Self.bondMax, try await parent.balance(of: payer.address) * 4 / 10)
         let window = Self.challengePeriod(under: try await parent.council(sealing: .height(parent.height())))
+        let rangers = try await parent.genesis().rules.hasTreeRules ? rangerAccounts : []
+        let data = try RegistryCall.register(genesis(), window: window, rangers: rangers)
         do {
-            try await parent.send(.registry(RegistryCall.register(genesis(), window: window), value: bond), from: payer)
+            try await parent.send(.registry(data, value: bond), from: payer)
         } catch {
             // An earlier try was interrupted while its call was on the way.
             guard !Task.isCancelled, try await isKnown(to: parent) else { throw error }

@@ -1,3 +1,4 @@
+import ABI
 import Chain
 import ChainAccess
 import ChainClient
@@ -79,10 +80,10 @@ struct Farewell {
             try await bringHome()
         }
         try await requireNoTokens()
-        try Self.requireNothingHeld(await held())
+        let remainder = try await unownedRemainder()
         // It must commit to nothing more.
         _ = try await network.down()
-        report(try await close())
+        report(try await close(leaving: remainder.amount) + remainder.remark)
     }
 
     /// From the root to the parent.
@@ -111,14 +112,26 @@ struct Farewell {
         }
     }
 
-    static func requireNothingHeld(_ held: UInt256) throws {
-        guard held.isZero else {
-            throw TestnetError.operation(
-                "cannot withdraw the remaining \(held.formattedKLAY)",
-                reason:
-                    "it belongs to contracts or to accounts whose private keys this network does not have, or it was "
-                    + "burned there as fees or as a slashed stake")
+    /// What the parent still holds for the chain. Throws if any of that is somebody's.
+    private func unownedRemainder() async throws -> EscrowRemainder {
+        let counts = try await parent.messageCounts(with: child.chainID)
+        let remainder = try remainder(of: counts.held)
+        guard !counts.held.isZero else { return remainder }
+        if try await parent.registration(of: child.chainID)?.isFrozen == true {
+            try await remainder.requireNoFundedChildren(at: parent.checkpointHeight(of: child.chainID))
+        } else {
+            try await remainder.requireUnowned(
+                after: keys, withdrewTo: parent.chainID, counts: (counts.sent, counts.received))
         }
+        guard try await parent.genesis().rules.hasTreeRules else {
+            throw remainder.refusal(
+                "it was burned, and a parent without the chainTree amendment then keeps the council's stake")
+        }
+        return remainder
+    }
+
+    private func remainder(of amount: UInt256) throws -> EscrowRemainder {
+        EscrowRemainder(child: child, amount: amount, deletedChains: try network.folder.deletedChainIDs())
     }
 
     /// Accounts whose keys the launcher has, with KLAY on the chain.
@@ -164,9 +177,7 @@ struct Farewell {
 
     /// - Returns: Whether there was anything to send.
     private func sendHome(_ key: AccountKey) async throws(ChainError) -> Bool {
-        // Without a tip, so that a chain without fees leaves nothing behind.
-        let amount = try await TransactionSender(key: key, fees: .minimal)
-            .spendable(reserving: RelayerAccounts.transferGasMax, on: child)
+        let amount = try await child.withdrawable(by: key)
         guard !amount.isZero else { return false }
         try await child.send(.transfer(amount, to: key.address, on: parent.chainID), from: key, fees: .minimal)
         return true
@@ -181,7 +192,7 @@ struct Farewell {
             return try await onChain { () throws(ChainError) in try await exit.withdrawBalances(of: own, paidBy: payer)
             }
         }
-        var result = try await exit.withdrawRest(creators: payers.map(\.address), paidBy: payers[0])
+        var result = try await exit.withdrawRest(paidBy: payers[0])
         for other in results { result += other }
         try result.requireNoFailures()
     }
@@ -193,27 +204,30 @@ struct Farewell {
     func leaveWithAncestor() async throws -> String {
         let exit = try await ForcedExit(parent: parent, child: child)
         try await leave(by: exit)
-        try Self.requireNothingHeld(await exit.held())
+        let remainder = try remainder(of: await exit.held())
+        try await remainder.requireNoFundedChildren(at: exit.height)
         // The relayers have accounts on the parent too, and their keys are about to be deleted.
         let (ancestors, relayers) = (try await parent.withAncestors(), network.relayers.map(\.key))
         try await ForcedExit(parent: ancestors[ancestors.count - 2], child: parent)
             .withdraw(relayers.map(\.address), paidBy: payers[0]).requireNoFailures()
         for key in relayers { try await RelayerAccounts.sweep(key, to: payers[0].address, on: exit.payer) }
         return "all funds were withdrawn to chain \(exit.payer.chainID), including the council's stake"
+            + remainder.remark
     }
 
     /// Takes what the council had at stake, and what its relay has left.
     ///
     /// - Returns: What has come of it.
-    func close() async throws -> String {
+    func close(leaving remainder: UInt256) async throws -> String {
         let id = network.record.chainID
         let bond = try await parent.registration(of: id)?.bond ?? 0
+        let data = remainder.isZero ? RegistryCall.close(id) : RegistryABI.forceClose.data((id, remainder))
         try await wait("its last checkpoint is not finalized") { () throws(ChainError) in
             try await RelayerAccounts(of: network, parent: parent, owner: payers[0]).waiveEndorsements()
             let last = try await parent.checkpointHeight(of: id, at: .pending)
             guard try await parent.finalizedHeight(of: id) == last else { return false }
             do throws(ChainError) {
-                try await parent.send(.registry(RegistryCall.close(id)), from: payers[0])
+                try await parent.send(.registry(data), from: payers[0])
                 return true
             } catch {
                 // A commitment was still on its way when the nodes ended.

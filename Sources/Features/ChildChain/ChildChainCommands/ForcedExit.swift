@@ -84,11 +84,12 @@ package struct ForcedExit: Sendable {
         return result
     }
 
-    /// Withdraws everybody's tokens, and the KLAY of the contracts that have a beneficiary or that `creators` created.
-    func withdrawRest(creators: [Address], paidBy key: AccountKey) async throws(ChainError) -> ExitResult {
+    /// Withdraws everybody's tokens and KLAY, except what the chain holds for its children.
+    func withdrawRest(paidBy key: AccountKey) async throws(ChainError) -> ExitResult {
         var result = try await withdrawOtherFunds(where: { _ in true }, paidBy: key)
-        guard let line, try await !held().isZero else { return result }
-        result += try await withdrawBalances(of: line.fundedContracts(createdBy: creators), paidBy: key)
+        guard try await !held().isZero else { return result }
+        let accounts = try await child.holders(at: .height(height)).map(\.account)
+        result += try await withdrawBalances(of: accounts.filter { !$0.holdsFundsOfChildren }, paidBy: key)
         return result
     }
 

@@ -30,12 +30,7 @@ struct LeaveCommand: AsyncParsableCommand {
 
     func run() async throws {
         let payer = try NodeKeyFile.readAccount(key)
-        let owners = try accounts.map { text in
-            guard let address = try? Address(hex: text) else {
-                throw ValidationError("expected an address (0x and 40 hex digits), found \(text)")
-            }
-            return address
-        }
+        let owners = try accounts.map(Address.init(argument:))
         let exit = try await ForcedExit(
             parent: .forCommand(at: [RPCAddress(option: "parent", parent)]),
             child: ChainClient([RPCAddress(option: "child", child)]))
@@ -45,5 +40,14 @@ struct LeaveCommand: AsyncParsableCommand {
         if result.lines.isEmpty {
             say("nothing to withdraw: the given accounts have no funds left on the frozen chain")
         }
+    }
+}
+
+extension Address {
+    init(argument text: String) throws {
+        guard let address = try? Address(hex: text) else {
+            throw ValidationError("expected an address (0x and 40 hex digits), found \(text)")
+        }
+        self = address
     }
 }

@@ -6,11 +6,17 @@ import Launcher
 import Primitives
 
 extension NetworkFolder {
+    private var top: NetworkFolder { Array(sequence(first: self, next: \.enclosing)).last ?? self }
+
+    /// The chains of this tree whose funds were withdrawn before they were deleted.
+    func deletedChainIDs() throws(ChainError) -> Set<UInt64> {
+        Set(try DeletedChain.all(in: top.deletedChainsPath).map(\.chainID))
+    }
+
     /// Records which rollbacks of the root would put funds back on this chain, whose funds were just withdrawn.
     ///
     /// - Parameter ancestors: From the root to the parent.
     func recordDeletion(of id: UInt64, below ancestors: [ChainClient]) async throws {
-        let top = Array(sequence(first: self, next: \.enclosing)).last ?? self
         // A root that runs elsewhere does not read this folder.
         guard try top.record().chainID == ancestors[0].chainID,
             let name = top.descendants.first(where: { $0.folder == self })?.name

@@ -32,6 +32,12 @@ struct RegisterCommand: AsyncParsableCommand {
         help: ArgumentHelp(
             "The number of parent chain blocks after which a checkpoint is finalized.", valueName: "blocks"))
     var window: UInt64 = 2
+    @Option(
+        name: .customLong("ranger"),
+        help: ArgumentHelp(
+            "The relayer account of a ranger. A checkpoint then needs the endorsement of one. Can be repeated.",
+            valueName: "address"))
+    var rangers: [String] = []
 
     func validate() throws {
         guard peb != nil else { throw ValidationError("--bond: expected an amount in KLAY, found \(bond)") }
@@ -41,8 +47,13 @@ struct RegisterCommand: AsyncParsableCommand {
 
     func run() async throws {
         let (chain, account) = (try GenesisFile(file: genesis).genesis, try NodeKeyFile.readAccount(key))
+        let data = RegistryCall.register(chain, window: window, rangers: try rangers.map(Address.init(argument:)))
         let client = try await ChainClient.forCommand(at: [RPCAddress(option: "parent", parent)])
-        try await client.send(.registry(RegistryCall.register(chain, window: window), value: peb ?? 0), from: account)
+        if !rangers.isEmpty, try await !client.genesis().rules.hasTreeRules {
+            throw ChainError.failed(
+                "cannot register rangers", reason: "the parent chain was created without the chainTree amendment")
+        }
+        try await client.send(.registry(data, value: peb ?? 0), from: account)
         say("registered chain \(chain.rules.chainID) as a child chain of the chain at \(parent)")
     }
 }

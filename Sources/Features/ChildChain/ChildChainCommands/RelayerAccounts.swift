@@ -28,9 +28,7 @@ struct RelayerAccounts {
 
     /// Registers the rangers that the parent does not know, and funds the relayers that have too little.
     func enroll() async throws(ChainError) {
-        let relayers = network.relayers
-        let rangers = relayers.filter { $0.node.role == .ranger }.map(\.key.address)
-        // Before the funds, without which a relayer cannot submit a checkpoint that needs no endorsement.
+        let (relayers, rangers) = (network.relayers, network.rangerAccounts)
         try await updateRangers { known in known + rangers.filter { !known.contains($0) } }
         let share = try await parent.balance(of: owner.address) / UInt256(UInt64(10 * max(1, relayers.count)))
         let funds = min(Self.funds, share)
@@ -49,8 +47,7 @@ struct RelayerAccounts {
         try await updateRangers { $0.filter { $0 != key.address } }
         let child = network.chainClient()
         try await waitForDeposits(on: child)
-        let rest = try await TransactionSender(key: key, fees: .minimal)
-            .spendable(reserving: Self.transferGasMax, on: child)
+        let rest = try await child.withdrawable(by: key)
         if !rest.isZero {
             try await child.send(ContractCall(to: owner.address, value: rest), from: key, fees: .minimal)
         }
@@ -108,6 +105,9 @@ extension MembershipHooks {
 }
 
 extension LocalNetwork {
+    /// The accounts with which this chain's rangers endorse checkpoints.
+    var rangerAccounts: [Address] { relayers.filter { $0.node.role == .ranger }.map(\.key.address) }
+
     /// Does nothing if the node does not relay, or the chain is not registered.
     fileprivate func withRelayer(
         of node: NodeRecord, _ body: (RelayerAccounts, AccountKey) async throws(ChainError) -> Void

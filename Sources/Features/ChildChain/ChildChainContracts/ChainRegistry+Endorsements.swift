@@ -13,6 +13,7 @@ extension ChainRegistry {
 
     func endorsements<State: StateReader>() -> [SystemFunction<State>] {
         [
+            SystemFunction(RegistryABI.registerWithRangers, body: registerWithRangers),
             SystemFunction(RegistryABI.setRangers, body: setRangers),
             SystemFunction(RegistryABI.endorse, body: endorse),
             SystemFunction(RegistryABI.endorseAt, body: endorseAt),
@@ -26,6 +27,14 @@ extension ChainRegistry {
                 return (checkpoints.map(\.height), checkpoints.map(\.block))
             },
         ]
+    }
+
+    /// In one call, because a checkpoint that is submitted before `setRangers` needs no endorsement.
+    private func registerWithRangers<State: StateReader>(
+        _ call: inout SystemCall<State>, _ genesis: Bytes, window: UInt64, _ rangers: [Address]
+    ) throws(NativeFailure<State.Failure>) {
+        let id = try register(&call, genesis, window: window)
+        try setRangers(&call, id, rangers)
     }
 
     private func setRangers<State: StateReader>(

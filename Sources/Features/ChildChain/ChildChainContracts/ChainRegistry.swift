@@ -45,13 +45,23 @@ struct ChainRegistry: SystemContract {
 
     func functions<State: StateReader>() -> [SystemFunction<State>] {
         [
-            SystemFunction(RegistryABI.register, body: register),
+            SystemFunction(RegistryABI.register) {
+                (call: inout SystemCall<State>, genesis: Bytes, window: UInt64) throws(NativeFailure<State.Failure>) in
+                _ = try register(&call, genesis, window: window)
+            },
             SystemFunction(RegistryABI.commit, body: commit),
             SystemFunction(RegistryABI.announce, body: announce),
             SystemFunction(RegistryABI.refute, body: refute),
-            SystemFunction(RegistryABI.close, body: close),
-        ] + views() + demands() + (rules.hasTreeRules ? endorsements() + recoveries() : [])
+            SystemFunction(RegistryABI.close) {
+                (call: inout SystemCall<State>, id: UInt64) throws(NativeFailure<State.Failure>) in
+                try close(&call, id, leaving: 0)
+            },
+        ] + views() + demands() + (rules.hasTreeRules ? treeFunctions() : [])
             + (rules.hasStagedProofs ? stagedRefutation() : [])
+    }
+
+    private func treeFunctions<State: StateReader>() -> [SystemFunction<State>] {
+        [SystemFunction(RegistryABI.forceClose, body: close)] + endorsements() + recoveries()
     }
 
     var amendedEvents: [ABIEvent] {
@@ -98,9 +108,10 @@ struct ChainRegistry: SystemContract {
 
     // MARK: Who is there
 
-    private func register<State: StateReader>(
+    /// - Returns: The child's chain id.
+    func register<State: StateReader>(
         _ call: inout SystemCall<State>, _ encoded: Bytes, window: UInt64
-    ) throws(NativeFailure<State.Failure>) {
+    ) throws(NativeFailure<State.Failure>) -> UInt64 {
         let genesis = try call.genesis(encoded, on: context)
         let id = genesis.rules.chainID
         try call.require(
@@ -117,12 +128,15 @@ struct ChainRegistry: SystemContract {
             "a child has at least \(Self.bondMin.inKLAY) at stake, and not \(call.value.inKLAY)")
         try ChildChain.create(genesis, window: window, under: rules, &call)
         try call.emit(Self.registered, id, call.caller, genesis.hash, call.value)
+        return id
     }
 
-    /// Ends a child, and gives back what its council has at stake. Whoever has registered it may do that once nobody has KLAY
-    /// there, and nothing that it has sealed can turn out to be wrong.
+    /// Freezes a child and returns its council's stake. Its owner may do that once its last checkpoint is final.
+    ///
+    /// - Parameter remainder: The escrow that the owner expects to be left. It remains available to forced exits. KLAY
+    ///   that was burned on the child is never withdrawn, so that chain cannot be closed with 0.
     private func close<State: StateReader>(
-        _ call: inout SystemCall<State>, _ id: UInt64
+        _ call: inout SystemCall<State>, _ id: UInt64, leaving remainder: UInt256
     ) throws(NativeFailure<State.Failure>) {
         var child = try ChildChain(id, &call)
         let owner = Address(lastBytesOf: try call.storage(child.slot(.owner)).hash)
@@ -130,7 +144,7 @@ struct ChainRegistry: SystemContract {
         let held = try call.inside(Mailbox.self) { (call) throws(NativeFailure<State.Failure>) in
             try call.storage(Lane(to: id).slot(.held))
         }
-        try call.require(held.isZero, "people still have \(held.inKLAY) on chain \(id)")
+        try call.require(held <= remainder, "people still have \(held.inKLAY) on chain \(id)")
         let last = try child.commitment(child.terms.count - 1, &call)
         try call.require(
             child.isFinal(last, at: call.moment), "block \(last.height) of chain \(id) is not final yet")

@@ -32,6 +32,9 @@ public enum RegistryABI {
         "demanded", "child", returns: "height", "since", "awaited", "isBlockShown", "transactions")
 
     // With the `chainTree` amendment.
+    public static let registerWithRangers = ABIMethod<(Bytes, UInt64, [Address]), Void>.payable(
+        "registerWithRangers", "genesis", "window", "rangers")
+    public static let forceClose = ABIMethod<(UInt64, UInt256), Void>.nonpayable("forceClose", "child", "held")
     public static let setRangers = ABIMethod<(UInt64, [Address]), Void>.nonpayable("setRangers", "child", "rangers")
     public static let rangers = ABIMethod<UInt64, [Address]>.view("rangers", "child", returns: "rangers")
     public static let endorse = ABIMethod<(UInt64, [Hash32], UInt64, Hash32), Void>.nonpayable(

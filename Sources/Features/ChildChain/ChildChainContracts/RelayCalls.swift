@@ -7,9 +7,13 @@ public import Primitives
 
 /// What people call the registry of chains below with.
 public enum RegistryCall {
-    /// - Parameter window: Blocks of the parent after which a commitment is final.
-    public static func register(_ genesis: Genesis, window: UInt64) -> Bytes {
-        RegistryABI.register.data((genesis.rlp, window))
+    /// - Parameters:
+    ///   - window: Blocks of the parent after which a commitment is final.
+    ///   - rangers: The accounts that may endorse checkpoints. Only a parent with `chainTree` accepts any.
+    public static func register(_ genesis: Genesis, window: UInt64, rangers: [Address] = []) -> Bytes {
+        rangers.isEmpty
+            ? RegistryABI.register.data((genesis.rlp, window))
+            : RegistryABI.registerWithRangers.data((genesis.rlp, window, rangers))
     }
 
     /// - Parameter council: The one that has sealed the block.

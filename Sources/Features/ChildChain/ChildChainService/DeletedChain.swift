@@ -1,4 +1,4 @@
-import ChainAccess
+package import ChainAccess
 import ChainClient
 import Configuration
 import JSON
@@ -15,7 +15,7 @@ package import Primitives
 package struct DeletedChain: Sendable {
     /// As `--child` takes it, such as "shop/till".
     let name: String
-    let chainID: UInt64
+    package let chainID: UInt64
     /// A rollback of the root to one of these blocks keeps the chain's registration and undoes the withdrawals.
     let heights: Range<Height>
     /// Of the root's block after `heights`. The entry is void once that block is discarded.
@@ -26,7 +26,7 @@ package struct DeletedChain: Sendable {
     }
 
     /// Empty if there is no such file.
-    static func all(in path: String) throws(ChainError) -> [DeletedChain] {
+    package static func all(in path: String) throws(ChainError) -> [DeletedChain] {
         guard unsafe access(path, F_OK) == 0 else { return [] }
         do {
             guard let entries = try JSONTree(file: path).items else { throw ChainError.malformed("not an array") }

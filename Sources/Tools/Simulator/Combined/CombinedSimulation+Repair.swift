@@ -50,17 +50,13 @@ extension CombinedSimulation {
     private func nextRegistrationStep(of link: SimulatedLink) -> (level: Int, call: ContractCall?)? {
         let (level, child) = (link.level - 1, worlds[link.level].genesis)
         let (parent, id) = (worlds[level].sight(), child.rules.chainID)
-        guard let rangers = parent.read(RegistryABI.rangers, id, of: SystemAddress.chainRegistry) else {
+        guard parent.read(RegistryABI.rangers, id, of: SystemAddress.chainRegistry) != nil else {
             if parent.account(TreeAccounts.founder.address).balance >= TreeAccounts.childStake {
-                return (
-                    level,
-                    .registry(
-                        RegistryCall.register(child, window: plan.challengePeriod), value: TreeAccounts.childStake)
-                )
+                let data = RegistryCall.register(child, window: plan.challengePeriod, rangers: [link.endorser])
+                return (level, .registry(data, value: TreeAccounts.childStake))
             }
             return deposit(TreeAccounts.childStake, for: TreeAccounts.founder.address)
         }
-        if rangers.isEmpty { return (level, .registry(RegistryABI.setRangers.data((id, [link.endorser])))) }
         return level > 0 && parent.account(link.endorser).balance.isZero
             ? deposit(Self.relayerFunds, for: link.endorser) : nil
     }
