@@ -67,6 +67,25 @@ struct `Slashing across restarts and rollbacks` {
         #expect(try network.stakeLeft() == 0)
     }
 
+    @Test
+    func `a revealed drill does not excuse proposing its block besides another`() throws {
+        var network = try started(.rangerOnNewChain)
+        try network.growUntilDrillIsSent()
+        try network.doubleProposal(at: network.height, of: #require(network.drills.last).hash)
+        try network.grow(Self.settling)
+        #expect(try network.stakeLeft() == 0)
+    }
+
+    @Test(arguments: 0...8)
+    func `a claim that reverts behind the announcement of a drill is sent again`(blocksBetween: Int) throws {
+        var network = try started(.rangerOnNewChain)
+        try network.doubleCommit()
+        try network.grow(blocksBetween)
+        network.planDrill()
+        try network.grow(Self.settling)
+        #expect(try network.stakeLeft() == 0)
+    }
+
     @Test(arguments: [true, false])
     func `an unrevealed drill excuses no other invalid block`(atItsHeight: Bool) throws {
         var network = try started(.rangerOnNewChain)

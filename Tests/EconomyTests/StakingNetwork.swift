@@ -119,10 +119,10 @@ struct StakingNetwork {
     }
 
     /// The validator proposes two blocks in round 0 of `height`.
-    mutating func doubleProposal(at height: Height, by signer: Int = 1) throws {
-        let votes = [1, 2].map { (seed: UInt8) in
+    mutating func doubleProposal(at height: Height, of block: Hash32 = keccak256([1]), by signer: Int = 1) throws {
+        let votes = [block, keccak256([2])].map { block in
             signed(
-                .proposal(height: height, round: 0, block: keccak256([seed]), content: keccak256([seed, 0])),
+                .proposal(height: height, round: 0, block: block, content: keccak256(block.bytes)),
                 by: sample.nodeKeys[signer])
         }
         try report(proveContradiction(votes[0], votes[1]))

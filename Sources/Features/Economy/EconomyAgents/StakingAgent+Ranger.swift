@@ -22,7 +22,7 @@ extension StakingAgent {
     mutating func claim<Ledger: LedgerReader>(
         after head: Height, in sandbox: Sandbox<Ledger>
     ) throws(Ledger.Failure) -> (AgentCall, Gas)? {
-        for index in finds.indices where finds[index].attempts <= Self.attemptsMax {
+        for index in finds.indices where finds[index].attempts <= attemptsMax {
             finds[index].prepare(for: sandbox.chain.genesis)
             let find = finds[index]
             finds[index].attempts += 1
@@ -62,8 +62,8 @@ extension StakingAgent {
                 if isClaim { finds[index].isSent = true } else { finds[index].attempts = 0 }
                 return order
             }
-            let isWorthIt = try isWorthIt(find, in: sandbox)
-            finds[index].isOver = find.isSent || !isWorthIt
+            // A claim that was sent may have reverted, such as behind the announcement of a drill.
+            finds[index].isOver = try !isWorthIt(find, in: sandbox)
         }
         return nil
     }
@@ -82,7 +82,7 @@ extension StakingAgent {
         if Drill.canExcuse(find.fault, under: sandbox.chain.rules) {
             for block in find.blocks where try sandbox.isDrill(block) { return false }
         }
-        if find.mayBeDrill { return true }
+        if find.mayBeDrill, !find.isSent { return true }
         for member in find.accused {
             let question = StakingCall.seizable(
                 from: member.address, member.rewardAddress, forOffenceAt: find.fault.height)

@@ -47,8 +47,8 @@ public struct StakingAgent: Sendable {
     /// Blocks after which a transaction that is in none is replaced by one that pays more.
     static let patience: Height = 8
 
-    /// Blocks in which a claim may fail until it is given up: somebody was faster, or it never held.
-    static let attemptsMax = 100
+    /// Blocks in which a claim may fail until it is given up. A drill delays claims, and so does waiting for the finder.
+    var attemptsMax: UInt64 { 100 + Drill.safety(economy) }
 
     /// - Parameters:
     ///   - key: Of an account that nobody else uses: its transactions would be in each other's way.
@@ -83,7 +83,7 @@ public struct StakingAgent: Sendable {
         let alikeMax = fault.kind == .execution && !fault.isSealed ? 2 : 1
         guard alike.count < alikeMax, !alike.contains(where: { $0.fault.block == fault.block }) else { return }
         if finds.count >= Self.findsMax {
-            let settled = finds.firstIndex { $0.isOver || $0.attempts > Self.attemptsMax }
+            let settled = finds.firstIndex { $0.isOver || $0.attempts > attemptsMax }
             finds.remove(at: settled ?? Self.indexToDrop(among: finds.map(\.fault)))
         }
         finds.append(find)

@@ -27,10 +27,10 @@ public enum Drill {
     }
 
     /// Whether `fault` is no offence if it is about the block of a revealed drill. A drill is only proposed, so sealing
-    /// its block or voting for it is an offence.
+    /// its block or voting for it is an offence. Its proposal contradicts no other, so a double proposal is one too.
     public static func canExcuse(_ fault: ProvenFault, under rules: ChainRules) -> Bool {
         guard rules.hasSafeSlashing else { return true }
-        return !fault.isSealed && (fault.kind != .pair || fault.rule == Contradiction.doubleProposal.rawValue)
+        return !fault.isSealed && fault.kind != .pair
     }
 
     /// What the member's node signs, so that nobody else can announce a drill in its name.
