@@ -48,6 +48,27 @@ extension Processes {
             }
         }
 
+        @Test
+        func `that a validator has begun to seal survives its restart, and one that it has not begun does not`()
+            async throws
+        {
+            try await TestNetwork.run(council: 2, rangers: 0) { network in
+                // Alone, it votes at the next height and can seal nothing.
+                let (node, other) = try (network.node("cn1"), network.node("cn2"))
+                _ = try await network.network.stop(other)
+                try await until("cn1 has left round 0") { try network.log(node).contains("round 0 of height") }
+                let height = try await network.head(of: node) + 1
+                for ordered in [height, height + 5] {
+                    let order: JSONTree = ["fault": "hidden-mint", "level": "S", "height": .string(ordered.quantity)]
+                    _ = try await network.call(node, "testnet_inject", order)
+                }
+                let restart = try await NodeProgram.run(["restart", "cn1", "--dir", network.folder.path])
+                try #require(restart.succeeded, "\(restart.testDescription)")
+                let injections = try #require(try await network.call(node, "testnet_injections").items)
+                #expect(injections.map { $0["height"]?.unsigned } == [height])
+            }
+        }
+
         private func staysFrozen(below height: Height, _ flags: [JSONTree], _ network: TestNetwork) async throws {
             for (ranger, flag) in zip(network.rangers, flags) {
                 try await until("\(ranger.name) follows headers past block \(height)") {

@@ -1,3 +1,5 @@
+import Chain
+import Configuration
 import EthRPC
 import Logging
 import Misconduct
@@ -8,6 +10,7 @@ import Primitives
 /// Faults on purpose, as JSON-RPC asks for them.
 struct HostTestnet: TestnetService {
     let host: Host
+    let file: InjectionFile
 
     func faultCatalogue() async -> [FaultDescription] {
         Injection.Fault.allCases.map { fault in
@@ -31,7 +34,7 @@ struct HostTestnet: TestnetService {
             Injection(
                 fault: fault, level: level, height: request.height, round: request.round, actor: request.actor,
                 seed: request.seed),
-            onlyChecking: onlyChecking)
+            onlyChecking: onlyChecking, savingTo: file)
     }
 
     func injections() async -> [FaultStatus] {
@@ -47,7 +50,7 @@ struct HostTestnet: TestnetService {
         }
     }
 
-    func callOff() async -> Int { await host.callOff() }
+    func callOff() async -> Int { await host.callOff(savingTo: file) }
 
     func holdDrill() async -> FaultRefusal? { await host.planDrill().map { FaultRefusal($0) } }
 
@@ -106,18 +109,36 @@ extension Host {
     }
 
     /// Arms the injection at its effective height, or says why it cannot take effect.
-    func inject(_ injection: Injection, onlyChecking: Bool) -> Result<FaultRequest, FaultRefusal> {
+    func inject(
+        _ injection: Injection, onlyChecking: Bool, savingTo file: InjectionFile
+    ) -> Result<FaultRequest, FaultRefusal> {
         let effective = injection.moved(to: byzantine.effectiveHeight(of: injection))
         if let reason = byzantine.refusal(of: effective) { return .failure(FaultRefusal(reason)) }
-        if !onlyChecking { obey(effective) }
+        guard !onlyChecking else { return .success(FaultRequest(effective)) }
+        if effective.isDurable {
+            do throws(ConfigurationError) {
+                try file.write(byzantine.durableInjections + [effective], era: node.eras.identity.genesis)
+            } catch {
+                return .failure(FaultRefusal("cannot store the injection: \(error)"))
+            }
+        }
+        obey(effective)
         return .success(FaultRequest(effective))
     }
 
     /// - Returns: How many orders were withdrawn.
-    func callOff() -> Int {
+    func callOff(savingTo file: InjectionFile) -> Int {
         let isWaiting = { (report: InjectionReport) in report.status == .waiting }
         let before = byzantine.injectionReports.count(where: isWaiting)
+        let stored = byzantine.durableInjections
         withdrawOrders()
+        if byzantine.durableInjections != stored {
+            do throws(ConfigurationError) {
+                try file.write(byzantine.durableInjections, era: node.eras.identity.genesis)
+            } catch {
+                log.error("a canceled injection may take effect after a restart: \(error)")
+            }
+        }
         return before - byzantine.injectionReports.count(where: isWaiting)
     }
 

@@ -9,6 +9,7 @@ import EthRPC
 import FaultProofs
 import FoundationEssentials
 package import Logging
+import Misconduct
 import NIOCore
 import NIOPosix
 import NativeCalls
@@ -80,7 +81,10 @@ package struct RunningNode {
             ) { log.error("the chain cannot be read: \($0)") }
         }
         let (readers, rpcReaders) = (try pool(), try pool())
+        let injections = try InjectionFile(in: settings.dataDirectory)
+            .underWay(in: chain.eras.identity.genesis, disk.memory)
         var process = assemble(settings, chain, key, disk, board, readers, log)
+        for injection in injections where settings.allowFaultInjection { await process.host.obey(injection) }
         do {
             try await process.begin(
                 settings, chain, key, recalling: disk.recalled, disk.memory.proofs, board, rpcReaders, features,
@@ -223,11 +227,12 @@ package struct RunningNode {
         if let wallet = settings.developmentAccounts {
             configuration.rewardKey = { wallet.rewardKey(of: $0) }
         }
+        let testnet = HostTestnet(host: host, file: InjectionFile(in: settings.dataDirectory))
         return try await RPCServer.start(
             configuration,
             chain: StoredChain(chain: chain, readers: readers, board: board) { board.head },
             node: HostService(host: host, board: board, accounts: readers),
-            events: board.events, testnet: settings.allowFaultInjection ? HostTestnet(host: host) : nil)
+            events: board.events, testnet: settings.allowFaultInjection ? testnet : nil)
     }
 
     /// Ends everything, outside first, so that nothing is lost: clients, peers, decisions, disk.

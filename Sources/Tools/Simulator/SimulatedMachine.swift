@@ -38,6 +38,8 @@ public struct SimulatedMachine: Sendable {
         var archive: [SignedVote] = []
         /// What clients handed in here, in their envelopes.
         var journal: [Bytes] = []
+        /// The durable injections of this era that an operator has ordered.
+        var injections: [Injection] = []
         /// Heights whose blocks have changed on the medium.
         var damagedBlocks: [Height] = []
         /// The archive is swept when it has grown to so many votes.

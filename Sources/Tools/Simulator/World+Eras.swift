@@ -153,6 +153,7 @@ extension SimulatedMachine.Disk {
         (self.store, self.eras) = (store, eras)
         blocks.removeSubrange(store.blockCount...)
         (followed, votes, safe, silentThrough) = ([], [], [(now, store)], nil)
+        injections = []
         archive.removeAll { $0.vote.height > store.tail.height }
     }
 }

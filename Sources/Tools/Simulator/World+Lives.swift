@@ -17,6 +17,10 @@ extension World {
         agenda.plan(
             .recall(machine: index, life: machines[index].life), at: now + .milliseconds(generator.pick(1...20)))
         if machines[index].clockError != 0 { tellClock(to: index) }
+        let disk = machines[index].disk
+        for injection in disk.injections where injection.isUnderWay(votes: disk.votes, head: disk.store.tail.height) {
+            agenda.plan(.order(injection, machine: index, life: machines[index].life), at: now)
+        }
         // Who has sealed something wrong and was sent back has been told once.
         let isOver = machines[index].disk.eras.latest != nil
         for injection in scenario.injections

@@ -53,6 +53,7 @@ extension World {
         oracle.laxHeights.insert(injection.height)
         oracle.liars.formUnion(offenders)
         for index in machines.indices where machines[index].isOn && offenders.contains(machines[index].address) {
+            if injection.isDurable { machines[index].disk.injections.append(injection) }
             agenda.plan(.order(injection, machine: index, life: machines[index].life), at: now)
         }
     }

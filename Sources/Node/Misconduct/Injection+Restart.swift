@@ -1,0 +1,42 @@
+public import Consensus
+public import Primitives
+
+// A quorum that has prepared an invalid block can agree on no other block of that height. If a restart made its
+// validators honest, they would refuse that block too, and the chain would stall without a sealed fault to recover from.
+extension Injection {
+    /// Whether a host must store it before it passes it on.
+    public var isDurable: Bool { level == .sealed }
+
+    /// Whether a validator that has restarted with these votes and this head had begun it, and so takes it up again.
+    public func isUnderWay(votes: [VoteRecord], head: Height) -> Bool {
+        height > head && votes.contains { $0.height == height }
+    }
+}
+
+extension Injection: RLPEncodable, RLPDecodable {
+    public func encode(into encoder: inout RLPEncoder) {
+        encoder.list { list in
+            list.append(Bytes(fault.rawValue.utf8))
+            list.append(Bytes(level.rawValue.utf8))
+            for number in [height, round, seed] { list.append(number) }
+            list.append(actor?.bytes ?? [])
+        }
+    }
+
+    public init(from decoder: inout RLPDecoder) throws(RLPError) {
+        let start = decoder.position
+        var list = try decoder.list()
+        guard let fault = Fault(rawValue: String(decoding: try list.bytes(), as: UTF8.self)),
+            let level = Level(rawValue: String(decoding: try list.bytes(), as: UTF8.self))
+        else { throw .invalidValue(at: start, "injection") }
+        let (height, round, seed) = try (list.uint64(), list.uint64(), list.uint64())
+        let actor = try? Address(checking: list.bytes())
+        try list.finish()
+        self.init(fault: fault, level: level, height: height, round: round, actor: actor, seed: seed)
+    }
+}
+
+extension ByzantineNode {
+    /// The injections that a host keeps on disk.
+    public var durableInjections: [Injection] { orders.ahead.filter(\.isDurable) }
+}
