@@ -27,6 +27,7 @@ package final class SimulatedChainView: ChainView {
     private let standstill: Standstill?
     private let now: Duration
     private let outbox: Mutex<(pool: TransactionPool, accepted: [SentTransaction])>
+    fileprivate let rebroadcasts = Mutex<[Transaction]>([])
 
     fileprivate init?(of index: Int, in world: World) {
         guard let node = world.machines[index].node else { return nil }
@@ -208,6 +209,8 @@ package final class SimulatedChainView: ChainView {
         }
     }
 
+    package func rebroadcast(_ transaction: Transaction) { rebroadcasts.withLock { $0.append(transaction) } }
+
     private func rejection(_ method: String, _ message: String) -> ChainError {
         .rejected(NodeRejection(node: "simulated node \(machine)", method: method, code: -32000, message: message))
     }
@@ -238,6 +241,11 @@ extension World {
         }
         // At once, so that the next view finds them in the pool.
         if !entries.isEmpty { deliver(.admitted(entries, from: .client(ticket: 0)), to: view.machine) }
+        for transaction in view.rebroadcasts.withLock({ $0 }) {
+            for index in machines.indices where index != view.machine && machines[index].isOn {
+                offer(transaction.envelope, at: index)
+            }
+        }
     }
 }
 

@@ -143,8 +143,6 @@ struct SimulatedLink: Sendable {
                 sendCorrupted(transaction, in: &worlds[target])
             }
             worlds[target].accept(view)
-            // A real client offers a transaction to other nodes when blocks pass it over.
-            for transaction in transactions { worlds[target].offerToSome(transaction) }
         }
     }
 
