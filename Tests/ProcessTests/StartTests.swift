@@ -1,3 +1,6 @@
+import Chain
+import ChainAccess
+import ChainClient
 import Configuration
 import Fixtures
 import Foundation
@@ -26,6 +29,20 @@ extension Processes {
             #expect(run.output.contains("interrupted"), "\(run.testDescription)")
             #expect(try LocalNetwork(place).runningNodes.isEmpty)
             await TestNetwork.remove(place)
+        }
+
+        @Test
+        func `does not wait for an empty block if the idle period is long`() async throws {
+            var manifest = TestnetManifest()
+            (manifest.blockTime, manifest.idlePeriod) = (.zero, .seconds(600))
+            try await TestNetwork.run(council: 4, rangers: 0, manifest) { network in
+                let friend = Address(truncating: UInt256(0xa11ce))
+                for words in [["fund", friend.hex, "5"], ["down"], ["up"], ["fund", friend.hex, "5"]] {
+                    let run = try await NodeProgram.run(words + ["--dir", network.folder.path])
+                    try #require(run.succeeded, "\(run.testDescription)")
+                }
+                #expect(try await network.network.chainClient().balance(of: friend) == UInt64(10).klay)
+            }
         }
 
         @Test

@@ -74,6 +74,14 @@ public struct Readiness: Sendable {
 }
 
 extension LocalNetwork {
+    /// No command waits for an empty block that takes longer.
+    private static let idlePeriodMax = Duration.seconds(10)
+
+    /// Whether blocks come as soon as there is a transaction, and hardly ever without one.
+    func sealsOnlyTransactions() throws(TestnetError) -> Bool {
+        try blockIntervalMax() > Self.idlePeriodMax && record.blockTime == .zero
+    }
+
     /// The longest time between two blocks of a healthy council.
     func blockIntervalMax() throws(TestnetError) -> Duration {
         guard let node = record.council.first else { return record.blockTime }

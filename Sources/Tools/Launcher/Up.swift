@@ -178,7 +178,8 @@ public struct Up: Sendable {
             guard !Task.isCancelled else { throw .interrupted(running: [], directory: network.folder.path) }
         }
         // A resumed network has block 1 on disk: it is up once it seals another block, or waits for somebody to want one.
-        var target: Height = 1
+        let newBlocks: Height = try network.sealsOnlyTransactions() ? 0 : 1
+        var target = newBlocks
         if resumed {
             let heads = try await together(nodes) { node throws(TestnetError) -> (height: Height, isAwaiting: Bool) in
                 try await waitFor(node, 0)
@@ -188,7 +189,7 @@ public struct Up: Sendable {
                 return ((try? await client.height()) ?? 0, NodeStatus.awaited(status) != nil)
             }
             let highest = heads.max { $0.height < $1.height }
-            target = (highest?.height ?? 0) + (highest?.isAwaiting == true ? 0 : 1)
+            target = (highest?.height ?? 0) + (highest?.isAwaiting == true ? 0 : newBlocks)
         }
         let height = target
         _ = try await together(nodes) { node throws(TestnetError) in

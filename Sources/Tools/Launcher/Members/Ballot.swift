@@ -26,8 +26,6 @@ struct Ballot: Sendable {
     private static let interval = Duration.milliseconds(200)
     /// Every member has had so many turns to earn its vote before nobody waits for it any more.
     private static let turnsMax = 3
-    /// With a longer idle period, validators would take minutes to earn what their votes cost.
-    private static let idlePeriodMax = Duration.seconds(10)
     private static let miningAdvice = "automine is off, so the votes wait for a mining call such as evm_mine"
 
     /// Votes for `decision` with every key that is here, and returns once it is in force.
@@ -167,8 +165,7 @@ struct Ballot: Sendable {
     /// Whether the chain makes no empty blocks, or hardly any.
     private func waitsForTransactions() async throws(TestnetError) -> Bool {
         if try await miningMode() == "onDemand" { return true }
-        let idlePeriod = try network.blockIntervalMax()
-        return network.record.blockTime == .zero && idlePeriod > Self.idlePeriodMax
+        return try network.sealsOnlyTransactions()
     }
 
     private func isUnpaid() throws(TestnetError) -> Bool {
