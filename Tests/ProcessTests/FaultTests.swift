@@ -49,23 +49,18 @@ extension Processes {
         }
 
         @Test
-        func `that a validator has begun to seal survives its restart, and one that it has not begun does not`()
-            async throws
-        {
-            try await TestNetwork.run(council: 2, rangers: 0) { network in
-                // Alone, it votes at the next height and can seal nothing.
-                let (node, other) = try (network.node("cn1"), network.node("cn2"))
-                _ = try await network.network.stop(other)
-                try await until("cn1 has left round 0") { try network.log(node).contains("round 0 of height") }
-                let height = try await network.head(of: node) + 1
-                for ordered in [height, height + 5] {
-                    let order: JSONTree = ["fault": "hidden-mint", "level": "S", "height": .string(ordered.quantity)]
-                    _ = try await network.call(node, "testnet_inject", order)
+        func `that a quorum is to seal survives a restart, unless it was canceled`() async throws {
+            try await TestNetwork.run(council: 1, rangers: 0) { network in
+                let node = try network.node("cn1")
+                let order: JSONTree = ["fault": "hidden-mint", "level": "S", "height": "0x3e8"]
+                _ = try await network.call(node, "testnet_inject", order)
+                for expected: [UInt64] in [[1_000], []] {
+                    _ = try await network.network.down()
+                    _ = try await network.up()
+                    let injections = try #require(try await network.call(node, "testnet_injections").items)
+                    #expect(injections.map { $0["height"]?.unsigned } == expected)
+                    _ = try await network.call(node, "testnet_callOff")
                 }
-                let restart = try await NodeProgram.run(["restart", "cn1", "--dir", network.folder.path])
-                try #require(restart.succeeded, "\(restart.testDescription)")
-                let injections = try #require(try await network.call(node, "testnet_injections").items)
-                #expect(injections.map { $0["height"]?.unsigned } == [height])
             }
         }
 

@@ -11,7 +11,7 @@ import Testing
     init() throws { marketCode = try ShippedFile.compiled("TaskMarket", "bytecode") }
 
     /// Each of these has found a bug.
-    @Test(arguments: [147, 377, 8_670, 11_982] as [UInt64])
+    @Test(arguments: [147, 377, 709, 8_670, 11_982] as [UInt64])
     func `no invariant is violated`(seed: UInt64) async {
         let run = await CombinedSimulation.run(CombinedPlan(seed: Seed(seed)), marketCode: marketCode)
         #expect(run.violation == nil, "replay with: firetower simulate --combined --seed \(seed) --trace")

@@ -22,8 +22,14 @@ struct FaultyExecutor: BlockExecutor {
     func validate<Ledger: LedgerReader>(
         _ request: ValidationRequest, reading ledger: Ledger, on chain: ChainSpec
     ) throws(ValidationFailure<Ledger.Failure>) -> ValidatedBlock {
-        try conduct.validate(
-            request.block, after: request.ancestry, reading: ledger, on: chain, round: request.bound)
+        do throws(ValidationFailure<Ledger.Failure>) {
+            return try conduct.validate(
+                request.block, after: request.ancestry, reading: ledger, on: chain, round: request.bound)
+        } catch {
+            guard case .invalid = error else { throw error }
+        }
+        // The proposer may have missed the order. Its valid block lacks the fault, and must not be refused for that.
+        return try RuleExecutor().validate(request, reading: ledger, on: chain)
     }
 
     func build<Ledger: LedgerReader>(

@@ -1,4 +1,3 @@
-public import Consensus
 public import Primitives
 
 // A quorum that has prepared an invalid block can agree on no other block of that height. If a restart made its
@@ -6,11 +5,6 @@ public import Primitives
 extension Injection {
     /// Whether a host must store it before it passes it on.
     public var isDurable: Bool { level == .sealed }
-
-    /// Whether a validator that has restarted with these votes and this head had begun it, and so takes it up again.
-    public func isUnderWay(votes: [VoteRecord], head: Height) -> Bool {
-        height > head && votes.contains { $0.height == height }
-    }
 }
 
 extension Injection: RLPEncodable, RLPDecodable {

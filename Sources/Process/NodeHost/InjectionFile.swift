@@ -1,8 +1,6 @@
-import Chain
 import Configuration
 import FoundationEssentials
 import Misconduct
-import Node
 import Primitives
 
 /// The injections that must survive a restart: an RLP list of the era's hash, followed by each injection.
@@ -15,14 +13,14 @@ struct InjectionFile: Sendable {
         try SettingsFile.write(Content(era: era, injections: injections).rlp, to: path)
     }
 
-    /// Those of `era` in which the node had voted before it stopped.
-    func underWay(in era: Hash32, _ memory: NodeMemory) throws -> [Injection] {
+    /// Those of `era` whose height is not sealed yet.
+    func pending(in era: Hash32, above head: Height) throws -> [Injection] {
         guard FileManager.default.fileExists(atPath: path) else { return [] }
         guard let content = try? Content(rlp: SettingsFile.read(path)) else {
             throw ConfigurationError.inaccessible(file: path, reason: "it is damaged or unreadable. Delete it to start")
         }
         guard content.era == era else { return [] }
-        return content.injections.filter { $0.isUnderWay(votes: memory.votes, head: memory.tail.height) }
+        return content.injections.filter { $0.height > head }
     }
 }
 

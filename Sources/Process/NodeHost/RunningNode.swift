@@ -82,7 +82,7 @@ package struct RunningNode {
         }
         let (readers, rpcReaders) = (try pool(), try pool())
         let injections = try InjectionFile(in: settings.dataDirectory)
-            .underWay(in: chain.eras.identity.genesis, disk.memory)
+            .pending(in: chain.eras.identity.genesis, above: disk.store.head.height)
         var process = assemble(settings, chain, key, disk, board, readers, log)
         for injection in injections where settings.allowFaultInjection { await process.host.obey(injection) }
         do {

@@ -18,7 +18,7 @@ extension World {
             .recall(machine: index, life: machines[index].life), at: now + .milliseconds(generator.pick(1...20)))
         if machines[index].clockError != 0 { tellClock(to: index) }
         let disk = machines[index].disk
-        for injection in disk.injections where injection.isUnderWay(votes: disk.votes, head: disk.store.tail.height) {
+        for injection in disk.injections where injection.height > disk.store.tail.height {
             agenda.plan(.order(injection, machine: index, life: machines[index].life), at: now)
         }
         // Who has sealed something wrong and was sent back has been told once.
