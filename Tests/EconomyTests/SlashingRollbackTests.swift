@@ -192,7 +192,7 @@ struct `Slashing across restarts and rollbacks` {
     func `a ranger claims again if a rollback keeps the fault and discards the claim`() throws {
         var network = try started(.rangerOnOldChain)
         try network.doubleCommit()
-        try network.grow(StakingAgent.attemptsMax + 12)
+        try network.grow(Int(#require(network.validator).attemptsMax) + 12)
         network.rollBack(to: 4)
         try #require(try network.stakeLeft() == StakingNetwork.stake)
         try network.grow(10)
