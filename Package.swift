@@ -159,7 +159,7 @@ let process: [Target] = [
     shell(
         "NodeHost",
         uses: [
-            "CMachine", "Primitives", "Health", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation",
+            "CMachine", "Primitives", "Health", "Journals", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation",
             "EthereumChain", "Calls", "FaultProofs", "NativeCalls", "EconomyAgents", "SystemContracts", "Consensus",
             "Ranger", "Node", "Misconduct", "Network", "Storage", "RPCServer", "EthRPC", "ChainRPC", "Configuration",
             "ChainClient", .nio, .nioPosix, .logging,

@@ -31,11 +31,13 @@ SHOWN = {
 }
 # Their Python needs the installed package: `scripts/test packages` and `scripts/test tutorial` run it.
 INSTALLED = ("install.md", "tutorial-bapp.md")
-METHODS = [REPOSITORY / "docs" / name for name in ("json-rpc.md", "network-methods.md")]
+METHODS = [REPOSITORY / "docs" / name for name in ("json-rpc.md", "network-methods.md", "cheat-codes.md")]
 # Klaytn's families have a method for each of Ethereum's, which the manual does not repeat.
 TWINS = ("klay", "kaia")
 # Methods of other clients, by the page that names them.
 FOREIGN = {"follow.md": {"debug_dumpBlock"}}
+# It also names absent methods. anvil.py checks its table.
+COMPARISON = "anvil.md"
 
 
 def blocks(page, language):
@@ -109,7 +111,8 @@ def run(nodes, network, options):
     chain = sqlite3.connect(f"file:{folder}/rn1/data/chain.sqlite?mode=ro", uri=True)
     scripts = queries = 0
     for page in PAGES:
-        check_names(page, names)
+        if page.name != COMPARISON:
+            check_names(page, names)
         if page.name not in INSTALLED:
             scripts += run_python(page, nodes[0], folder)
         queries += run_sql(page, chain)

@@ -88,7 +88,7 @@ extension Processes {
                 let receiver = JSONTree.string(network.record.accounts[1].address.hex)
                 let transfer: JSONTree = ["from": whale, "to": receiver, "value": "0x5"]
                 await #expect(throws: RPCRefusal.self) { try await network.call(cn1, "eth_sendTransaction", transfer) }
-                #expect(try await network.call(cn1, "anvil_impersonateAccount", whale) == true)
+                #expect(try await network.call(cn1, "anvil_impersonateAccount", whale).isNull)
                 let hash = try await network.call(cn1, "eth_sendTransaction", transfer)
                 try await until("the whale has sent", within: TestNetwork.blockDeadline) {
                     try await network.call(rn1, "eth_getTransactionReceipt", hash)["from"] == whale

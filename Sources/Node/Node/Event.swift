@@ -45,6 +45,8 @@ public enum Event: Sendable {
     indirect case continued(ChainHead, ProvenCouncils)
     /// Somebody must know the newest block that any peer has by now: see `Node.hasCaughtUp`.
     case survey
+    /// A cheat code removes these transactions from the pool.
+    case dropped([Hash32])
     /// The computer's clock was set: it is so many Unix milliseconds now.
     case clockSet(UInt64)
 }

@@ -1,4 +1,4 @@
-import Chain
+public import Chain
 import Primitives
 import Validation
 
@@ -7,8 +7,12 @@ extension Node {
     /// Unix milliseconds now, as far as this node knows, or what the chain was told in their place.
     var wallClock: UInt64 { time.unixMilliseconds &+ clock.aheadMilliseconds }
 
-    /// What the chain was told of its time; of most nothing.
-    private var clock: ChainClock { tail.extension.clock }
+    /// What cheat codes have set, with the configured mining mode if they have set none.
+    public var clock: ChainClock {
+        var clock = tail.extension.clock
+        if clock.rhythm == .configured { clock.rhythm = settings.initialMining }
+        return clock
+    }
 
     /// The head's time and what has passed since it came. A quorum has agreed on it, so it is no later than most clocks
     /// were: whoever is behind it has a clock that is wrong, or was put right.
@@ -55,8 +59,8 @@ extension Node {
     /// How long it is until the next block is due: the rest of the block period. Without one, no time if transactions
     /// wait, else the idle period.
     mutating func timeUntilDue() -> Duration {
-        if hasOrder { return .zero }
-        guard blockTime > .zero, clock.nextTimestamp == 0 else { return hasWork ? .zero : idlePeriod }
+        if isAwaitingWork { return .zero }
+        guard blockTime > .zero else { return idlePeriod }
         return time.timeUntilBlockIsDue(estimate: restOfPeriodByClock)
     }
 

@@ -149,7 +149,7 @@ extension Event {
     var outlivesEra: Bool {
         switch self {
         case .peerUp, .peerDown, .connectFailed, .reached, .received, .heard, .keyClash, .clockSet, .storageFailed,
-            .continued, .admitted, .verified, .survey, .timer(.maintenance):
+            .continued, .admitted, .verified, .survey, .dropped, .timer(.maintenance):
             true
         case .started, .validated, .built, .durable, .signed, .proved, .timer, .decided, .found: false
         }

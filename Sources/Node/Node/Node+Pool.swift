@@ -34,6 +34,12 @@ extension Node {
         endIdleness()
     }
 
+    /// Removes transactions. Queued gossip is sent first, so that it does not reach peers after their own drop.
+    mutating func drop(_ hashes: [Hash32]) {
+        flushGossip()
+        for hash in hashes { _ = mempool.drop(hash) }
+    }
+
     /// Tells of what could run now and could not before.
     mutating func announce(_ ready: [PooledTransaction]) {
         if !ready.isEmpty { emit(.announce(ready.map(\.sent))) }

@@ -99,6 +99,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .found(let block): take(block)
         case .decided(let decision): decided(decision)
         case .survey: askForPeers(table.numbers)
+        case .dropped(let hashes): drop(hashes)
         case .continued(let tail, let councils): continued(after: tail, councils)
         case .clockSet(let milliseconds): time.setWallClock(unixMilliseconds: milliseconds)
         }

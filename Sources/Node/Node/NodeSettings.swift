@@ -18,6 +18,8 @@ public struct NodeSettings: Sendable {
     public let blockTime: Duration
     /// With a block time of zero: how long to wait for transactions before an empty block is made.
     public let idlePeriod: Duration
+    /// The mining mode of a development chain until a cheat code sets one.
+    public var initialMining = ChainClock.Rhythm.configured
     public let timeouts: TimeoutPolicy
     /// Milliseconds of the Unix epoch when `now` was zero.
     public let wallClockStart: UInt64

@@ -29,12 +29,16 @@ private func methodTable(_ context: RPCContext, testnet: (any TestnetService)?) 
     if case .ethereum(let rules) = context.profile.rules { table += testingMethods(context, under: rules) }
     if let testnet { table += testnetMethods(context, testnet) }
     if let eras = context.eras { table += eraMethods(context, eras) }
+    var unsupported: [RPCMethod] = []
     if case .own(let chain) = context.profile.rules, chain.rules.isForDevelopment {
         table += developmentMethods(context)
+        unsupported = unsupportedCheatCodes(besides: table)
     }
     if let network = context.network { table += networkMethods(network, commanding: testnet != nil) }
     table += context.featureMethods
-    return table + discoveryMethods(documenting: table, as: Vocabulary.api(version: context.clientVersion))
+    table += discoveryMethods(documenting: table, as: Vocabulary.api(version: context.clientVersion))
+    // rpc.discover lists only the methods that work.
+    return table + unsupported
 }
 
 extension Dispatcher {

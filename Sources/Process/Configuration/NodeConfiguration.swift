@@ -77,6 +77,7 @@ public struct NodeConfiguration: Hashable, Sendable {
     public var rangersChallenge = ChallengePolicy.never
     /// Limits that differ from what is usual; a time in milliseconds.
     public var limits: [NodeLimit: UInt64]
+    public var emulation = ToolEmulation()
 
     public init(
         name: String, role: NodeRole, keyPath: String, genesisPath: String, dataDirectory: String, listen: Endpoint,
@@ -133,7 +134,7 @@ public struct NodeConfiguration: Hashable, Sendable {
 
     private init(document: JSONTree, file: String) throws(ConfigurationError) {
         let root = JSONField(document, file: file)
-        try root.object(Self.keys)
+        try root.object(Self.keys + ToolEmulation.keys)
         func path(_ key: String) throws(ConfigurationError) -> String {
             SettingsPath.resolve(try root[key].string(), besides: file)
         }
@@ -158,6 +159,7 @@ public struct NodeConfiguration: Hashable, Sendable {
             allowFaultInjection: try root["allowFaultInjection"].present?.bool() ?? false,
             developmentAccounts: try root["developmentAccounts"].present?.developmentWallet(),
             limits: try root["limits"].present?.nodeLimits() ?? [:])
+        emulation = try ToolEmulation(root)
         announce = try root["announce"].present?.endpoint()
         if let announced, announced.description.utf8.count > Self.announceBytesMax {
             throw root[announce == nil ? "listen" : "announce"].fault("at most \(Self.announceBytesMax) bytes")
@@ -216,7 +218,7 @@ public struct NodeConfiguration: Hashable, Sendable {
         if let webSocket { members["webSocket"] = .string(webSocket.description) }
         if let developmentAccounts { members["developmentAccounts"] = developmentAccounts.json }
         if !limits.isEmpty { members["limits"] = limits.json }
-        return .object(members)
+        return .object(members.merging(emulation.fields) { $1 })
     }
 
     /// The file is for its owner alone: the words of development accounts are the keys to them.

@@ -16,6 +16,8 @@ public struct TestnetManifest: Hashable, Sendable {
     public var idlePeriod: Duration?
     /// JSON-RPC of the k-th node is at `basePort` + k − 1.
     public var basePort = 8545
+    /// The JSON-RPC port of the first node, if it is not the base port. It does not come from the file.
+    public var firstRPCPort: Int?
     /// Where the nodes run, if each has an address of its own; nil: all of them on this machine, on loopback.
     public var hosts: NodeHosts?
     /// Where JSON-RPC listens. Anything but loopback is open to whoever can reach it: for containers.
@@ -80,6 +82,7 @@ public struct TestnetManifest: Hashable, Sendable {
     public var parentNode: String?
     /// A later version of the chain's rules, which the council takes up at a height; nil: none.
     public var rulesChange: RulesChange?
+    public var emulation = ToolEmulation()
     /// The keys that its file names, as they stand there: what is asked of a network that exists already.
     public private(set) var document: [String: JSONTree] = [:]
 
@@ -90,6 +93,8 @@ public struct TestnetManifest: Hashable, Sendable {
     public static let rangersMax = 100
     public static let accountsMax = DevelopmentWallet.accountsMax
     public static let allocMax = 100_000
+    public static let chainIDs: ClosedRange<UInt64> = 1...(1 << 53)
+    public static let gasLimits: ClosedRange<Gas> = 5000...(1 << 53)
     /// Ports reach from the base port to 2,000 plus the number of nodes above it.
     public static let basePortMax = 65_535 - 2000 - councilMax - rangersMax
 
@@ -112,8 +117,10 @@ public struct TestnetManifest: Hashable, Sendable {
     public init(document: JSONTree, file: String) throws(ConfigurationError) {
         self.init()
         let root = JSONField(document, file: file)
-        try root.object(Self.keys)
+        try root.object(Self.keys + ToolEmulation.keys)
         if case .object(let members) = document { self.document = members }
+        emulation = try ToolEmulation(root)
+        if let tool = emulation.tool { emulate(tool) }
         council = try root["council"].present?.integer(1...Self.councilMax) ?? council
         rangers = try root["rangers"].present?.integer(0...Self.rangersMax) ?? rangers
         blockTime = try root["blockTime"].present?.duration() ?? blockTime
@@ -135,7 +142,7 @@ public struct TestnetManifest: Hashable, Sendable {
         rpcHost = try root["rpcHost"].present?.string() ?? rpcHost
         rpcHostNames = try root["rpcHostNames"].present?.accessNames() ?? []
         rpcOrigins = try root["rpcOrigins"].present?.accessNames() ?? []
-        chainID = try root["chainId"].present?.unsigned(1...(1 << 53)) ?? chainID
+        chainID = try root["chainId"].present?.unsigned(Self.chainIDs) ?? chainID
         try readEconomy(root)
         logLevel = try root["logLevel"].present?.choice(LogLevel.self) ?? logLevel
         allowFaultInjection = try root["allowFaultInjection"].present?.bool() ?? allowFaultInjection
@@ -149,8 +156,8 @@ public struct TestnetManifest: Hashable, Sendable {
     }
 
     private mutating func readEconomy(_ root: JSONField) throws(ConfigurationError) {
-        gasLimit = try root["gasLimit"].present?.unsigned(5000...(1 << 53)) ?? gasLimit
-        baseFeePerGas = try root["baseFeePerGas"].present?.amount()
+        gasLimit = try root["gasLimit"].present?.unsigned(Self.gasLimits) ?? gasLimit
+        baseFeePerGas = try root["baseFeePerGas"].present?.amount() ?? baseFeePerGas
         mnemonic = try root["mnemonic"].present?.string() ?? mnemonic
         accounts = try root["accounts"].present?.integer(1...Self.accountsMax) ?? accounts
         unlockAccounts = try root["unlockAccounts"].present?.bool() ?? unlockAccounts

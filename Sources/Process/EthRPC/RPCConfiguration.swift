@@ -39,6 +39,7 @@ public struct RPCConfiguration: Sendable {
     /// Web origins that may call beyond those on loopback; "*" for any.
     public var origins: [String] = []
     public var limits = RPCLimits()
+    public var cheatCodes = CheatCodeSettings()
     /// Who has signed what the node has seen lately, from wherever it came.
     public var signers: SignerMemo = SignerMemo()
     /// Each returns the methods of one feature, or none if the served chain lacks that feature.

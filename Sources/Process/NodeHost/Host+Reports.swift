@@ -56,7 +56,7 @@ extension Host {
             (report.silentThrough, report.silentUntilHeard) = (silence.through, silence.waitsFor)
         }
         (report.peers, report.banned) = (node.peers.filter { $0.hello != nil }.map(\.address), node.banned)
-        (report.clock, report.eras) = (node.tail.extension.clock, node.eras)
+        (report.clock, report.eras) = (node.clock, node.eras)
         return report
     }
 

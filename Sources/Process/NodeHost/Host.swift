@@ -327,6 +327,26 @@ actor Host {
         return outcomes
     }
 
+    /// Removes transactions from the pool and the journal, and returns how many.
+    func drop(_ selection: PoolSelection) async -> Int {
+        let senders: [TransactionPool.Content]
+        switch selection {
+        case .transaction(let hash): return await drop(node.pool.contains(hash) ? [hash] : [])
+        case .sender(let sender): senders = node.pool.content(of: sender).map { [$0] } ?? []
+        case .all: senders = node.pool.content
+        }
+        // The highest nonce first: each removal is then at the end of its sender's list.
+        return await drop(senders.flatMap { ($0.pending + $0.queued).reversed().map(\.hash) })
+    }
+
+    private func drop(_ hashes: [Hash32]) async -> Int {
+        guard !hashes.isEmpty else { return 0 }
+        handle(.dropped(hashes))
+        rewriteJournal()
+        await journal?.settled()
+        return hashes.count
+    }
+
     func noteInJournal(_ transactions: [Transaction]) {
         guard let journal, !transactions.isEmpty else { return }
         journal.note(transactions) { self.loop.execute { self.assumeIsolated { $0.rewriteJournal() } } }

@@ -180,13 +180,15 @@ package struct RunningNode {
     }
 
     private static func nodeSettings(_ settings: NodeConfiguration, chain: ChainSpec, key: NodeKey) -> NodeSettings {
-        NodeSettings(
+        var nodeSettings = NodeSettings(
             name: settings.name, chain: chain, publicKey: key.publicKey, listen: settings.announced?.description ?? "",
             bootstrap: settings.peers.map(\.description),
             blockTime: .milliseconds(settings.blockTimeMilliseconds),
             idlePeriod: .milliseconds(settings.idlePeriodMilliseconds), wallClockStart: WallClock.milliseconds,
             pool: settings.poolLimits, rulesChange: settings.rulesChange,
             deciders: settings.deciders + (settings.decider.map { [$0.publicKey] } ?? []))
+        if chain.rules.isForDevelopment { nodeSettings.initialMining = settings.initialMining }
+        return nodeSettings
     }
 
     /// What takes the whole network back; nil where this node may not.
@@ -203,8 +205,14 @@ package struct RunningNode {
         _ settings: NodeConfiguration, _ chain: ChainSpec, _ key: NodeKey, _ host: Host, _ board: Board,
         _ readers: StoreReaderPool, _ extensions: [NodeExtension], _ neighbours: (any LaunchedNetwork)?
     ) async throws -> RPCServer {
+        let service = HostService(host: host, board: board, accounts: readers)
+        let tool = settings.emulation.tool.map { "\($0.clientVersionPrefix)/" } ?? ""
         var configuration = RPCConfiguration(
-            port: settings.rpc.port, clientVersion: "Firetower/\(version)/\(settings.name)", chain: chain)
+            port: settings.rpc.port, clientVersion: "\(tool)Firetower/\(version)/\(settings.name)", chain: chain)
+        if chain.rules.isForDevelopment {
+            configuration.cheatCodes = settings.cheatCodes
+            configuration.cheatCodes.pool = HostPool(service: service, neighbours: neighbours)
+        }
         configuration.host = settings.rpc.host
         // Whoever finds the node by its name may also ask it there.
         configuration.hostNames = settings.rpcHostNames + (settings.announce.map { [$0.host] } ?? [])
@@ -231,7 +239,7 @@ package struct RunningNode {
         return try await RPCServer.start(
             configuration,
             chain: StoredChain(chain: chain, readers: readers, board: board) { board.head },
-            node: HostService(host: host, board: board, accounts: readers),
+            node: service,
             events: board.events, testnet: settings.allowFaultInjection ? testnet : nil)
     }
 
@@ -271,6 +279,20 @@ package struct RunningNode {
 extension NodeConfiguration {
     /// Who may take the network back, where this node may.
     package var decider: NodeKey? { decisionKey.flatMap { try? NodeKey($0) } }
+
+    fileprivate var cheatCodes: CheatCodeSettings {
+        var settings = CheatCodeSettings()
+        settings.dialect =
+            switch emulation.tool {
+            case .anvil: .anvil
+            case .hardhat: .hardhat
+            case nil: .firetower
+            }
+        let hasInterval = initialMining == .configured && blockTimeMilliseconds > 0
+        settings.initialMining = hasInterval ? .every(blockTimeMilliseconds) : initialMining
+        settings.autoImpersonate = emulation.autoImpersonate
+        return settings
+    }
 }
 
 extension DevelopmentWallet {

@@ -23,7 +23,7 @@ package struct RootCommand: AsyncParsableCommand {
 
     private static var coreGroups: [CommandGroup] {
         [
-            CommandGroup(name: "Network", subcommands: TestnetCommand.forNetworks),
+            CommandGroup(name: "Network", subcommands: TestnetCommand.forNetworks + [AnvilCommand.self]),
             CommandGroup(name: "Node", subcommands: TestnetCommand.forNodes),
             CommandGroup(name: "Fault", subcommands: TestnetCommand.forFaults + [VerifyFaultCommand.self]),
             CommandGroup(name: "Lab", subcommands: TestnetCommand.forTheLab + [SimulateCommand.self]),
@@ -42,7 +42,7 @@ package struct RootCommand: AsyncParsableCommand {
             name: "Other",
             subcommands: [
                 ExampleCommand.self, RunCommand.self, ContinueCommand.self, ReadyCommand.self, ImportCommand.self,
-                FollowCommand.self,
+                FollowCommand.self, RemoveAfterCommand.self,
             ] + Feature.commands(in: "Other") + [BenchCommand.self, TestnetCommand.self])
     }
 
@@ -50,10 +50,14 @@ package struct RootCommand: AsyncParsableCommand {
 
     package static func main(features: [Feature]) async {
         Feature.install(features)
-        Invocation.begin(CommandLine.arguments.first)
+        var arguments = Array(CommandLine.arguments.dropFirst())
+        let isAnvil = CommandLine.arguments.first?.split(separator: "/").last.map(String.init) == AnvilCommand.name
+        // A copy of the program with that name still has to run its nodes, so other commands stay available.
+        if isAnvil, arguments.first?.hasPrefix("-") ?? true { arguments.insert(AnvilCommand.name, at: 0) }
+        Invocation.begin(isAnvil ? (try? ThisProgram.path()) : CommandLine.arguments.first)
         OpenFiles.raiseLimit()
         do {
-            let words = try CommandPath.resolve(Array(CommandLine.arguments.dropFirst()), from: Self.self)
+            let words = try CommandPath.resolve(arguments, from: Self.self)
             try await run(try await asyncParseAsRoot(words))
         } catch let unknown as UnknownCommand {
             Console.complain("Error: \(unknown)\n")

@@ -163,6 +163,11 @@ struct UpCommand: AsyncParsableCommand {
     var canHaveChildren = false
     @Option(
         help: ArgumentHelp(
+            "Take the place of anvil or hardhat: use its client version, its chain id and automine.",
+            valueName: "tool"))
+    var like: String?
+    @Option(
+        help: ArgumentHelp(
             "Create a child chain of the chain whose JSON-RPC endpoint is at this URL.", valueName: "url"))
     var parent: String?
     @Option(
@@ -177,13 +182,12 @@ struct UpCommand: AsyncParsableCommand {
     @OptionGroup var options: FolderOptions
 
     func validate() throws {
-        func check(_ value: Int?, _ range: ClosedRange<Int>, _ name: String) throws {
-            guard let value, !range.contains(value) else { return }
-            throw ValidationError("--\(name): expected \(range.lowerBound) to \(range.upperBound), found \(value)")
+        if let like, EmulatedTool(rawValue: like) == nil {
+            throw ValidationError("--like: expected anvil or hardhat, found \(like)")
         }
-        try check(council, 1...TestnetManifest.councilMax, "council")
-        try check(rangers, 0...TestnetManifest.rangersMax, "rangers")
-        if basePort != 0 { try check(basePort, 1024...TestnetManifest.basePortMax, "base-port") }
+        try checkOption(council, 1...TestnetManifest.councilMax, "council")
+        try checkOption(rangers, 0...TestnetManifest.rangersMax, "rangers")
+        if basePort != 0 { try checkOption(basePort, 1024...TestnetManifest.basePortMax, "base-port") }
     }
 
     func run() async throws {
@@ -193,7 +197,7 @@ struct UpCommand: AsyncParsableCommand {
         wishes.rangers = rangers
         wishes.blockTime = blockTime?.duration
         wishes.basePort = basePort
-        wishes.locksAccounts = isLocked
+        (wishes.locksAccounts, wishes.tool) = (isLocked, like.flatMap { EmulatedTool(rawValue: $0) })
         (wishes.hasEconomy, wishes.canHaveChildren) = (hasEconomy, canHaveChildren)
         let isNew = try !options.folder.holdsNetwork()
         wishes.parentNode = try parent ?? options.parentNode()
@@ -294,6 +298,12 @@ package func interruptible<Value: Sendable, Failure: Error>(
         throw ExitCode(130)
     }
     return try result.get()
+}
+
+/// Throws unless the value of the option `name` is absent or within `range`.
+func checkOption<Value: Comparable>(_ value: Value?, _ range: ClosedRange<Value>, _ name: String) throws {
+    guard let value, !range.contains(value) else { return }
+    throw ValidationError("--\(name): expected \(range.lowerBound) to \(range.upperBound), found \(value)")
 }
 
 /// Prints a line at once, also into a pipe.

@@ -138,11 +138,18 @@ struct Demand {
         if wishes.hosts != nil { options.insert("hosts") }
         if wishes.rpcHost != nil { options.insert("rpcHost") }
         if wishes.parentNode != nil { options.insert("parentNode") }
+        if wishes.tool != nil { options.insert("like") }
         var (keys, newKeys) = (options, options)
         if let given = wishes.manifest?.document {
             keys.formUnion(given.keys)
             keys.formUnion(last.keys)
             newKeys.formUnion(keys.filter { given[$0] != last[$0] })
+        }
+        if newKeys.contains("like"), manifest.emulation.tool != nil {
+            // The tool's defaults are asked for as well, unless the network was given other values.
+            let implied = ["chainId", "gasLimit", "baseFeePerGas"].filter { last[$0] == nil }
+            keys.formUnion(implied)
+            newKeys.formUnion(implied)
         }
         (self.keys, self.newKeys, self.last) = (keys, newKeys, last)
     }
@@ -153,6 +160,7 @@ struct Demand {
     func difference(from record: NetworkRecord, _ genesis: Genesis) -> String? {
         let (rules, usual) = (genesis.rules, ChainRules(chainID: 1, pocFund: .zero, kirFund: .zero))
         if keys.contains("chainId"), manifest.chainID != record.chainID { return "chain id \(record.chainID)" }
+        if manifest.emulation.isEnabled, !rules.isForDevelopment { return "cheat codes disabled" }
         // Nodes may have come and gone since the manifest was given, and the genesis may have been edited: only what is
         // new in the manifest speaks against them.
         let chain: [(key: String, isSame: Bool, words: String)] = [
@@ -269,6 +277,9 @@ struct Demand {
         ("parentNode", { $1.parentNode = $0.parentNode }),
         ("limits", { $1.limits = $0.limits }),
         ("rulesChange", { $1.rulesChange = $0.rulesChange }),
+        ("like", { $1.emulation.tool = $0.emulation.tool }),
+        ("automine", { $1.emulation.automine = $0.emulation.automine }),
+        ("autoImpersonate", { $1.emulation.autoImpersonate = $0.emulation.autoImpersonate }),
     ]
 
     /// `current` with what was asked for, and the keys that this changed.
@@ -304,6 +315,7 @@ extension TestnetManifest {
         rangersChallenge = configuration.rangersChallenge
         parentNode = configuration.parentNode
         rulesChange = configuration.rulesChange
+        emulation = configuration.emulation
     }
 
     /// Keeps what the file of this manifest asked for, to know later what was changed in it.

@@ -37,6 +37,7 @@ public struct Provision: Sendable {
     /// - Parameter timestampMilliseconds: The time of the genesis block, since 1970.
     public func write(timestampMilliseconds: UInt64) throws(TestnetError) -> NetworkRecord {
         let mnemonic = try Self.mnemonic(of: manifest)
+        try Self.checkEmulation(of: manifest)
         var checked = manifest
         checked.mnemonic = mnemonic
         var provision = Provision(checked, in: folder)
@@ -61,6 +62,12 @@ public struct Provision: Sendable {
         } catch {
             throw .configuration(.senseless(file: "the manifest", reason: "mnemonic: \(error)"))
         }
+    }
+
+    static func checkEmulation(of manifest: TestnetManifest) throws(TestnetError) {
+        guard manifest.emulation.isEnabled, !manifest.isForDevelopment else { return }
+        let reason = "like, automine and autoImpersonate require cheat codes: set \"development\" to true"
+        throw .configuration(.senseless(file: "the manifest", reason: reason))
     }
 
     private func write(
@@ -131,11 +138,13 @@ public struct Provision: Sendable {
             let reward = isCouncil || manifest.economy != nil ? try rewardAddress(index, wallet) : nil
             let name = manifest.nodeName(index)
             let ports = Ports(base: manifest.basePort, host: manifest.hosts?.host(of: name) ?? Ports.host)
+            var rpc = ports.rpc(index)
+            if index == 0, let port = manifest.firstRPCPort { rpc = Endpoint(host: rpc.host, port: port) }
             nodes.append(
                 NodeRecord(
                     name: name,
                     role: isCouncil ? .council : .ranger, address: key.publicKey.address, rewardAddress: reward,
-                    rpc: ports.rpc(index), webSocket: ports.webSocket(index), listen: ports.listen(index)))
+                    rpc: rpc, webSocket: ports.webSocket(index), listen: ports.listen(index)))
         }
         return nodes
     }
@@ -165,6 +174,7 @@ public struct Provision: Sendable {
         configuration.recoverByItself = manifest.recoverByItself
         configuration.rangersChallenge = manifest.effectiveRangersChallenge
         configuration.rulesChange = manifest.rulesChange
+        configuration.emulation = manifest.emulation
         configuration.decisionKey = decisionKey
         configuration.account = accountSecrets[node.name]
         configuration.parentNode = manifest.parentNode
@@ -203,6 +213,10 @@ public struct Provision: Sendable {
         (rules.canHaveChildren, rules.parent) = (manifest.children, manifest.parent)
         rules.isForDevelopment = manifest.isForDevelopment
         rules.codeBytesMax = manifest.codeBytesMax ?? rules.codeBytesMax
+        // Frameworks give each transaction the gas of a whole block. An economy's proofs are sized for the default.
+        if manifest.emulation.tool != nil, manifest.economy == nil, manifest.parent == nil {
+            rules.transactionGasMax = max(rules.transactionGasMax, manifest.gasLimit)
+        }
         // What the manifest names replaces a development account, also by nothing.
         let named = Set(manifest.alloc.map(\.address))
         let funded =

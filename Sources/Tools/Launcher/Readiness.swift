@@ -1,3 +1,4 @@
+internal import Chain
 internal import ChainClient
 internal import Configuration
 internal import JSON
@@ -84,11 +85,19 @@ extension LocalNetwork {
 
     /// The longest time between two blocks of a healthy council.
     func blockIntervalMax() throws(TestnetError) -> Duration {
-        guard let node = record.council.first else { return record.blockTime }
-        let settings = try configured { () throws(ConfigurationError) in
+        try validatorSettings().map { .milliseconds($0.idlePeriodMilliseconds) } ?? record.blockTime
+    }
+
+    /// Whether the nodes are configured for automine, or to mine only on request.
+    func startsWithoutInterval() throws(TestnetError) -> Bool {
+        try validatorSettings()?.initialMining.waits ?? false
+    }
+
+    private func validatorSettings() throws(TestnetError) -> NodeConfiguration? {
+        guard let node = record.council.first else { return nil }
+        return try configured { () throws(ConfigurationError) in
             try NodeConfiguration(file: folder.configPath(of: node.name))
         }
-        return .milliseconds(settings.idlePeriodMilliseconds)
     }
 }
 

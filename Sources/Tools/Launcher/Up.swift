@@ -31,6 +31,8 @@ public struct Up: Sendable {
         public var hasEconomy = false
         /// Other chains can stand below the new one.
         public var canHaveChildren = false
+        /// The tool whose defaults and client version the network has.
+        public var tool: EmulatedTool?
         /// The chain that a new one is to stand below.
         public var parent: Placement?
         /// JSON-RPC of a node there.
@@ -52,6 +54,7 @@ public struct Up: Sendable {
         /// The manifest of a new network.
         public var merged: TestnetManifest {
             var merged = manifest ?? TestnetManifest()
+            if let tool { merged.emulate(tool) }
             merged.council = council ?? merged.council
             merged.rangers = rangers ?? merged.rangers
             merged.basePort = basePort ?? merged.basePort
@@ -92,6 +95,7 @@ public struct Up: Sendable {
                     reason: "the manifest assigns them to separate hosts; see `prepare --help`")
             }
             _ = try Provision.mnemonic(of: wishes.merged)
+            try Provision.checkEmulation(of: wishes.merged)
             try await makeRoom(for: wishes.merged, report)
         }
         try folder.make()
@@ -154,7 +158,7 @@ public struct Up: Sendable {
         let record = try Provision(manifest, in: folder).write(timestampMilliseconds: System.wallMilliseconds())
         report(
             "created \(folder.path): \(manifest.council.counted("validator")), \(manifest.rangers.counted("ranger")), "
-                + "block time \(manifest.blockTime.text)")
+                + "block time \(manifest.blockTime.text)" + (manifest.emulation.tool.map { ", like \($0)" } ?? ""))
         return LocalNetwork(folder: folder, record: record)
     }
 
@@ -178,7 +182,8 @@ public struct Up: Sendable {
             guard !Task.isCancelled else { throw .interrupted(running: [], directory: network.folder.path) }
         }
         // A resumed network has block 1 on disk: it is up once it seals another block, or waits for somebody to want one.
-        let newBlocks: Height = try network.sealsOnlyTransactions() ? 0 : 1
+        let (isIdle, hasNoInterval) = (try network.sealsOnlyTransactions(), try network.startsWithoutInterval())
+        let newBlocks: Height = isIdle || hasNoInterval ? 0 : 1
         var target = newBlocks
         if resumed {
             let heads = try await together(nodes) { node throws(TestnetError) -> (height: Height, isAwaiting: Bool) in

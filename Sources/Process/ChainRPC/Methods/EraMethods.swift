@@ -1,5 +1,6 @@
 import Calls
 import Chain
+import DebugRPC
 import EthRPC
 import EthereumChain
 import JSON
@@ -17,7 +18,7 @@ func eraMethods(_ context: RPCContext, _ eras: any EraService) -> [RPCMethod] {
         writer.quantity(ChainMoment(height: head.header.number, block: head.hash, serial: serial.next()).id)
     }
     let revert = RPCMethod.Body.asking { arguments, writer throws(RPCError) in
-        let snapshot = try ChainMoment(id: arguments.read(0, wideQuantityArgument))
+        let snapshot = try ChainMoment(id: arguments.read(0, looseWideQuantity))
         await context.node.catchUp()
         guard let snapshot, let block = try context.block(of: snapshot) else { return writer.bool(false) }
         let order = ContinuationOrder(height: snapshot.height, block: block, keepsTransactions: false)

@@ -59,11 +59,13 @@ extension RPCContext {
     private func fees(
         for request: CallRequest, after header: EthereumHeader
     ) throws(RPCError) -> (cap: UInt256, tip: UInt256) {
+        var allowsZero = false
+        if case .own = profile.rules { allowsZero = try nextBaseFee(after: header).isZero }
         if let price = request.gasPrice {
-            guard !price.isZero else { throw .server("gasPrice must be non-zero after london fork") }
+            guard allowsZero || !price.isZero else { throw .server("gasPrice must be non-zero after london fork") }
             return (price, price)
         }
-        if let cap = request.maxFeePerGas, cap.isZero { throw .server("maxFeePerGas must be non-zero") }
+        if let cap = request.maxFeePerGas, cap.isZero, !allowsZero { throw .server("maxFeePerGas must be non-zero") }
         guard let tip = request.maxPriorityFeePerGas else {
             let usual = try tips.suggestion(self)
             // A tip that nobody named does not make a request wrong.

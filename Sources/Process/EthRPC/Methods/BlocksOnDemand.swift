@@ -1,8 +1,8 @@
 import Calls
-import Chain
+package import Chain
 import Governance
-import Primitives
-import RPCServer
+package import Primitives
+package import RPCServer
 import Synchronization
 
 /// Waits for transactions where a chain for development makes a block for each.
@@ -15,8 +15,9 @@ final class BlocksOnDemand: Sendable {
     private let known = Mutex<(height: Height, rewindCount: Int, isOnDemand: Bool)?>(nil)
 
     /// Returns once `transactions` are in blocks, at once where blocks come by another rule.
-    func settle(_ transactions: [Hash32], on chain: any ChainReader) async {
-        guard isOnDemand(chain) else { return }
+    func settle(_ transactions: [Hash32], in context: RPCContext) async {
+        guard isOnDemand(context) else { return }
+        let chain = context.chain
         let end = ContinuousClock.now + Self.patience
         for hash in transactions {
             while ContinuousClock.now < end, !Task.isCancelled {
@@ -29,14 +30,28 @@ final class BlocksOnDemand: Sendable {
     }
 
     /// A state that cannot be read is an error of the next question that needs it.
-    private func isOnDemand(_ chain: any ChainReader) -> Bool {
-        let (height, rewindCount) = (chain.headHeight, chain.rewinds.count)
+    private func isOnDemand(_ context: RPCContext) -> Bool {
+        let (height, rewindCount) = (context.chain.headHeight, context.chain.rewinds.count)
         if let known = known.withLock({ $0 }), known.height == height, known.rewindCount == rewindCount {
             return known.isOnDemand
         }
-        let word = try? chain.storage(SystemAddress.development, DevelopmentOrder.rhythmSlot, at: height)
-        let isOnDemand = word == UInt256(ChainClock.Rhythm.onDemand.number)
+        let isOnDemand = (try? context.miningMode(at: height)) == .onDemand
         known.withLock { $0 = (height, rewindCount, isOnDemand) }
         return isOnDemand
+    }
+}
+
+extension RPCContext {
+    /// How a development chain mines the block after `height`.
+    package func miningMode(at height: Height) throws(RPCError) -> ChainClock.Rhythm {
+        let mode = ChainClock.Rhythm(try clockWord(DevelopmentOrder.rhythmSlot, at: height))
+        return mode == .configured ? cheatCodes.initialMining : mode
+    }
+
+    /// A word of the chain's clock, as the Development contract stores it.
+    package func clockWord(_ slot: UInt256, at height: Height) throws(RPCError) -> UInt64 {
+        try reading { () throws(ChainReadError) in
+            try chain.storage(SystemAddress.development, slot, at: height).asUInt64 ?? 0
+        }
     }
 }

@@ -29,7 +29,7 @@ package func ethCallMethods(_ context: RPCContext) -> [RPCMethod] {
             "eth_estimateGas", "Returns the lowest gas limit at which a transaction succeeds.", callParameters,
             result: "quantity",
             .asking { arguments, writer throws(RPCError) in
-                let context = try await context.at(arguments.blockOrHash(1))
+                let context = try await context.at(context.estimationBlock(arguments))
                 if let gas = try context.klaytnEstimate(arguments) { return writer.quantity(gas) }
                 writer.quantity(try context.estimate(context.run(arguments)))
             }),
@@ -67,6 +67,13 @@ extension CallRun {
 }
 
 extension RPCContext {
+    /// The default is the pending block, as in anvil, so that an estimate sees the time of the next block.
+    /// Other clients' chains keep geth's default.
+    fileprivate func estimationBlock(_ arguments: Arguments) throws(RPCError) -> BlockReference {
+        if case .own = profile.rules, arguments[1] == nil { return .pending }
+        return try arguments.blockOrHash(1)
+    }
+
     /// The call of argument 0 on the state of argument 1, with what arguments 2 and 3 suppose.
     fileprivate func run(_ arguments: Arguments) throws(RPCError) -> CallRun {
         try run(arguments.read(0, CallRequest.init), arguments)

@@ -29,6 +29,7 @@ package final class RPCContext: Sendable {
     private let configuration: RPCConfiguration
     let latestAccounts: LatestAccounts
     package var signers: SignerMemo { configuration.signers }
+    package var cheatCodes: CheatCodeSettings { configuration.cheatCodes }
     let pending: PendingBlocks
     package let subscriptions: Subscriptions<Topic>
     package let largeAnswers: LargeAnswers
@@ -55,6 +56,7 @@ package final class RPCContext: Sendable {
         pending = base?.pending ?? PendingBlocks()
         subscriptions = base?.subscriptions ?? Subscriptions(limits: configuration.limits)
         largeAnswers = base?.largeAnswers ?? LargeAnswers(limits: configuration.limits)
+        if base == nil, configuration.cheatCodes.autoImpersonate { impersonation.setAll(true) }
     }
 
     /// The methods that features add to the table.
@@ -77,7 +79,7 @@ extension RPCContext {
     /// Where blocks come on demand, returns once these transactions are in one: clients of such chains count on it.
     package func settle(_ transactions: [Hash32]) async {
         guard case .own(let chain) = profile.rules, chain.rules.isForDevelopment else { return }
-        await demand.settle(transactions, on: self.chain)
+        await demand.settle(transactions, in: self)
     }
 
     /// The base fee of the block after `parent` (EIP-1559).

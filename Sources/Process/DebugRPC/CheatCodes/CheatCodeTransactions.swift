@@ -1,0 +1,113 @@
+import Calls
+import Chain
+import Crypto
+import EVM
+import EthRPC
+import EthereumChain
+import Governance
+import Primitives
+import RPCServer
+import Validation
+
+// A cheat code that changes the state is a transaction to the Development contract, signed with a publicly known key.
+extension RPCContext {
+    /// A block comes at once with each order; a chain that stands still for so long takes none.
+    private static var orderPatience: Duration { .seconds(20) }
+    private static var orderInterval: Duration { .milliseconds(2) }
+    private static var orderGas: Gas { 10_000_000 }
+
+    /// Sends `orders` and waits until they are in blocks.
+    ///
+    /// - Returns: The height of the last.
+    @discardableResult
+    func carryOut(_ orders: [DevelopmentOrder]) async throws(RPCError) -> Height {
+        await accounts.turn.take()
+        let sent: Result<[Hash32], RPCError>
+        do throws(RPCError) { sent = .success(try await send(orders)) } catch { sent = .failure(error) }
+        await accounts.turn.leave()
+        var height: Height = 0
+        for hash in try sent.get() { height = try await inclusion(of: hash) }
+        return height
+    }
+
+    /// By so much quick blocks have left the chain's own clock behind: from there people count, not from the clock.
+    func secondsAhead() throws(RPCError) -> UInt64 {
+        guard let rhythm else { return 0 }
+        let ahead = try clockWord(DevelopmentOrder.aheadSlot, at: chain.headHeight)
+        let clock = (rhythm.clock() + ahead) / 1_000
+        let latest = try head().header.timestamp
+        return latest > clock ? latest - clock : 0
+    }
+
+    /// Makes `blocks` blocks, and waits until they are there.
+    ///
+    /// - Returns: Their heights.
+    @discardableResult
+    func mine(_ blocks: UInt64, secondsBetween seconds: UInt64) async throws(RPCError) -> Range<Height> {
+        guard blocks > 0 else { return 0..<0 }
+        let first = try await carryOut([.mine(blocks: blocks, secondsBetween: seconds)])
+        let last = first + blocks - 1
+        var (height, changedAt) = (first, ContinuousClock.now)
+        while chain.headHeight < last {
+            if chain.headHeight != height { (height, changedAt) = (chain.headHeight, .now) }
+            try await pause(since: changedAt, for: "block \(last)")
+        }
+        return first..<last + 1
+    }
+
+    /// - Returns: The hashes of the transactions.
+    private func send(_ orders: [DevelopmentOrder]) async throws(RPCError) -> [Hash32] {
+        let first = identity.map { UInt64($0.address.bytes[19]) } ?? 0
+        // Another node may send from the same account at this moment.
+        for attempt in 0..<UInt64(4) {
+            let key = Operators.key(first + attempt)
+            var nonce = try await nextNonce(of: key.address)
+            // It is no example of what others pay (`TipOracle`).
+            let (tip, fee) = (UInt256(1), try head().header.baseFee &* 4 &+ 1)
+            let transactions = orders.map { order in
+                defer { nonce += 1 }
+                let content = Transaction.Content(
+                    chainID: profile.chainID, nonce: nonce, maxPriorityFeePerGas: tip,
+                    maxFeePerGas: fee, gasLimit: Self.orderGas, to: SystemAddress.development, data: order.data)
+                return SentTransaction(.signed(content, by: key), from: key.address)
+            }
+            let fates = await node.submit(transactions)
+            if fates.allSatisfy({ (try? $0.get()) != nil }) { return transactions.map(\.transaction.hash) }
+            guard attempt == 3, case .failure(let refusal)? = fates.first(where: { (try? $0.get()) == nil }) else {
+                continue
+            }
+            throw RPCError(code: refusal.code, message: refusal.message)
+        }
+        throw .internalError("no cheat code transaction was sent")
+    }
+
+    private func inclusion(of hash: Hash32) async throws(RPCError) -> Height {
+        let start = ContinuousClock.now
+        while true {
+            if let place = try reading({ () throws(ChainReadError) in try chain.location(ofTransaction: hash) }),
+                place.height <= chain.headHeight, let block = try blocks.block(at: place.height)
+            {
+                guard try block.receipts()[place.index].succeeded else { throw try refusal(of: place, in: block) }
+                return place.height
+            }
+            try await pause(since: start, for: "a block")
+        }
+    }
+
+    /// Why the contract did not do it, in its own words.
+    private func refusal(of place: TransactionLocation, in block: LoadedBlock) throws(RPCError) -> RPCError {
+        var replay = try replay(before: SealedTransaction(block: block, index: place.index))
+        let call = try replay.stage.calls(of: replay.message(place.index), limits)
+        return .server(RevertReason(call.output).map { "\($0)" } ?? "the chain rejected the cheat code")
+    }
+
+    private func pause(since start: ContinuousClock.Instant, for what: String) async throws(RPCError) {
+        guard ContinuousClock.now - start < Self.orderPatience, !Task.isCancelled else {
+            throw .server(
+                "timed out after \(Self.orderPatience.goText) waiting for \(what): check that the chain is live. The "
+                    + "cheat code is still pending and takes effect when block production resumes")
+        }
+        // It fails only where this task is cancelled, which the next turn tells.
+        try? await Task.sleep(for: Self.orderInterval)
+    }
+}

@@ -1,0 +1,41 @@
+package import EthRPC
+import JSON
+package import RPCServer
+
+/// The cheat codes of a development chain: evm_*, hardhat_* and anvil_*.
+package func developmentMethods(_ context: RPCContext) -> [RPCMethod] {
+    var table = timeCheatCodes(context) + miningCheatCodes(context) + stateCheatCodes(context)
+    table += tokenCheatCodes(context) + impersonationCheatCodes(context) + fixedSettingCheatCodes(context)
+    table += metadataCheatCodes(context)
+    if let pool = context.cheatCodes.pool { table += poolCheatCodes(context, pool) }
+    if let eras = context.eras { table += rollbackCheatCodes(context, eras) }
+    return table
+}
+
+/// The name with the prefixes of both tools.
+func bothTools(_ name: String) -> [String] { ["anvil_\(name)", "hardhat_\(name)"] }
+
+extension RPCContext {
+    /// The tool that the prefix names. For `evm_`, the tool that the node emulates.
+    func dialect(of method: String) -> CheatCodeSettings.Dialect {
+        method.hasPrefix("anvil_") ? .anvil : method.hasPrefix("hardhat_") ? .hardhat : cheatCodes.dialect
+    }
+
+    /// One method under several names, whose result only confirms it: true in Hardhat's dialect, otherwise null.
+    ///
+    /// - Parameter trueFor: The names that return true in any dialect.
+    func cheatCode(
+        _ names: [String], _ summary: String, _ parameters: [Parameter] = [], trueFor: [String] = [],
+        _ body: @escaping @Sendable (Arguments) async throws(RPCError) -> Void
+    ) -> [RPCMethod] {
+        names.map { name in
+            let returnsTrue = dialect(of: name) == .hardhat || trueFor.contains(name)
+            return RPCMethod(
+                name, summary, parameters, result: returnsTrue ? "true" : "null",
+                .asking { arguments, writer throws(RPCError) in
+                    try await body(arguments)
+                    if returnsTrue { writer.bool(true) } else { writer.null() }
+                })
+        }
+    }
+}

@@ -1,0 +1,85 @@
+import Calls
+import Chain
+import Crypto
+import EthRPC
+import EthereumChain
+import JSON
+import Primitives
+import RPCServer
+
+/// The methods with which tools ask a development node about itself.
+func metadataCheatCodes(_ context: RPCContext) -> [RPCMethod] {
+    let metadata = bothTools("metadata").map { name in
+        RPCMethod(
+            name, "Returns chain metadata: clientVersion, chainId, instanceId, latestBlockNumber, latestBlockHash.",
+            result: "object",
+            .reading { _, writer throws(RPCError) in try writer.metadata(context, in: context.dialect(of: name)) })
+    }
+    return metadata + [
+        RPCMethod(
+            "anvil_nodeInfo",
+            "Returns node information in anvil's format: currentBlockNumber, currentBlockTimestamp, "
+                + "currentBlockHash, hardFork, transactionOrder, environment, forkConfig.", result: "object",
+            .reading { _, writer throws(RPCError) in try writer.nodeInfo(context) }),
+        RPCMethod(
+            "anvil_getGenesisTime", "Returns the timestamp of block 0.", result: "number",
+            .reading { _, writer throws(RPCError) in
+                guard let genesis = try context.blocks.block(at: 0) else { throw .headerNotFound }
+                writer.number(genesis.header.timestamp)
+            }),
+    ]
+}
+
+extension JSONWriter {
+    fileprivate mutating func metadata(_ context: RPCContext, in dialect: CheatCodeSettings.Dialect) throws(RPCError) {
+        let head = try context.head()
+        beginObject()
+        name("clientVersion")
+        string(context.clientVersion)
+        name("chainId")
+        number(context.profile.chainID)
+        name("instanceId")
+        hex(context.identity.map { keccak256($0.address) } ?? Hash32.zero)
+        name("latestBlockNumber")
+        number(head.header.number)
+        name("latestBlockHash")
+        hex(head.hash)
+        if dialect == .anvil {
+            name("forkedNetwork")
+            null()
+            // A snapshot's id contains its block, so nodes keep no list of snapshots.
+            name("snapshots")
+            value([:])
+        }
+        endObject()
+    }
+
+    fileprivate mutating func nodeInfo(_ context: RPCContext) throws(RPCError) {
+        let (head, gasPrice) = (try context.head(), try context.gasPrice())
+        beginObject()
+        name("currentBlockNumber")
+        quantity(head.header.number)
+        name("currentBlockTimestamp")
+        number(head.header.timestamp)
+        name("currentBlockHash")
+        hex(head.hash)
+        name("hardFork")
+        string("OSAKA")
+        name("transactionOrder")
+        string("fees")
+        name("environment")
+        beginObject()
+        name("baseFee")
+        quantity(head.header.baseFee)
+        name("chainId")
+        number(context.profile.chainID)
+        name("gasLimit")
+        quantity(head.header.gasLimit)
+        name("gasPrice")
+        quantity(gasPrice)
+        endObject()
+        name("forkConfig")
+        value(["forkUrl": .null, "forkBlockNumber": .null, "forkRetryBackoff": .null])
+        endObject()
+    }
+}

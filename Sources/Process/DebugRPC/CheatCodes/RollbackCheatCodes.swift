@@ -1,0 +1,50 @@
+import EthRPC
+import JSON
+import Primitives
+import RPCServer
+
+/// The cheat codes that roll the whole network back without a snapshot.
+func rollbackCheatCodes(_ context: RPCContext, _ eras: any EraService) -> [RPCMethod] {
+    var table = context.cheatCode(
+        bothTools("reset"), "Rolls the whole network back to block 0. Forking is not supported.",
+        [.optional("options", Parameter.Kind("empty object"))]
+    ) { arguments throws(RPCError) in
+        _ = try arguments.readOptional(0) { value throws(ArgumentError) in
+            guard try objectArgument(value).members.allSatisfy(\.value.isNull) else {
+                throw ArgumentError("a network cannot fork another chain")
+            }
+        }
+        try await context.rollBack(depth: nil, by: eras)
+    }
+    table += context.cheatCode(
+        ["anvil_rollback"], "Rolls the whole network back by a number of blocks, by default one.",
+        [.optional("depth", .count)]
+    ) { arguments throws(RPCError) in
+        try await context.rollBack(depth: try arguments.readOptional(0, looseQuantity) ?? 1, by: eras)
+    }
+    table += context.cheatCode(
+        ["anvil_reorg"], "Replaces the latest blocks with as many new ones. The list of transactions must be empty.",
+        [.required("depth", .count), .optional("transactions", Parameter.Kind("empty array"))]
+    ) { arguments throws(RPCError) in
+        let depth = try arguments.read(0, looseQuantity)
+        guard arguments[1] == nil || arguments[1]?.array?.isEmpty == true else {
+            throw .invalidArgument(1, "transactions are not supported: call anvil_rollback and send them afterwards")
+        }
+        try await context.rollBack(depth: depth, by: eras)
+        try await context.mine(depth, secondsBetween: 0)
+    }
+    return table
+}
+
+extension RPCContext {
+    /// Discards the last `depth` blocks, or all blocks for nil, and the pending transactions.
+    fileprivate func rollBack(depth: UInt64?, by eras: any EraService) async throws(RPCError) {
+        await node.catchUp()
+        let head = chain.headHeight
+        guard depth ?? 0 <= head else { throw .invalidArgument(0, "the depth exceeds the chain's height, \(head)") }
+        let height = head - (depth ?? head)
+        guard let block = try blocks.block(at: height) else { throw .headerNotFound }
+        let order = ContinuationOrder(height: height, block: block.hash, keepsTransactions: false)
+        if case .failure(let refusal) = await eras.goOn(by: order) { throw .server(refusal.message) }
+    }
+}

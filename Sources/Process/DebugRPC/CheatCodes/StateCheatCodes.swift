@@ -1,0 +1,40 @@
+import EthRPC
+import Governance
+import Primitives
+import RPCServer
+
+/// The cheat codes that change an account. The `evm_setAccount` names are Ganache's, which returns true.
+func stateCheatCodes(_ context: RPCContext) -> [RPCMethod] {
+    func setter(
+        _ field: String, _ summary: String, _ parameters: [Parameter], trueFor: [String] = [],
+        _ order: @escaping @Sendable (Address, Arguments) throws(RPCError) -> DevelopmentOrder
+    ) -> [RPCMethod] {
+        let ganache = "evm_setAccount\(field)"
+        return context.cheatCode(
+            bothTools("set\(field)") + [ganache], summary, [.required("address", .address)] + parameters,
+            trueFor: trueFor + (context.cheatCodes.dialect == .anvil ? [] : [ganache])
+        ) { arguments throws(RPCError) in try await context.carryOut([try order(arguments.address(0), arguments)]) }
+    }
+    var table = setter("Balance", "Sets the balance of an account, in peb.", [.required("balance", .wideQuantity)]) {
+        address, arguments throws(RPCError) in .setBalance(address, try arguments.read(1, looseWideQuantity))
+    }
+    table += setter("Nonce", "Sets the nonce of an account.", [.required("nonce", .count)]) {
+        address, arguments throws(RPCError) in .setNonce(address, try arguments.read(1, looseQuantity))
+    }
+    table += setter("Code", "Sets the code of an account.", [.required("code", .data)]) {
+        address, arguments throws(RPCError) in .setCode(address, try arguments.data(1))
+    }
+    table += setter(
+        "StorageAt", "Sets the value of a storage slot of a contract.",
+        [.required("slot", .storageKey), .required("value", .storageKey)], trueFor: ["anvil_setStorageAt"]
+    ) { address, arguments throws(RPCError) in
+        .setStorage(address, slot: try arguments.read(1, looseWord), value: try arguments.read(2, looseWord))
+    }
+    table += context.cheatCode(
+        bothTools("addBalance"), "Adds to the balance of an account, in peb.",
+        [.required("address", .address), .required("amount", .wideQuantity)]
+    ) { arguments throws(RPCError) in
+        try await context.carryOut([.addBalance(try arguments.address(0), try arguments.read(1, looseWideQuantity))])
+    }
+    return table
+}

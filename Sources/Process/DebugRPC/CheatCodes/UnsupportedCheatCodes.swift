@@ -1,0 +1,56 @@
+package import RPCServer
+
+/// The methods of anvil and Hardhat that a network does not have, and why.
+private let reasons: [(names: [String], reason: String)] = [
+    (
+        bothTools("dumpState") + bothTools("loadState"),
+        "the state cannot be exported or imported in anvil's format; use `firetower snapshot`, or alloc in the manifest"
+    ),
+    (bothTools("setCoinbase"), "the coinbase of a block is the reward address of the validator that proposes it"),
+    (
+        ["anvil_setNextBlockPrevRandao", "hardhat_setPrevRandao"],
+        "the chain's rules derive prevRandao from the parent block"
+    ),
+    (
+        ["anvil_setBlockTimestampInterval", "anvil_removeBlockTimestampInterval"],
+        "the chain's rules have no fixed timestamp step; use evm_setNextBlockTimestamp, or anvil_mine with an interval"
+    ),
+    (bothTools("setMinGasPrice"), "EIP-1559 is active; the minimum tip is the limit poolTipMin in the manifest"),
+    (bothTools("setLoggingEnabled"), "each node writes its own log file; set logLevel in the manifest"),
+    (["anvil_enableTraces"], "traces are always available from debug_traceTransaction"),
+    (["anvil_setRpcUrl"], "a network cannot fork another chain"),
+    (["anvil_impersonateSignature"], "every node verifies signatures; use anvil_impersonateAccount"),
+    (
+        ["anvil_getBlobByHash", "anvil_getBlobsByTransactionHash", "anvil_getBlobSidecarsByBlockId"],
+        "the chain has no blob transactions"
+    ),
+    (["anvil_addCapability", "anvil_setExecutor"], "nodes have no sponsoring wallet; use fee delegation"),
+    (
+        ["hardhat_addCompilationResult", "hardhat_getStackTraceFailuresCount"],
+        "nodes do not build Solidity stack traces"
+    ),
+    (["hardhat_intervalMine"], "it is internal to Hardhat; use evm_mine"),
+    // These exist on most nodes.
+    (
+        ["anvil_snapshot", "evm_snapshot", "anvil_revert", "evm_revert", "anvil_rollback", "anvil_reorg"]
+            + bothTools("reset"),
+        "this node cannot roll the network back: it belongs to a child chain, or fault injection is disabled"
+    ),
+]
+
+/// More than any of these methods takes, so that a call gets the reason and no complaint about its arguments.
+private let parametersMax = 4
+
+/// A row for each method of anvil and Hardhat that `table` lacks. It fails with "method not found" and the reason.
+package func unsupportedCheatCodes(besides table: [RPCMethod]) -> [RPCMethod] {
+    let supported = Set(table.map(\.name))
+    let parameters = [Parameter](repeating: .optional("ignored", Parameter.Kind("any value")), count: parametersMax)
+    return reasons.flatMap { names, reason in
+        names.filter { !supported.contains($0) }.map { name in
+            let error = RPCError(code: -32601, message: "the method \(name) is not supported: \(reason)")
+            return RPCMethod(
+                name, "Not supported: \(reason).", parameters, result: "null",
+                .immediate { _, _ throws(RPCError) in throw error })
+        }
+    }
+}

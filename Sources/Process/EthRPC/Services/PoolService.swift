@@ -1,0 +1,17 @@
+public import Primitives
+
+/// Which pending transactions to drop.
+public enum PoolSelection: Hashable, Sendable {
+    case all
+    case transaction(Hash32)
+    case sender(Address)
+}
+
+/// Removes pending transactions, on a development chain.
+public protocol PoolService: Sendable {
+    /// Drops from this node's pool and journal, and returns how many transactions that were.
+    func dropHere(_ selection: PoolSelection) async -> Int
+
+    /// Drops from the pools of all running nodes, and returns whether any of them had such a transaction.
+    func dropEverywhere(_ selection: PoolSelection) async -> Result<Bool, FaultRefusal>
+}

@@ -1,0 +1,64 @@
+import ChainClient
+import Crypto
+import EthRPC
+import JSON
+import Primitives
+
+/// Drops pending transactions. Other nodes are asked by JSON-RPC, at the addresses that the launcher knows.
+struct HostPool: PoolService {
+    let service: HostService
+    /// Nil if no launcher has started this node.
+    let neighbours: (any LaunchedNetwork)?
+
+    /// Gossip that is in flight during one pass arrives before the next, so passes repeat until one finds nothing. The
+    /// limit ends this if a client keeps sending.
+    private static let passesMax = 5
+
+    func dropHere(_ selection: PoolSelection) async -> Int {
+        // The round trip to each peer also delivers the gossip that it has sent so far.
+        await service.catchUp()
+        return await service.host.drop(selection)
+    }
+
+    func dropEverywhere(_ selection: PoolSelection) async -> Result<Bool, FaultRefusal> {
+        let own = service.host.publicKey.address
+        let others = (await neighbours?.nodes() ?? []).filter {
+            $0.address != own && ($0.process == nil || $0.process == "running")
+        }
+        var wasPending = false
+        var failures: [String: String] = [:]
+        for _ in 0..<Self.passesMax {
+            var count = await dropHere(selection)
+            for node in others where failures[node.name] == nil {
+                do {
+                    count += try await drop(selection, at: node)
+                } catch {
+                    failures[node.name] = "\(node.name): \(error.readableDescription)"
+                }
+            }
+            guard count > 0 else { break }
+            wasPending = true
+        }
+        guard failures.isEmpty else {
+            let reasons = failures.values.sorted().joined(separator: "; ")
+            return .failure(FaultRefusal("some nodes may still have the transactions: \(reasons)"))
+        }
+        return .success(wasPending)
+    }
+
+    private func drop(_ selection: PoolSelection, at node: NetworkNode) async throws -> Int {
+        let filter: [String: JSONTree] =
+            switch selection {
+            case .all: [:]
+            case .transaction(let hash): ["hash": .string(hash.hex)]
+            case .sender(let sender): ["from": .string(sender.hex)]
+            }
+        let client = RPCClient(try RPCAddress(parsing: node.url).endpoint)
+        defer { client.close() }
+        let answer = try await client.call("testnet_dropTransactions", .object(filter))
+        guard let count = answer.unsigned else {
+            throw RPCClientError.malformed(client.endpoint, reason: "expected a number, found \(answer.summary)")
+        }
+        return Int(clamping: count)
+    }
+}

@@ -1,0 +1,80 @@
+internal import ChainClient
+package import Configuration
+internal import Primitives
+
+#if canImport(FoundationEssentials)
+    internal import FoundationEssentials
+#else
+    internal import Foundation
+#endif
+
+/// A network that lasts only as long as the process that started it.
+package struct TemporaryNetwork: Sendable {
+    package let folder: NetworkFolder
+
+    /// The command of the program that calls `remove(after:)`.
+    package static let watchdogCommand = "remove-after"
+    private static let pollInterval = Duration.milliseconds(20)
+    /// How long to wait for the port of a previous network, whose watchdog may still be stopping it.
+    private static let portTimeout = Duration.seconds(2)
+    /// How long another command may keep the network locked.
+    private static let lockTimeout = Duration.seconds(60)
+
+    package init(_ folder: NetworkFolder) {
+        self.folder = folder
+    }
+
+    /// Creates a private directory under $TMPDIR, and starts a watchdog that removes it when this process ends.
+    package init(executable: String) async throws(TestnetError) {
+        let base = ProcessInfo.processInfo.environment["TMPDIR"].flatMap { $0.isEmpty ? nil : $0 } ?? "/tmp"
+        let name = "firetower-anvil-\(System.processID)-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
+        self.init(NetworkFolder(System.absolute("\(base)/\(name)")))
+        guard let owner = ProcessIdentity(running: Int32(System.processID)) else {
+            throw .operation("cannot start the watchdog", reason: "this process is not in the process table")
+        }
+        // Brownie kills all descendants of anvil. The shell exits at once, so the watchdog is not one of them.
+        let command = [executable, Self.watchdogCommand, "\(owner.id)", owner.started, folder.path]
+        let shell = try Spawn.detached(
+            executable: "/bin/sh", arguments: ["-c", "\"$@\" &", "sh"] + command, log: "/dev/null")
+        guard await Spawn.exitCode(of: shell, within: Readiness.deadline) == 0 else {
+            throw .operation("cannot start the watchdog", reason: "/bin/sh failed")
+        }
+        try System.makeDirectory(folder.path, mode: 0o700)
+    }
+
+    /// Starts the nodes. All ports are free ones, except for the manifest's `firstRPCPort`.
+    package func start(_ manifest: TestnetManifest, executable: String) async throws(TestnetError) -> LocalNetwork {
+        if let port = manifest.firstRPCPort {
+            let end = ContinuousClock.now + Self.portTimeout
+            let endpoint = Endpoint(host: manifest.rpcHost, port: port)
+            while PortConflict(endpoint) != nil, ContinuousClock.now < end, !Task.isCancelled {
+                await pause(Self.pollInterval)
+            }
+            try await PortClaim.check([PortClaim(node: "cn1", endpoint: endpoint)], canMove: false) { _ in }
+        }
+        var wishes = Up.Wishes()
+        (wishes.manifest, wishes.basePort) = (manifest, 0)
+        return try await Up(folder, executable: executable).run(wishes) { _ in }.network
+    }
+
+    /// Waits for the end of `owner`, however it ends, and then removes the network.
+    package func remove(after owner: ProcessIdentity) async throws(TestnetError) {
+        while owner.state != .stopped { await pause(Self.pollInterval) }
+        try await remove()
+    }
+
+    /// Ends the nodes and deletes the directory, unless it is gone already.
+    package func remove() async throws(TestnetError) {
+        guard System.exists(folder.path) else {
+            try await folder.endStrays { _ in }
+            return
+        }
+        // The data is deleted anyway, and the next test run may be waiting for the port.
+        if try folder.holdsNetwork() {
+            let nodes = System.names(in: folder.path).map { NodeProcess($0, in: folder) }
+            _ = try await together(nodes) { node throws(TestnetError) in try await node.kill() }
+        }
+        _ = try await FolderLock.waiting(for: folder, within: Self.lockTimeout)
+        try await folder.reset()
+    }
+}
