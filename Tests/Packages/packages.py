@@ -24,9 +24,9 @@ IS_ROOT = os.getuid() == 0
 # Over the folders that users do not have lie empty ones, in a view of the file system that is this command's alone.
 HIDE = 'for folder in "$1" "$2"; do mount -t tmpfs none "$folder"; done; shift 2; exec "$@"'
 
-# What the manual shows projects in Python: a test for the fixture, and a fixture of their own.
+# What the manual shows projects in Python: tests for the two fixtures, and a fixture of their own.
 MANUAL = (REPOSITORY / "docs/install.md").read_text(encoding="utf-8")
-SUITE, OWN_NETWORK = re.findall(r"^```python\n(.*?)^```$", MANUAL, re.DOTALL | re.MULTILINE)
+SUITE, ISOLATED_SUITE, OWN_NETWORK = re.findall(r"^```python\n(.*?)^```$", MANUAL, re.DOTALL | re.MULTILINE)
 OWN_SUITE = f"""{OWN_NETWORK}
 def test_nothing_is_wrong(network):
     network.run("faults", "--expect", "none")
@@ -137,6 +137,13 @@ class Packages(UserSession):
         logs = sorted(path.parent.name for path in home.glob("made/*/firetower0/network/*/log"))
         self.assertEqual(logs, sorted(2 * ["cn1", "cn2", "cn3", "cn4", "rn1"]), output)
         self.expect_ended(home)
+
+    def test_isolated_tests_leave_no_state_no_stopped_node_and_no_fault(self):
+        home = self.user_folder()
+        (home / "test_isolated.py").write_text(ISOLATED_SUITE)
+        (home / "pytest.ini").write_text(SETTINGS)
+        output, _ = self.pytest(home).communicate()
+        self.assertRegex(output, r"\b3 passed in ")
 
     def test_a_network_that_does_not_come_says_why(self):
         home = self.user_folder()

@@ -5,16 +5,23 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 import importlib.metadata
+import json
 import os
 import pathlib
 import shlex
 import shutil
 import subprocess
+import urllib.request
 from collections.abc import Iterator
+from typing import Any
 
 
 class FiretowerError(Exception):
-    """A `firetower` command failed. The message includes its output."""
+    """A `firetower` command or a JSON-RPC call failed. The message includes its output."""
+
+
+# In seconds. It is longer than a node waits for a block.
+_RPC_TIMEOUT = 60
 
 
 @dataclasses.dataclass(frozen=True)
@@ -51,6 +58,61 @@ class Network:
             raise FiretowerError(
                 f"firetower {shlex.join(command)} exited with code {done.returncode}:\n{done.stdout}{done.stderr}")
         return done.stdout
+
+    def rpc(self, method: str, *parameters: Any, node: str | None = None) -> Any:
+        """Calls a JSON-RPC method on `node`, by default the first one, and returns the result."""
+        __tracebackhide__ = True
+        body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters}).encode()
+        url = self.url if node is None else self.nodes[node]
+        request = urllib.request.Request(url, body, {"content-type": "application/json"})
+        try:
+            # The nodes are local, so a proxy in the environment does not apply.
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=_RPC_TIMEOUT) as reply:
+                answer = json.load(reply)
+        except OSError as error:
+            raise FiretowerError(f"{method}: {url} does not answer: {error}") from error
+        if "error" in answer:
+            raise FiretowerError(f"{method}: {answer['error']['message']}")
+        return answer["result"]
+
+    def inject(self, fault: str, *options: str, wait: str = "60s") -> str:
+        """Injects a fault, waits until a node has detected it, and returns the report. `options` are those of `inject`."""
+        __tracebackhide__ = True
+        return self.run("inject", fault, "--wait", wait, *options)
+
+    def stop(self, node: str) -> None:
+        """Stops a node gracefully."""
+        __tracebackhide__ = True
+        self.run("stop", node)
+
+    def kill(self, node: str) -> None:
+        """Ends a node with SIGKILL, as a crash would."""
+        __tracebackhide__ = True
+        self.run("kill", node)
+
+    def start(self, node: str) -> None:
+        """Starts a stopped node, and waits until it answers."""
+        __tracebackhide__ = True
+        self.run("start", node)
+
+    @contextlib.contextmanager
+    def isolated(self) -> Iterator[Network]:
+        """Takes a snapshot. On exit, restarts stopped and paused nodes, heals the links, and reverts to the snapshot."""
+        snapshot = self.rpc("evm_snapshot")
+        try:
+            yield self
+        finally:
+            self._repair()
+            if not self.rpc("evm_revert", snapshot):
+                raise FiretowerError("cannot revert to the snapshot: the chain was rolled back to an earlier block")
+
+    def _repair(self) -> None:
+        for node in json.loads(self.run("status", "--json")):
+            command = {"stopped": "start", "paused": "resume"}.get(node["state"])
+            if command:
+                self.run(command, node["name"])
+        if self.rpc("testnet_network")["links"]:
+            self.run("heal")
 
 
 def program() -> str:

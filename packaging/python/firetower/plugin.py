@@ -1,8 +1,10 @@
-"""The pytest fixture `firetower`. pytest loads this plugin automatically."""
+"""The pytest fixtures `firetower` and `firetower_isolated`. pytest loads this plugin automatically."""
+
+from collections.abc import Iterator
 
 import pytest
 
-from . import FiretowerError, running
+from . import FiretowerError, Network, running
 
 
 def pytest_addoption(parser):
@@ -18,3 +20,10 @@ def firetower(request, tmp_path_factory):
             yield network
     except FiretowerError as error:
         pytest.fail(str(error), pytrace=False)
+
+
+@pytest.fixture
+def firetower_isolated(firetower: Network) -> Iterator[Network]:
+    """The session's network, restored after the test: its chain, and the nodes and links that the test has disrupted."""
+    with firetower.isolated():
+        yield firetower
