@@ -8,49 +8,16 @@ They ask the first node, and send from fresh accounts, which the first developme
 Exits with 1 if a tool fails, if it reads or exports anything but what was sent, or if a ranger has found a fault.
 """
 
-import os
 import pathlib
-import subprocess
-import sys
 import time
-import venv
 
 from eth_account import Account
 
+from environments import environment, execute
 from KlaytnTools import exports
 from nodes import Difference, expect, fees, main, rangers, validated
 
 FOLDER = pathlib.Path(__file__).resolve().with_name("KlaytnTools")
-ENVIRONMENTS = FOLDER.parents[2] / ".venv/tools"
-# A program has this long, in seconds.
-PATIENCE = 600
-# Most of pip's time would go into compiling modules that are never imported. Python compiles the others on first use.
-VARIABLES = os.environ | {"PYTHONDONTWRITEBYTECODE": "", "PYTHONPYCACHEPREFIX": str(ENVIRONMENTS / "bytecode")}
-
-
-def execute(*words, folder=None):
-    words = [str(word) for word in words]
-    try:
-        done = subprocess.run(words, cwd=folder, env=VARIABLES, capture_output=True, text=True, timeout=PATIENCE)
-    except subprocess.TimeoutExpired as error:
-        raise Difference(str(error)) from error
-    expect(done.returncode == 0, f"{' '.join(words)} fails:\n{done.stderr[-4000:]}")
-
-
-def environment(name):
-    """The Python that has this tool. It is made anew where the pins have changed, or our own Python."""
-    home, pins = ENVIRONMENTS / name, FOLDER / f"{name}.txt"
-    python, record = home / "bin/python", home / "installed"
-    wanted = f"{sys.version}\n{pins.read_text(encoding='utf-8')}"
-    if python.exists() and record.exists() and record.read_text(encoding="utf-8") == wanted:
-        return python
-    start = time.monotonic()
-    venv.create(home, clear=True, symlinks=True)
-    # The pins are complete, and some override what a package asks for.
-    execute(sys.executable, "-m", "pip", "--python", python, "install", "--no-deps", "--no-compile", "-r", pins)
-    record.write_text(wanted, encoding="utf-8")
-    print(f"{name}: installed in {time.monotonic() - start:.0f} s", flush=True)
-    return python
 
 
 def funded(node, network):
@@ -82,7 +49,7 @@ def run(nodes, network, _):
     payer = funded(node, network)
     for name, check in TOOLS.items():
         try:
-            python, start = environment(name), time.monotonic()
+            python, start = environment(FOLDER / f"{name}.txt"), time.monotonic()
             check(python, node, funded(node, network), payer)
             print(f"{name}: agrees, {time.monotonic() - start:.0f} s", flush=True)
         except Difference as difference:

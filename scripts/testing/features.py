@@ -8,6 +8,7 @@ FEATURES = {
     "child-chains": [
         "ChildChainTests", "ProcessTests.Processes/`A chain below another one`", "child-chain-clients",
     ],
+    "cheat-codes": ["anvil", "brownie"],
     "chain-trees": ["ProcessTests.Processes/`A chain tree`"],
     "consensus": [
         "ConsensusTests", "NodeTests", "SimulatorTests.ChangingCouncilTests", "SimulatorTests.HealingTests",
@@ -61,5 +62,6 @@ GROUPS = {
         "web3-clients", "economy-clients", "child-chain-clients", "klaytn-tools", "klaytn-rpc", "klaytn-signing",
         *FEATURES["bridge"], "forced-exits", "examples", "manual",
     ],
+    "frameworks": ["brownie", "ape", "wake"],
     "packages": ["wheel-and-deb", "install"],
 }

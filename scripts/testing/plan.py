@@ -32,8 +32,8 @@ PROCESS_SHARDS = [
 # With more tests in flight, each waits so long for a thread that its peers time out.
 SOCKET_TESTS_AT_ONCE_MAX = 8
 SIMULATIONS_SAMPLE, SIMULATIONS_FULL = 600, 3000
-# `wheel-and-deb` runs the tutorial too, with the real wheel.
-NOT_IN_FULL_RUN = ["tutorial"]
+# `wheel-and-deb` runs the tutorial too, with the real wheel. Brownie stands for the other test frameworks.
+NOT_IN_FULL_RUN = ["tutorial", "ape", "wake"]
 
 
 class UnknownNameError(Exception):
@@ -134,7 +134,7 @@ class Plan:
         no_tips = '{"council": 1, "rangers": 1, "limits": {"poolTipMin": 0}}'
         # `roots` checks the blocks that the scripts before it filled, and `page` breaks the chain on purpose.
         web3 = ["web3_transfers", "vyper_erc20", "shuffled", "pool", "web3_tools", "web3_websocket", "roots", "page"]
-        bridge = "Tests/Clients/bridge_command.py"
+        bridge, frameworks = "Tests/Clients/bridge_command.py", "Tests/Clients/frameworks.py"
         return [
             client("web3-clients", STEPS, "run_clients", "{}", *web3, installs=["chromium"]),
             client("court-tasks", STEPS, "run_court_client", "tasks", installs=["chromium"]),
@@ -153,6 +153,10 @@ class Plan:
             client("tour", PYTHON, "Tests/Scripts/tour.py"),
             client("court-files", PYTHON, "Tests/Clients/court_files.py"),
             client("klaytn-signing", PYTHON, "Tests/Clients/klaytn_signing.py"),
+            client("anvil", *with_program("Tests/Clients/anvil.py")),
+            client("brownie", *with_program(frameworks, "brownie")),
+            client("ape", *with_program(frameworks, "ape")),
+            client("wake", *with_program(frameworks, "wake")),
             client("examples", *with_program("Tests/Clients/examples.py")),
         ]
 

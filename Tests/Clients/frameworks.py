@@ -1,0 +1,96 @@
+#!/usr/bin/env python3
+"""Runs a small suite in each unmodified test framework, which finds the program on its PATH under the name anvil.
+
+    frameworks.py --program PATH [brownie] [ape] [wake]
+
+Each suite uses snapshots, time travel, impersonation and revert messages, first with all nodes and then with one validator
+killed. A framework gets the environment .venv/tools/NAME with what Frameworks/NAME.txt pins.
+Exits with 1 if a test fails, or if a process or a directory of the network remains.
+"""
+
+import argparse
+import json
+import os
+import pathlib
+import shutil
+import socket
+import sys
+import tempfile
+import time
+
+import vyper
+
+from anvil import expect_no_remains
+from environments import environment, execute
+from nodes import Difference, expect
+
+FOLDER = pathlib.Path(__file__).resolve().with_name("Frameworks")
+
+
+def free_port():
+    with socket.socket() as probe:
+        probe.bind(("127.0.0.1", 0))
+        return probe.getsockname()[1]
+
+
+def write_bytecode(project):
+    """The frameworks would look for a compiler on the internet."""
+    built = vyper.compile_code((FOLDER / "Vault.vy").read_text(encoding="utf-8"), output_formats=["abi", "bytecode"])
+    contract = {"contractName": "Vault", "abi": built["abi"], "deploymentBytecode": {"bytecode": built["bytecode"]}}
+    (project / "contracts/Vault.json").write_text(json.dumps(contract), encoding="utf-8")
+
+
+def prepare_brownie(project):
+    settings = {"networks": {"development": {"cmd_settings": {"port": free_port()}}}}
+    (project / "brownie-config.yaml").write_text(json.dumps(settings), encoding="utf-8")
+    return ["brownie", "test"], 4
+
+
+def prepare_ape(project):
+    settings = {"foundry": {"host": f"http://127.0.0.1:{free_port()}"}}
+    (project / "ape-config.yaml").write_text(json.dumps(settings), encoding="utf-8")
+    return ["ape", "test", "--network", "ethereum:local:foundry"], 4
+
+
+def prepare_wake(_):
+    return ["wake", "test"], 2
+
+
+# Each function writes a project's settings, and returns the command that tests it and the number of tests.
+FRAMEWORKS = {"brownie": prepare_brownie, "ape": prepare_ape, "wake": prepare_wake}
+
+
+def check(name, program, home):
+    tools, project = environment(FOLDER / f"{name}.txt").parent, home / "project"
+    for folder in (home / "bin", home / "tmp", project / "contracts", project / "tests"):
+        folder.mkdir(parents=True)
+    (home / "bin/anvil").symlink_to(program)
+    shutil.copy(FOLDER / f"{name}_suite.py", project / "tests/test_vault.py")
+    write_bytecode(project)
+    (command, *arguments), count = FRAMEWORKS[name](project)
+    variables = {"HOME": str(home), "TMPDIR": str(home / "tmp"), "PATH": f"{home / 'bin'}:{os.environ['PATH']}"}
+    start = time.monotonic()
+    output = execute(tools / command, *arguments, folder=project, variables=variables)
+    expect(f"{count} passed" in output, f"expected {count} tests to pass:\n{output}")
+    expect_no_remains(home / "tmp")
+    print(f"{name}: {count} tests passed in {time.monotonic() - start:.0f} s", flush=True)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--program", required=True, type=pathlib.Path)
+    parser.add_argument("names", nargs="+", choices=FRAMEWORKS)
+    options = parser.parse_args()
+    failures = []
+    for name in options.names:
+        with tempfile.TemporaryDirectory() as home:
+            try:
+                check(name, options.program.resolve(), pathlib.Path(home).resolve())
+            except Difference as difference:
+                failures.append(f"{name}: {difference}")
+    if failures:
+        sys.exit("\n".join(failures))
+
+
+if __name__ == "__main__":
+    main()
