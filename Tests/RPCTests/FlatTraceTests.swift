@@ -11,13 +11,13 @@ import Testing
 /// flatCallTracer and muxTracer.
 @Suite(.timeLimit(.minutes(5))) struct FlatTraceTests {
     /// Stores 7 in slot 0.
-    private static let store = Address(Bytes(repeating: 0xd1, count: 20))
-    private static let caller = Address(Bytes(repeating: 0xd2, count: 20))
+    static let store = Address(Bytes(repeating: 0xd1, count: 20))
+    static let caller = Address(Bytes(repeating: 0xd2, count: 20))
     /// Reverts with nothing.
-    private static let reverter = Address(Bytes(repeating: 0xd3, count: 20))
+    static let reverter = Address(Bytes(repeating: 0xd3, count: 20))
     private static let invalid = Address(Bytes(repeating: 0xd4, count: 20))
     /// Gives all it has to its caller.
-    private static let ender = Address(Bytes(repeating: 0xd5, count: 20))
+    static let ender = Address(Bytes(repeating: 0xd5, count: 20))
     private static let identity = Address(Bytes(repeating: 0, count: 19) + [4])
 
     /// Of every kind of call one, and a creation of nothing.
@@ -31,7 +31,7 @@ import Testing
         return [0x5f, 0x5f, 0x5f, 0x5f] + value + [0x73] + address.bytes + [0x61, 0x75, 0x30, opcode, 0x50]
     }
 
-    private static func grow(_ world: TestServer) throws -> [Transaction] {
+    static func grow(_ world: TestServer) throws -> [Transaction] {
         try world.chain.append([]) { state in
             state.setCode(store, [0x60, 7, 0x5f, 0x55, 0x00])
             state.setCode(caller, callerCode)
@@ -60,7 +60,7 @@ import Testing
     }
 
     /// Where each entry stands, what it is, and what went wrong.
-    private static func outline(_ trace: JSONValue) throws -> [String] {
+    static func outline(_ trace: JSONValue) throws -> [String] {
         try #require(trace.array).map { entry in
             let place = try #require(try entry.member("traceAddress").array).map { "\($0.int64 ?? -1)" }
             let kind = try entry["action"]?["callType"]?.string ?? entry.text("type")

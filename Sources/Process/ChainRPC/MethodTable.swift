@@ -15,7 +15,7 @@ private func methodTable(_ context: RPCContext, testnet: (any TestnetService)?) 
     table += ethSealingMethods(context) + ethConfigMethods(context) + debugRawMethods(context)
     table += txpoolMethods(context) + subscriptionMethods(context)
     table += debugTraceMethods(context) + debugStorageMethods(context) + debugBlockMethods(context)
-    table += otterscanMethods(context)
+    table += parityTraceMethods(context) + otterscanMethods(context)
     // Nobody of ours seals or watches another chain.
     if case .own = context.profile.rules {
         table += councilMethods(context) + rangerMethods(context) + watchMethods(context)

@@ -99,11 +99,17 @@ extension RPCContext {
         let run = try run(
             arguments.read(0, CallRequest.init), at: stateHeight(arguments.blockOrHash(1)),
             supposing: options.stateOverrides, block: options.blockOverrides.checkedForCall())
+        let message = try tracedMessage(of: run)
+        var stage = TraceStage(run.state, fork: run.fork)
+        try stage.trace(message, options, limits, to: &writer)
+    }
+
+    /// The message of a call that is to be traced, if the call can begin.
+    func tracedMessage(of run: CallRun) throws(RPCError) -> TracedMessage {
         let gas = run.gas(atMost: limits.callGasMax)
         let obstacle = try answering(limits) { () throws(CallError) in try run.obstacle(gas: gas) }
         if let obstacle { throw .server("tracing failed: \(obstacle.gethMessage)") }
-        var stage = TraceStage(run.state, fork: run.fork)
-        try stage.trace(run.message(gas: gas), options, limits, to: &writer)
+        return run.message(gas: gas)
     }
 
     fileprivate func trace(

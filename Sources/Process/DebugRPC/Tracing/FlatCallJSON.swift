@@ -9,53 +9,75 @@ import Validation
 
 /// Writes calls one behind the other, each with its place in the tree, as geth's flatCallTracer and Parity do.
 struct FlatCallTrace {
-    let message: TracedMessage
-    let options: TraceOptions.FlatCallOptions
-    /// Where the call stands: its index among those of its caller, from the outermost call on.
-    private var place: [Int] = []
-
-    init(_ message: TracedMessage, _ options: TraceOptions.FlatCallOptions) {
-        (self.message, self.options) = (message, options)
+    /// A call of the list.
+    struct Entry {
+        let call: CallTracer.Call
+        /// Its index among the calls of its caller, from the outermost call on.
+        let place: [Int]
+        let subtraces: Int
     }
 
-    /// - Parameter gasUsed: By the transaction.
-    mutating func write(
-        _ outermost: CallTracer.Call, gasUsed: Gas, to writer: inout JSONWriter
-    ) throws(RPCError) {
+    private let message: TracedMessage
+    private let options: TraceOptions.FlatCallOptions
+    /// The gas used by the transaction, which geth reports for the outermost call. Nil for the trace_ methods.
+    private let gethGasUsed: Gas?
+    private let showsOrigin: Bool
+
+    /// The format of geth's flatCallTracer.
+    init(_ message: TracedMessage, _ options: TraceOptions.FlatCallOptions, gasUsed: Gas) {
+        (self.message, self.options, gethGasUsed, showsOrigin) = (message, options, gasUsed, true)
+    }
+
+    /// The format of the trace_ methods.
+    ///
+    /// - Parameter showsOrigin: Whether each entry names its block and transaction.
+    init(parity message: TracedMessage, showsOrigin: Bool) {
+        (self.message, self.showsOrigin, gethGasUsed) = (message, showsOrigin, nil)
+        options = TraceOptions.FlatCallOptions(convertsErrors: true)
+    }
+
+    private var isParity: Bool { gethGasUsed == nil }
+
+    /// Writes the array of all calls.
+    func write(_ outermost: CallTracer.Call, to writer: inout JSONWriter) throws(RPCError) {
         writer.beginArray()
-        try write(outermost, gas: message.transaction.gasLimit, gasUsed, to: &writer)
+        try forEach(in: outermost) { entry throws(RPCError) in try write(entry, to: &writer) }
         writer.endArray()
     }
 
-    /// Calls nest at most as deep as the machine lets them: 1,024.
-    private mutating func write(
-        _ call: CallTracer.Call, gas: Gas, _ gasUsed: Gas, to writer: inout JSONWriter
+    /// Visits the calls in the order in which they began. They nest at most 1,024 deep.
+    func forEach(
+        in call: CallTracer.Call, at place: [Int] = [], _ visit: (Entry) throws(RPCError) -> Void
     ) throws(RPCError) {
         let inner = call.calls.filter(isShown)
+        try visit(Entry(call: call, place: place, subtraces: inner.count))
+        for (index, call) in inner.enumerated() { try forEach(in: call, at: place + [index], visit) }
+    }
+
+    func write(_ entry: Entry, to writer: inout JSONWriter) throws(RPCError) {
+        let call = entry.call
+        var (gas, gasUsed) = (call.gas, call.gasUsed)
+        if entry.place.isEmpty, let gethGasUsed { (gas, gasUsed) = (message.transaction.gasLimit, gethGasUsed) }
         writer.beginObject()
         writer.name("action")
         action(of: call, gas: gas, to: &writer)
-        origin(to: &writer)
+        if showsOrigin { origin(to: &writer) }
         outcome(of: call, gasUsed, to: &writer)
         writer.name("subtraces")
-        writer.number(inner.count)
+        writer.number(entry.subtraces)
         writer.name("traceAddress")
         writer.beginArray()
-        for index in place { writer.number(index) }
+        for index in entry.place { writer.number(index) }
         writer.endArray()
         writer.name("type")
         writer.string(call.isCreation ? "create" : call.kind == .selfDestruct ? "suicide" : "call")
         writer.endObject()
         try writer.checkSize()
-        for (index, call) in inner.enumerated() {
-            place.append(index)
-            try write(call, gas: call.gas, call.gasUsed, to: &writer)
-            place.removeLast()
-        }
     }
 
+    /// The trace_ methods show a call of a precompile if it moves value, because indexers derive balances from them.
     private func isShown(_ call: CallTracer.Call) -> Bool {
-        options.showsPrecompiles || !call.isPrecompiled(message.context.block.fork)
+        options.showsPrecompiles || !call.isPrecompiled(message.context.block.fork) || (isParity && !call.value.isZero)
     }
 
     private func action(of call: CallTracer.Call, gas: Gas, to writer: inout JSONWriter) {
@@ -71,6 +93,9 @@ struct FlatCallTrace {
         }
         if !call.isCreation {
             writer.name("callType")
+            writer.string(call.kind.rawValue.lowercased())
+        } else if isParity {
+            writer.name("creationMethod")
             writer.string(call.kind.rawValue.lowercased())
         }
         writer.name("from")
@@ -109,12 +134,12 @@ struct FlatCallTrace {
             writer.name("error")
             let text = halt.gethMessage(call.haltPoint)
             writer.string(options.convertsErrors ? halt.parityMessage ?? text : text)
-            return
+            return noResult(to: &writer)
         }
-        guard call.kind != .selfDestruct else { return }
+        guard call.kind != .selfDestruct else { return noResult(to: &writer) }
         writer.name("result")
         writer.beginObject()
-        if call.isCreation, call.status == .success {
+        if call.isCreation, call.status == .success || isParity {
             writer.name("address")
             writer.hex(call.to)
         }
@@ -129,6 +154,12 @@ struct FlatCallTrace {
             writer.hex(call.output)
         }
         writer.endObject()
+    }
+
+    private func noResult(to writer: inout JSONWriter) {
+        guard isParity else { return }
+        writer.name("result")
+        writer.null()
     }
 }
 

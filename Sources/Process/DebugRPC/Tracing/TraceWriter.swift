@@ -15,25 +15,39 @@ extension TraceStage {
         if case .opcodes(let wanted) = options.watcher {
             return try writeOpcodes(message, wanted, options.timeout, limits, to: &writer)
         }
-        var group = TracerGroup(options.watcher.all, of: message, limits)
-        let run: TracedRun
-        do {
-            run = try self.run(message, watchedBy: &group, within: .after(options.timeout))
-        } catch {
-            throw error.whileTracing
-        }
+        let (group, run) = try watch(message, by: options.watcher.all, limits, for: options.timeout)
         try write(options.watcher, group, message, run, limits, to: &writer)
     }
 
     /// Runs `message`; its outermost call with all that it led to.
     mutating func calls(of message: TracedMessage, _ limits: RPCLimits) throws(RPCError) -> CallTracer.Call {
-        var group = TracerGroup([.calls(CallTracer.Options())], of: message, limits)
+        try watch(message, by: [.calls(CallTracer.Options())], limits, for: limits.traceTimeout)
+            .group.calls.outermostCall(limits)
+    }
+
+    /// Runs `message` with the tracers that `watchers` need.
+    mutating func watch(
+        _ message: TracedMessage, by watchers: [TraceOptions.Watcher], _ limits: RPCLimits, for timeout: Duration
+    ) throws(RPCError) -> (group: TracerGroup, run: TracedRun) {
+        var group = TracerGroup(watchers, of: message, limits)
         do {
-            _ = try run(message, watchedBy: &group, within: .after(limits.traceTimeout))
+            let run = try self.run(message, watchedBy: &group, within: .after(timeout))
+            return (group, run)
         } catch {
             throw error.whileTracing
         }
-        return try group.calls.outermostCall(limits)
+    }
+
+    /// The accounts that the prestate tracer of `group` found.
+    mutating func accounts(
+        touchedBy message: TracedMessage, _ run: TracedRun, _ group: TracerGroup, _ limits: RPCLimits
+    ) throws(RPCError) -> [TouchedAccount] {
+        guard let tracer = group.prestate, !tracer.isTruncated else { throw .tooMuchTouched(limits) }
+        do {
+            return try touched(by: message, run, tracer)
+        } catch {
+            throw error.whileTracing
+        }
     }
 
     private mutating func write(
@@ -45,17 +59,10 @@ extension TraceStage {
             let outermost = try group.calls.outermostCall(limits)
             try writer.outermostCall(outermost, gas: message.transaction.gasLimit, gasUsed: run.outcome.gasUsed)
         case .flatCalls(let wanted):
-            var trace = FlatCallTrace(message, wanted)
-            try trace.write(group.flatCalls.outermostCall(limits), gasUsed: run.outcome.gasUsed, to: &writer)
+            try FlatCallTrace(message, wanted, gasUsed: run.outcome.gasUsed)
+                .write(group.flatCalls.outermostCall(limits), to: &writer)
         case .prestate(let wanted):
-            guard let tracer = group.prestate, !tracer.isTruncated else { throw .tooMuchTouched(limits) }
-            let touched: [TouchedAccount]
-            do {
-                touched = try self.touched(by: message, run, tracer)
-            } catch {
-                throw error.whileTracing
-            }
-            try writer.prestate(touched, wanted)
+            try writer.prestate(accounts(touchedBy: message, run, group, limits), wanted)
         case .selectors:
             guard let tracer = group.selectors, !tracer.isTruncated else { throw .tooManySelectors(limits) }
             writer.selectors(tracer)
@@ -158,7 +165,7 @@ extension JSONWriter {
 
 extension CallTracer? {
     /// The call that all others are within.
-    fileprivate func outermostCall(_ limits: RPCLimits) throws(RPCError) -> CallTracer.Call {
+    func outermostCall(_ limits: RPCLimits) throws(RPCError) -> CallTracer.Call {
         if self?.isTruncated == true { throw .tooManyCalls(limits) }
         guard let outermost = self?.outermost else { throw .internalError("the trace has no call") }
         return outermost
