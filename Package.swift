@@ -118,6 +118,8 @@ let process: [Target] = [
         "RPCServer", uses: ["CZlib", "Primitives", "Crypto", "JSON", "Page", .nio, .nioPosix, .nioHTTP1, .nioWebSocket]),
     // Reads blocks, transactions and receipts from the JSON of other nodes.
     shell("EthJSON", uses: ["Primitives", "Crypto", "JSON", "Chain", "EthereumChain"]),
+    // Decodes console.log, and calls, events and revert data by their ABIs, for people to read.
+    shell("CallDecoding", uses: ["Primitives", "Crypto", "JSON", "ABI", "EVM"]),
     // eth_ and net_, with the context and the JSON formats that all methods share.
     shell(
         "EthRPC",
@@ -125,7 +127,7 @@ let process: [Target] = [
             "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
             "FaultProofs", "Governance", "Consensus", "Ranger", "RPCServer",
         ]),
-    // Methods for developers' tools: debug_, txpool_, ots_, anvil_, eth_simulateV1.
+    // Methods for developers' tools: debug_, trace_, txpool_, ots_, anvil_, eth_simulateV1.
     shell(
         "DebugRPC",
         uses: [
@@ -161,8 +163,8 @@ let process: [Target] = [
         uses: [
             "CMachine", "Primitives", "Health", "Journals", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation",
             "EthereumChain", "Calls", "FaultProofs", "NativeCalls", "EconomyAgents", "SystemContracts", "Consensus",
-            "Ranger", "Node", "Misconduct", "Network", "Storage", "RPCServer", "EthRPC", "ChainRPC", "Configuration",
-            "ChainClient", .nio, .nioPosix, .logging,
+            "Ranger", "Node", "Misconduct", "Network", "Storage", "RPCServer", "CallDecoding", "EthRPC", "ChainRPC",
+            "Configuration", "ChainClient", .nio, .nioPosix, .logging,
         ]),
 ]
 
@@ -236,7 +238,8 @@ let tools: [Target] = [
         uses: [
             "Primitives", "Health", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals",
             "Calls", "FaultProofs", "ChainAccess", "NativeCalls", "SystemContracts", "Node", "Misconduct", "Storage",
-            "RPCServer", "EthRPC", "ChainRPC", "Follower", "Configuration", "ChainClient", "NodeHost", "Lab",
+            "RPCServer", "CallDecoding", "EthRPC", "ChainRPC", "Follower", "Configuration", "ChainClient", "NodeHost",
+            "Lab",
             "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix,
             .logging, .arguments,
         ]),
@@ -429,6 +432,7 @@ let tests: [Target] = [
             "EthereumChain", "Calls", "FaultProofs", "SystemContracts", "Consensus", "Ranger", "RPCServer", "EthJSON",
             "EthRPC", "ChainRPC", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
         ]),
+    tests("CallDecodingTests", uses: ["Primitives", "Crypto", "JSON", "ABI", "CallDecoding"]),
     tests(
         "FollowerTests",
         uses: [

@@ -65,6 +65,30 @@ struct `The live view` {
         #expect(lines.dropLast().last?.contains("faults: 1") == true)
     }
 
+    @Test
+    func `shows the latest console lines in the rows that the faults leave`() {
+        var frame = Self.frame(flags: 1)
+        let others = frame.lines(columns: 120, rows: 40)
+        frame.consoleLines = ["first", "second", "third"]
+        #expect(frame.lines(columns: 120, rows: others.count + 3) == others + ["second", "third"])
+        #expect(frame.lines(columns: 120, rows: others.count + 1) == others)
+    }
+
+    @Test
+    func `shows a console line of a block once, whichever nodes return it`() {
+        func line(_ block: String, _ index: Int64, _ message: String) -> JSONTree {
+            ["blockHash": .string(block), "blockNumber": "0x5", "index": .integer(index), "message": .string(message)]
+        }
+        var follower = ConsoleFollower()
+        let call: JSONTree = ["blockHash": .null, "message": "c\u{1B}"]
+        let first: JSONTree = ["lines": [line("0xa", 0, "a"), line("0xa", 1, "a"), call]]
+        let shown = ["console.log [block 5]: a", "console.log [block 5]: a", "console.log [eth_call]: c "]
+        #expect(follower.newLines(in: first, of: "cn1") == shown)
+        // Another block 5 replaces the first after a rollback.
+        let second: JSONTree = ["lines": [line("0xa", 0, "a"), line("0xa", 1, "a"), line("0xb", 0, "b")]]
+        #expect(follower.newLines(in: second, of: "cn2") == ["console.log [block 5]: b"])
+    }
+
     @Test(arguments: [(20, 5), (80, 24), (1, 1), (200, 3)])
     func `never exceeds the terminal`(columns: Int, rows: Int) {
         let lines = Self.frame(flags: 50).lines(columns: columns, rows: rows)

@@ -54,13 +54,14 @@ FEATURES = {
         "StorageTests", "ProcessTests.Processes/`A stored network`", "ProcessTests.Processes/`A node and its disk`",
         "ProcessTests.Processes/`A node that starts again`",
     ],
+    "tracing": ["CallDecodingTests", "RPCTests.ParityTraceTests", "traces"],
 }
 
 # Other names for several parts, with no limit on their time.
 GROUPS = {
     "clients": [
         "web3-clients", "economy-clients", "child-chain-clients", "klaytn-tools", "klaytn-rpc", "klaytn-signing",
-        *FEATURES["bridge"], "forced-exits", "examples", "manual",
+        *FEATURES["bridge"], "forced-exits", "traces", "examples", "manual",
     ],
     "frameworks": ["brownie", "ape", "wake"],
     "packages": ["wheel-and-deb", "install"],

@@ -157,6 +157,7 @@ class Plan:
             client("brownie", *with_program(frameworks, "brownie")),
             client("ape", *with_program(frameworks, "ape")),
             client("wake", *with_program(frameworks, "wake")),
+            client("traces", *with_program("Tests/Clients/traces.py")),
             client("examples", *with_program("Tests/Clients/examples.py")),
         ]
 

@@ -44,6 +44,8 @@ public struct RPCConfiguration: Sendable {
     public var signers: SignerMemo = SignerMemo()
     /// Each returns the methods of one feature, or none if the served chain lacks that feature.
     package var featureMethods: [@Sendable (RPCContext) -> [RPCMethod]] = []
+    /// Receives each eth_call and its gas limit after it has run or failed, before the response is sent.
+    package var callObserver: (@Sendable (CallRun, Gas) -> Void)?
     /// Each runs the health checks of one feature.
     package var featureHealthChecks: [@Sendable (RPCContext) async -> [HealthCheck]] = []
 

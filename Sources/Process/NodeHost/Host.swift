@@ -244,7 +244,9 @@ actor Host {
     }
 
     private func append(_ block: SealedBlock) {
-        ledger.append(block, isMoreComing: node.isCatchingUp) { self.post(.storageFailed($0)) }
+        ledger.append(block, isMoreComing: node.isCatchingUp, isSyncing: syncReport != nil) {
+            self.post(.storageFailed($0))
+        }
         if !block.block.transactions.isEmpty { recallStranded() }
         runStakingAgent()
     }

@@ -20,6 +20,8 @@ actor LedgerWorker {
 
     private let store: ChainStore
     private let board: Board
+    /// Nil unless the chain is for development.
+    private let console: ConsoleWorker?
     /// Evidence that waits for the disk: what a ranger stores beside the chain.
     private let votes = Backlog<SignedVote>(countMax: 1 << 15)
     private let followed = Backlog<CertifiedBlock>(countMax: 256)
@@ -33,9 +35,10 @@ actor LedgerWorker {
     /// The number of the last append that the store was given.
     private var appended: Int = 0
 
-    init(store: sending ChainStore, board: Board, loop: any EventLoop) {
+    init(store: sending ChainStore, board: Board, console: ConsoleWorker?, loop: any EventLoop) {
         self.store = store
         self.board = board
+        self.console = console
         self.loop = loop
     }
 
@@ -74,9 +77,12 @@ actor LedgerWorker {
 
     /// Makes the block the head; `fail` gets the reason if the disk refuses.
     ///
-    /// - Parameter isMoreComing: Whether it may be written together with those that follow.
-    nonisolated func append(_ block: SealedBlock, isMoreComing: Bool, orElse fail: @escaping @Sendable (String) -> Void)
-    {
+    /// - Parameters:
+    ///   - isMoreComing: Whether it may be written together with those that follow.
+    ///   - isSyncing: Whether the node is behind its peers.
+    nonisolated func append(
+        _ block: SealedBlock, isMoreComing: Bool, isSyncing: Bool, orElse fail: @escaping @Sendable (String) -> Void
+    ) {
         let number = appends.order()
         enqueue(isOfSync: true) { worker in
             worker.appended = number
@@ -84,6 +90,7 @@ actor LedgerWorker {
                 if isMoreComing { try store.hold(block) } else { try store.append(block) }
                 if worker.unrepeatable.contains(block.hash) { try store.flush() }
                 if !isMoreComing { worker.board.keepAtHand(block.validated) }
+                worker.console?.appended(block.validated, isSyncing: isSyncing)
             }
             // Behind everything that waits already: state is written while nobody needs the answer.
             worker.enqueue(isOfSync: true) { $0.write(orElse: fail) { try $0.flushIfDue() } }
@@ -95,6 +102,7 @@ actor LedgerWorker {
         let failure = attempt { try work(store) }
         if let failure { fail(failure) }
         board.moved(to: store.writtenHeight)
+        console?.written(through: store.writtenHeight)
         if store.writtenHeight == store.head.height || failure != nil {
             holding.take()?.timer.cancel()
             appends.settle(through: appended)
@@ -115,6 +123,7 @@ actor LedgerWorker {
     }
 
     private func rewound(by eras: Eras) -> Result<RewoundChain, StorageError> {
+        console?.drain()
         do throws(StorageError) {
             let left = try board.goingBack { () throws(StorageError) in
                 let left = try store.goOn(by: eras)
@@ -122,6 +131,7 @@ actor LedgerWorker {
                 return left
             }
             unrepeatable = []
+            console?.written(through: store.writtenHeight)
             return .success(
                 RewoundChain(
                     head: store.head, councils: try store.councils(since: board.chain.genesis),
@@ -165,6 +175,7 @@ actor LedgerWorker {
     /// Writes what waits in memory.
     func close() throws {
         writeHeld()
+        console?.drain()
         try store.close()
     }
 

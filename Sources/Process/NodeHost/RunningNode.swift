@@ -51,6 +51,7 @@ package struct RunningNode {
     /// nil until clients are served.
     private var server: RPCServer?
     private let ledger: LedgerWorker
+    private let console: ConsoleWorker?
     private let crew: Crew
     private let patience: DiskPatiences
     private let log: Logger
@@ -111,7 +112,9 @@ package struct RunningNode {
             scheme: P256(remembering: Host.rememberedSignatures), memory: disk.memory)
         // Opened on this thread; from here on each belongs to its worker alone.
         nonisolated(unsafe) let (store, voteLog) = (disk.store, disk.voteLog)
-        let ledger = unsafe LedgerWorker(store: store, board: board, loop: ledgerLoop)
+        let stored = StoredChain(chain: chain, readers: readers, board: board) { board.head }
+        let console = chain.rules.isForDevelopment ? ConsoleWorker(chain: stored, log: log) : nil
+        let ledger = unsafe LedgerWorker(store: store, board: board, console: console, loop: ledgerLoop)
         var votes: VoteLogWorker?
         if let log = unsafe voteLog {
             nonisolated(unsafe) let log = log
@@ -133,7 +136,7 @@ package struct RunningNode {
         }
         let network = PeerNetwork(configuration: configuration, eventLoop: hostLoop, events: events)
         return RunningNode(
-            group: group, host: host, network: network, server: nil, ledger: ledger, crew: crew,
+            group: group, host: host, network: network, server: nil, ledger: ledger, console: console, crew: crew,
             patience: disk.patience, log: log, events: events)
     }
 
@@ -154,7 +157,7 @@ package struct RunningNode {
             settings: settings, chain: chain, key: key, log: log, network: neighbours, host: host, stored: stored)
         let extensions = try features.map { try $0(context) }
         // Clients come last: whoever gets an answer talks to a node that has begun.
-        server = try await Self.serve(settings, chain, key, host, board, readers, extensions, neighbours)
+        server = try await Self.serve(settings, chain, key, host, board, readers, console, extensions, neighbours)
         if settings.recoverByItself, let eras = Self.eras(settings, host, board, extensions, neighbours) {
             await host.recover(by: SelfRecovery(eras: eras, readers: readers, log: log))
         }
@@ -203,7 +206,8 @@ package struct RunningNode {
 
     private static func serve(
         _ settings: NodeConfiguration, _ chain: ChainSpec, _ key: NodeKey, _ host: Host, _ board: Board,
-        _ readers: StoreReaderPool, _ extensions: [NodeExtension], _ neighbours: (any LaunchedNetwork)?
+        _ readers: StoreReaderPool, _ console: ConsoleWorker?, _ extensions: [NodeExtension],
+        _ neighbours: (any LaunchedNetwork)?
     ) async throws -> RPCServer {
         let service = HostService(host: host, board: board, accounts: readers)
         let tool = settings.emulation.tool.map { "\($0.clientVersionPrefix)/" } ?? ""
@@ -229,6 +233,10 @@ package struct RunningNode {
         configuration.identity = NodeIdentity(
             address: key.publicKey.address, protocolVersion: ChainProtocol.version)
         configuration.featureMethods = extensions.compactMap(\.methods)
+        if let console {
+            configuration.featureMethods.append { _ in [console.history.method] }
+            configuration.callObserver = { console.show($0, gas: $1) }
+        }
         configuration.featureHealthChecks = extensions.compactMap(\.healthChecks)
         configuration.eras = eras(settings, host, board, extensions, neighbours)
         configuration.developmentAccounts = try settings.developmentAccounts?.keys ?? []
@@ -260,6 +268,7 @@ package struct RunningNode {
             )
         }
         do {
+            try await console?.stop()
             try await crew.stop()
             try await finishWork()
             try await group.shutdownGracefully()

@@ -49,7 +49,7 @@ struct StatusCommand: AsyncParsableCommand {
 struct WatchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "watch",
-        abstract: "Show new blocks, their signers and proven faults as they arrive, until Ctrl-C.")
+        abstract: "Show new blocks, their signers, proven faults and console.log lines as they arrive, until Ctrl-C.")
 
     @OptionGroup var options: FolderOptions
 

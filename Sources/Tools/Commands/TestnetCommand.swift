@@ -12,7 +12,8 @@ struct TestnetCommand: AsyncParsableCommand {
 
     static let forNetworks: [any ParsableCommand.Type] =
         [
-            UpCommand.self, StatusCommand.self, WatchCommand.self, LogsCommand.self, LoadCommand.self, FundCommand.self,
+            UpCommand.self, StatusCommand.self, WatchCommand.self, LogsCommand.self, TraceCommand.self,
+            LoadCommand.self, FundCommand.self,
             VoteCommand.self, DownCommand.self, RewindCommand.self, SnapshotCommand.self, ResetCommand.self,
             PrepareCommand.self,
         ] + Feature.commands(in: "Network")

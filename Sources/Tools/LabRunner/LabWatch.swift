@@ -240,7 +240,8 @@ struct LabWatch: Sendable {
             lines = text.split(separator: "\n")
         }
         notebook.tell { seen in
-            for line in lines {
+            // Contracts choose the text of console.log lines.
+            for line in lines where !line.contains("console.log [") {
                 for (notice, word) in Self.words where line.contains(word) {
                     let plain = line.lowercased()
                     let about = seen.nodes.first { plain.contains($0.address.hex) || plain.contains($0.address.short) }

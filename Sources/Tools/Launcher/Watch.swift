@@ -22,19 +22,22 @@ public struct Watch: Sendable {
         let canvas = System.terminalSize() == nil ? nil : Canvas()
         canvas?.open()
         var flags = FlagFollower(network)
+        var console = ConsoleFollower()
         var lineMode = LineMode()
         var isFirst = true
         while !Task.isCancelled {
             let statuses = await reader.read()
             let fresh = await flags.follow(statuses)
+            let messages = await console.follow(statuses)
             let condition = ChainCondition(statuses, in: ChainSurroundings(network))
             let frame = WatchFrame(
-                record: network.record, statuses: statuses, condition: condition, flags: flags.all)
+                record: network.record, statuses: statuses, condition: condition, flags: flags.all,
+                consoleLines: console.recent)
             if let canvas {
                 let size = System.terminalSize() ?? (columns: 100, rows: 40)
                 canvas.draw(frame.lines(columns: size.columns, rows: size.rows))
             } else {
-                for line in lineMode.lines(frame, fresh: isFirst ? [] : fresh) { Console.print(line) }
+                for line in lineMode.lines(frame, fresh: isFirst ? [] : fresh) + messages { Console.print(line) }
                 if isFirst, !fresh.isEmpty {
                     let count = Set(fresh.map(\.id)).count
                     Console.print("\(count.counted("earlier fault")); see \(network.command("faults")).")

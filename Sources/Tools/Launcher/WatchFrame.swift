@@ -9,6 +9,8 @@ package struct WatchFrame {
     let condition: ChainCondition
     /// Oldest first.
     let flags: [FaultLab.Flag]
+    /// The latest console.log lines, oldest first. They fill the rows that everything else leaves.
+    var consoleLines: [String] = []
 
     /// The status of the node that is furthest.
     var leader: NodeStatus? {
@@ -70,6 +72,7 @@ package struct WatchFrame {
         let count = hasRangers ? "\(faults.count)" : "unknown (no ranger is running)"
         lines.append(Self.cut("faults: \(count)", columns, faults.isEmpty ? nil : .red))
         lines += faults.flatMap { Self.folded($0, columns) }.map { Self.cut($0, columns, .red) }
+        lines += consoleLines.suffix(max(0, rows - 1 - lines.count)).map { Self.cut($0, columns) }
         return Array(lines.prefix(max(1, rows - 1)))
     }
 

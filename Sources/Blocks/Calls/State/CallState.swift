@@ -46,6 +46,9 @@ public final class CallState: StateReader {
         }
     }
 
+    /// Whether a run has read the account from the chain, as every call of that account does.
+    public func hasRead(_ address: Address) -> Bool { accounts[address] != nil }
+
     // MARK: StateReader
 
     public func account(_ address: Address) throws(Failure) -> Account? {

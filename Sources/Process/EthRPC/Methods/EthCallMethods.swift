@@ -22,6 +22,7 @@ package func ethCallMethods(_ context: RPCContext) -> [RPCMethod] {
                 let context = try await context.at(arguments.blockOrHash(1))
                 let run = try context.run(arguments)
                 let gas = run.gas(atMost: context.limits.callGasMax)
+                defer { context.observe(run, gas: gas) }
                 writer.hex(
                     try answering(context.limits, "") { () throws(CallError) in try run.answer(gas: gas) })
             }),

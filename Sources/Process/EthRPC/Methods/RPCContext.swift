@@ -59,6 +59,9 @@ package final class RPCContext: Sendable {
         if base == nil, configuration.cheatCodes.autoImpersonate { impersonation.setAll(true) }
     }
 
+    /// Reports an eth_call that has run or failed.
+    package func observe(_ call: CallRun, gas: Gas) { configuration.callObserver?(call, gas) }
+
     /// The methods that features add to the table.
     package var featureMethods: [RPCMethod] { configuration.featureMethods.flatMap { $0(self) } }
 

@@ -1,0 +1,55 @@
+package import JSON
+
+/// The entries of a JSON document: a plain ABI, or an artifact of Foundry, Hardhat, Brownie or Ape.
+package struct ABIDocument {
+    let entries: [ABIEntry]
+
+    /// Nil if the document contains no ABI.
+    package init?(_ document: JSONTree) throws(CallDecodingError) {
+        var lists = [document, document["abi"] ?? .null]
+        // Ape keeps all contracts of a project in one manifest.
+        if case .object(let contracts)? = document["contractTypes"] {
+            lists += contracts.sorted { $0.key < $1.key }.compactMap { $0.value["abi"] }
+        }
+        let abis = lists.compactMap(\.items)
+        guard !abis.isEmpty else { return nil }
+        var entries: [ABIEntry] = []
+        for item in abis.joined() {
+            if let entry = try Self.entry(item) { entries.append(entry) }
+        }
+        self.entries = entries
+    }
+
+    /// Nil for what has no selector: constructors, fallback functions and anonymous events.
+    private static func entry(_ item: JSONTree) throws(CallDecodingError) -> ABIEntry? {
+        guard case .object = item else { throw CallDecodingError("expected an ABI entry, found \(item.summary)") }
+        guard let kind = ABIEntry.Kind(rawValue: item["type"]?.text ?? "function"), item["anonymous"] != .bool(true)
+        else { return nil }
+        guard let name = item["name"]?.text else { throw CallDecodingError("an ABI \(kind.rawValue) has no name") }
+        return ABIEntry(
+            kind: kind, name: name, inputs: try fields(item["inputs"], of: name),
+            outputs: try fields(item["outputs"], of: name))
+    }
+
+    private static func fields(_ list: JSONTree?, of entry: String) throws(CallDecodingError) -> [ABIEntry.Field] {
+        var result: [ABIEntry.Field] = []
+        for item in list?.items ?? [] {
+            guard var type = item["type"]?.text else { throw CallDecodingError("a parameter of \(entry) has no type") }
+            if type.hasPrefix("tuple") {
+                type = try fields(item["components"], of: entry).typeList + type.dropFirst("tuple".count)
+            }
+            result.append(
+                ABIEntry.Field(name: item["name"]?.text ?? "", type: type, isIndexed: item["indexed"] == .bool(true)))
+        }
+        return result
+    }
+}
+
+/// An ABI or a node's trace is malformed.
+package struct CallDecodingError: Error, CustomStringConvertible {
+    package let description: String
+
+    init(_ reason: String) {
+        description = reason.escapingControls()
+    }
+}

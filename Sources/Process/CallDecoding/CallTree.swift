@@ -1,0 +1,153 @@
+import EVM
+package import JSON
+import Primitives
+
+/// The calls of a transaction with their events, decoded by the known ABIs.
+package struct CallTree {
+    struct Call {
+        /// As callTracer names it: CALL, STATICCALL, CREATE2, SELFDESTRUCT and so on.
+        let type: String
+        let from: Address
+        /// Nil for a creation that failed.
+        let to: Address?
+        let value: UInt256
+        let gasUsed: Gas
+        let input: Bytes
+        let output: Bytes
+        /// Nil if the call succeeded.
+        let error: String?
+        /// In the order of execution.
+        var steps: [Step] = []
+
+        var isCreation: Bool { type.hasPrefix("CREATE") }
+    }
+
+    enum Step {
+        case call(Call)
+        case event(LogRecord)
+    }
+
+    private(set) var root: Call
+    /// Events of the receipt that cannot be assigned to one call.
+    private(set) var otherEvents: [LogRecord] = []
+    let catalog: ABICatalog
+
+    /// - Parameters:
+    ///   - trace: The result of callTracer with `withLog`.
+    ///   - receiptLogs: They include the events of native contracts, which no opcode emits and callTracer lacks.
+    package init(trace: JSONValue, receiptLogs: [JSONValue], catalog: ABICatalog) throws(CallDecodingError) {
+        (root, self.catalog) = (try Call(trace), catalog)
+        var (emitters, callCounts) = (Set<Address>(), [Address: Int]())
+        root.survey(&emitters, &callCounts)
+        var assigned: [Address: [LogRecord]] = [:]
+        for json in receiptLogs {
+            let log = try LogRecord(json: json)
+            guard !emitters.contains(log.address) else { continue }
+            if callCounts[log.address] == 1 {
+                assigned[log.address, default: []].append(log)
+            } else {
+                otherEvents.append(log)
+            }
+        }
+        if !assigned.isEmpty { root = root.adding(assigned) }
+    }
+}
+
+extension CallTree.Call {
+    /// Calls nest at most 1,024 deep.
+    fileprivate init(_ json: JSONValue) throws(CallDecodingError) {
+        self.init(
+            type: try json.read("type") { $0 }, from: try json.read("from") { try Address(hex: $0) },
+            to: try json.readIfPresent("to") { try Address(hex: $0) },
+            value: try json.readIfPresent("value") { try UInt256(hex: $0) } ?? 0,
+            gasUsed: try json.read("gasUsed") { try UInt256(hex: $0).asUInt64 },
+            input: try json.read("input") { try Bytes(hex: $0) },
+            output: try json.readIfPresent("output") { try Bytes(hex: $0) } ?? [], error: json["error"]?.string)
+        var calls = (json["calls"]?.array ?? [])[...]
+        for log in json["logs"]?.array ?? [] {
+            // The position is the number of calls before the log.
+            let position: Int = try log.read("position") { try UInt256(hex: $0).asInt }
+            while calls.startIndex < position, let call = calls.popFirst() { steps.append(.call(try Self(call))) }
+            steps.append(.event(try LogRecord(json: log)))
+        }
+        for call in calls { steps.append(.call(try Self(call))) }
+    }
+
+    /// Collects, outside of failed calls, the contracts with traced events and how often each contract could emit one.
+    fileprivate func survey(_ emitters: inout Set<Address>, _ callCounts: inout [Address: Int]) {
+        guard error == nil else { return }
+        if type == "CALL", let to { callCounts[to, default: 0] += 1 }
+        for step in steps {
+            switch step {
+            case .call(let call): call.survey(&emitters, &callCounts)
+            case .event(let log): emitters.insert(log.address)
+            }
+        }
+    }
+
+    /// Appends the events of each contract to the call of it that `survey` counted.
+    fileprivate func adding(_ events: [Address: [LogRecord]]) -> Self {
+        guard error == nil else { return self }
+        var copy = self
+        for index in steps.indices {
+            if case .call(let call) = steps[index] { copy.steps[index] = .call(call.adding(events)) }
+        }
+        if type == "CALL", let to { copy.steps += events[to, default: []].map { .event($0) } }
+        return copy
+    }
+}
+
+extension LogRecord {
+    fileprivate init(json: JSONValue) throws(CallDecodingError) {
+        var topics: [Hash32] = []
+        for topic in json["topics"]?.array ?? [] { topics.append(try topic.parsed("topics") { try Hash32(hex: $0) }) }
+        self.init(
+            address: try json.read("address") { try Address(hex: $0) }, topics: topics,
+            data: try json.read("data") { try Bytes(hex: $0) })
+    }
+}
+
+extension JSONValue {
+    fileprivate func parsed<Value>(_ name: String, _ parse: (String) throws -> Value?) throws(CallDecodingError)
+        -> Value
+    {
+        guard let string, let value = try? parse(string) else {
+            throw CallDecodingError("the field \"\(name)\" of the node's trace is missing or invalid")
+        }
+        return value
+    }
+
+    fileprivate func read<Value>(_ name: String, _ parse: (String) throws -> Value?) throws(CallDecodingError) -> Value
+    {
+        try (self[name] ?? .null).parsed(name, parse)
+    }
+
+    fileprivate func readIfPresent<Value>(
+        _ name: String, _ parse: (String) throws -> Value?
+    ) throws(CallDecodingError) -> Value? {
+        guard let field = self[name] else { return nil }
+        let value: Value = try field.parsed(name, parse)
+        return value
+    }
+}
+
+extension CallTree {
+    /// The message if `call` is a console.log.
+    func consoleMessage(of call: Call) -> String? {
+        call.to == ConsoleCall.address && call.value.isZero ? ConsoleCall.message(of: call.input) : nil
+    }
+
+    func function(of call: Call) -> DecodedEntry? {
+        call.isCreation ? nil : catalog.decode(call.input, as: .function, of: call.to)
+    }
+
+    /// Nil if the call failed or its output does not match the function.
+    func returnValues(of call: Call, _ function: DecodedEntry?) -> [DecodedArgument]? {
+        guard call.error == nil, let outputs = function?.entry.outputs, !outputs.isEmpty else { return nil }
+        return outputs.decode(call.output[...])
+    }
+
+    func revertError(of call: Call) -> DecodedEntry? {
+        call.error == nil ? nil : catalog.decode(call.output, as: .error, of: call.to)
+    }
+}

@@ -1,0 +1,96 @@
+import ArgumentParser
+import CallDecoding
+import ChainAccess
+import ChainClient
+import JSON
+import Launcher
+import NIOCore
+import Primitives
+
+struct TraceCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "trace",
+        abstract: "Print the call tree of a transaction, with decoded functions, events and revert reasons.",
+        discussion: "The ABIs of the native contracts and of ERC-20, ERC-721 and ERC-1155 are built in.")
+
+    /// JSON levels of a trace: two for each of 1,024 nested calls, and a few around them.
+    private static let depthMax = 2_100
+    /// The longest time that a node allows for a trace.
+    private static let traceTimeout = "20s"
+
+    @Argument(help: "The hash of a transaction in a block.")
+    var hash: String
+    @Option(
+        help: ArgumentHelp(
+            "An ABI file, an artifact of Foundry, Hardhat, Brownie or Ape, or a directory of them. Can be repeated.",
+            valueName: "path"))
+    var abi: [String] = []
+    @Flag(help: "Print the tree as JSON.")
+    var json = false
+    @OptionGroup var options: FolderOptions
+
+    func validate() throws {
+        guard !abi.contains("") else { throw ValidationError("--abi: expected a path, found an empty string") }
+        guard (try? Hash32(hex: hash)) != nil else {
+            throw ValidationError("expected a transaction hash (0x followed by 64 hex digits), found \"\(hash)\"")
+        }
+    }
+
+    func run() async throws {
+        var catalog = ABICatalog()
+        for path in abi { try ABIFiles.add(path, to: &catalog) }
+        let network = try options.network()
+        guard network.record.nodes.contains(where: network.isRunning) else { throw network.isDown }
+        let chain = network.chainClient()
+        let answers = try await chain.request([
+            RPCRequest("eth_getTransactionByHash", .string(hash)),
+            RPCRequest("eth_getTransactionReceipt", .string(hash)), RPCRequest("council_contracts"),
+        ])
+        guard !answers[1].isNull else {
+            throw failure(answers[0].isNull ? "this chain has no such transaction" : "it is still pending")
+        }
+        for contract in try answers[2].elements() {
+            guard let document = try ABIDocument(contract), let name = contract["name"]?.text else { continue }
+            catalog.add(document, of: (name, try contract.field("address").accountAddress()))
+        }
+        let logs = try answers[1].field("logs").elements().map { JSONValue($0) }
+        let tree = try CallTree(trace: await trace(from: chain.address), receiptLogs: logs, catalog: catalog)
+        show(tree, try answers[1].chainReceipt())
+    }
+
+    private func failure(_ reason: String) -> TestnetError { .operation("cannot trace \(hash)", reason: reason) }
+
+    /// The response is parsed here, because it can nest deeper than the client accepts.
+    private func trace(from node: RPCAddress) async throws -> JSONValue {
+        let tracer: JSONTree = [
+            "tracer": "callTracer", "tracerConfig": ["withLog": true], "timeout": .string(Self.traceTimeout),
+        ]
+        let request: JSONTree = [
+            "jsonrpc": "2.0", "id": 1, "method": "debug_traceTransaction", "params": [.string(hash), tracer],
+        ]
+        var limits = JSONLimits.file
+        limits.depthMax = Self.depthMax
+        let response = try JSONParser.parse(await RPCClient(node).post(request.json()), limits: limits)
+        guard let result = response["result"] else {
+            throw failure(response["error"]?["message"]?.string ?? "the node's response has no result")
+        }
+        return result
+    }
+
+    private func show(_ tree: CallTree, _ receipt: ChainReceipt) {
+        guard json else {
+            tree.writeLines(say)
+            let outcome = receipt.succeeded ? "succeeded" : "failed"
+            return say(
+                "\nThe transaction \(outcome) in block \(receipt.height) and used \(receipt.gasUsed.grouped) gas.")
+        }
+        let summary: [JSONObject.Member] = [
+            .init("transactionHash", .string(receipt.transaction.hex)),
+            .init("blockNumber", .number(String(receipt.height))), .init("success", .bool(receipt.succeeded)),
+            .init("gasUsed", .number(String(receipt.gasUsed))),
+        ]
+        var writer = JSONWriter()
+        writer.value(.object(JSONObject(summary + tree.jsonFields)))
+        say(String(buffer: writer.finish()))
+    }
+}
