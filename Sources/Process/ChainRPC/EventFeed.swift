@@ -23,6 +23,8 @@ final class EventFeed: NotificationSource {
     private let thread = NIOThreadPool(numberOfThreads: 1)
     /// The last head that was told of. Only the feed's thread changes it.
     private let told: Mutex<(height: Height, rewindCount: Int)>
+    /// By subscription. Only the feed's thread uses it.
+    private let delivered = Mutex(DeliveredLogs())
     private let source = Mutex<(hub: EventHub, reader: EventReader)?>(nil)
 
     init(context: RPCContext, sink: NotificationSink) {
@@ -81,20 +83,23 @@ final class EventFeed: NotificationSource {
 
     // MARK: Blocks
 
-    private func heads(to height: Height, _ subscribed: [Subscription<Topic>], _ piece: inout NotificationBatch) {
+    private func heads(to announced: Height, _ subscribed: [Subscription<Topic>], _ piece: inout NotificationBatch) {
         let rewinds = context.chain.rewinds
-        let last = told.withLock { told in
+        // A rollback may have discarded the announced block while the event waited.
+        let height = min(announced, context.chain.headHeight)
+        let (last, isRolledBack) = told.withLock { told in
             // Where the chain has gone back, blocks that take the place of others are news.
-            let kept = min(told.height, rewinds.lastKept(since: told.rewindCount) ?? .max)
+            let (before, kept) = (told.height, min(told.height, rewinds.lastKept(since: told.rewindCount) ?? .max))
             told = (max(kept, height), rewinds.count)
-            return kept
+            return (kept, kept < before)
         }
-        guard height > last else { return }
         let listeners = subscribed.filter { if case .heads = $0.topic { true } else { false } }
         let filters = subscribed.compactMap { subscription -> (Subscription<Topic>, LogFilter)? in
             if case .logs(let filter) = subscription.topic { (subscription, filter) } else { nil }
         }
-        guard !listeners.isEmpty || !filters.isEmpty else { return }
+        delivered.withLock { $0.keep(only: Set(filters.map(\.0.id))) }
+        if isRolledBack { removedLogs(above: last, filters.map(\.0), &piece) }
+        guard height > last, !listeners.isEmpty || !filters.isEmpty else { return }
         let first = height - last > Self.headsAtOnceMax ? height - Self.headsAtOnceMax + 1 : last + 1
         for height in first...height {
             do throws(RPCError) {
@@ -104,9 +109,32 @@ final class EventFeed: NotificationSource {
                 piece.add(listeners) { writer in writer.headerObject(block.header, hash: block.hash) }
                 try logs(of: block, filters, &piece)
             } catch {
+                let latest = context.chain.rewinds
+                // A rollback is taking the block away. It announces its head, and the feed continues from there.
+                if latest.isUnderWay || latest.count != rewinds.count {
+                    return told.withLock { $0.height = height - 1 }
+                }
                 // Whoever goes on without this block would not know that something is missing.
                 return piece.giveUp(listeners + filters.map(\.0))
             }
+        }
+    }
+
+    /// Sends each subscription the logs that it has received from blocks above `kept`, marked as removed.
+    private func removedLogs(above kept: Height, _ subscribed: [Subscription<Topic>], _ piece: inout NotificationBatch)
+    {
+        let start = LogPlace(height: kept + 1)
+        for subscription in subscribed {
+            let removed = delivered.withLock { delivered in
+                defer { delivered.retract(from: start, of: subscription.id) }
+                return delivered.logs(of: subscription.id, from: start)
+            }
+            guard let removed else {
+                // The client would go on believing in the logs that are no longer kept.
+                piece.giveUp([subscription])
+                continue
+            }
+            for log in removed { piece.add([subscription]) { writer in writer.log(log, isRemoved: true) } }
         }
     }
 
@@ -118,15 +146,11 @@ final class EventFeed: NotificationSource {
             filter.mayMatch(bloom) && filter.part(from: LogPlace(height: height), through: height) != nil
         }
         guard !filters.isEmpty, bloom != .empty else { return }
-        let inclusion = Inclusion(block)
-        var logIndex = 0
-        for (index, receipt) in try block.receipts().enumerated() {
-            let transaction = block.block.transactions[index].hash
-            for log in receipt.logs {
-                piece.add(filters.filter { $0.1.matches(log) }.map(\.0)) { writer in
-                    writer.log(log, of: transaction, in: inclusion, at: index, logIndex: logIndex)
-                }
-                logIndex += 1
+        for placed in try block.logs(where: { _ in true }) {
+            let listeners = filters.filter { $0.1.matches(placed.log) }.map(\.0)
+            piece.add(listeners) { writer in writer.log(placed) }
+            delivered.withLock { delivered in
+                for listener in listeners { delivered.append(placed, to: listener.id) }
             }
         }
     }

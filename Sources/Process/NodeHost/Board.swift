@@ -74,6 +74,8 @@ final class Board: Sendable {
             (state.chain.eras, state.head, state.trusted) = (eras, head, nil)
             state.rewinds.add(to: head)
         }
+        // Subscriptions report removed logs now: the next block may not come for a long time.
+        events.publish(.head(head))
     }
 
     var faults: [FaultRecord] { state.withLock { $0.faults } }

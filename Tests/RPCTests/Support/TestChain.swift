@@ -6,6 +6,7 @@ import EthRPC
 import EthereumChain
 import JSON
 import Primitives
+import RPCServer
 import Synchronization
 import SystemContracts
 import Trie
@@ -137,6 +138,7 @@ final class TestChain: ChainReader {
         var certificates: [CommitCertificate?] = []
         var states: [TestState] = []
         var headHeight: Height = 0
+        var rewinds = Rewinds()
     }
 
     private let contents: Mutex<Contents>
@@ -209,6 +211,19 @@ final class TestChain: ChainReader {
         return block
     }
 
+    /// Discards the blocks above `height`.
+    func rollBack(to height: Height) {
+        contents.withLock { contents in
+            let count = contents.blocks.count - 1 - Int(height)
+            contents.blocks.removeLast(count)
+            contents.receipts.removeLast(count)
+            contents.certificates.removeLast(count)
+            contents.states.removeLast(count)
+            contents.headHeight = height
+            contents.rewinds.add(to: height)
+        }
+    }
+
     /// EIP-1559, written down a second time.
     static func baseFee(after parent: EthereumHeader) -> UInt256 {
         let target = Int(parent.gasLimit / 2)
@@ -220,6 +235,7 @@ final class TestChain: ChainReader {
     // MARK: ChainReader
 
     var headHeight: Height { contents.withLock { $0.headHeight } }
+    var rewinds: Rewinds { contents.withLock { $0.rewinds } }
 
     private func at<Value>(_ height: Height, _ list: (borrowing Contents) -> [Value]) -> Value? {
         contents.withLock { contents in

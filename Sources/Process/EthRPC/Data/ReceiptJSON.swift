@@ -117,7 +117,8 @@ extension JSONWriter {
 
     /// A log of the transaction at `index` of a block; `logIndex` counts through the block.
     package mutating func log(
-        _ log: Log, of transaction: Hash32, in inclusion: Inclusion, at index: Int, logIndex: Int
+        _ log: Log, of transaction: Hash32, in inclusion: Inclusion, at index: Int, logIndex: Int,
+        isRemoved: Bool = false
     ) {
         beginObject()
         name("address")
@@ -141,7 +142,7 @@ extension JSONWriter {
         name("logIndex")
         quantity(logIndex)
         name("removed")
-        bool(false)
+        bool(isRemoved)
         endObject()
     }
 }

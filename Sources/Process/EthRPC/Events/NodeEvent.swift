@@ -8,6 +8,7 @@ public import Primitives
 /// Whoever hears of an event can ask for what it names: a head is told once its block can be read.
 public enum NodeEvent: Sendable {
     /// The block at that height is the newest that can be read. While a node catches up, heights may be left out.
+    /// A rollback announces the last block that it has kept.
     case head(Height)
     /// Transactions that the pool has just taken in, in the order in which it took them.
     case pending([SentTransaction])

@@ -3,8 +3,8 @@ import RPCServer
 
 /// The filters that clients have installed, and how far each has been read. Time comes as `now`.
 ///
-/// Blocks are final and have numbers, so a filter remembers only the first height that it has not told of: nothing
-/// is gathered for a client that does not come back.
+/// A filter remembers the first height that it has not reported, so nothing accumulates for a client that stops polling.
+/// A log filter also remembers the latest logs that it has delivered, in case a rollback discards them.
 struct FilterBook {
     typealias Instant = ContinuousClock.Instant
 
@@ -38,11 +38,26 @@ struct FilterBook {
         var lastAsked: Instant
         /// How often the chain had gone back then.
         var rewindCount: Int
+        /// How many polls for logs have been finished.
+        var pollCount = 0
+    }
+
+    /// What a log filter has to deliver. The filter does not advance until the poll is finished.
+    struct LogPoll {
+        let id: UInt256
+        let filter: LogFilter
+        /// The first place that has not been delivered.
+        let start: LogPlace
+        /// Delivered logs that rollbacks have discarded since, oldest first.
+        let removed: [PlacedLog]
+        fileprivate let rewindCount: Int
+        fileprivate let pollCount: Int
     }
 
     private let limits: RPCLimits
     private var entries: [UInt256: Entry] = [:]
     private var termCount = 0
+    private(set) var delivered = DeliveredLogs()
 
     init(limits: RPCLimits) {
         self.limits = limits
@@ -80,6 +95,7 @@ struct FilterBook {
     mutating func remove(_ id: UInt256) -> Bool {
         guard let entry = entries.removeValue(forKey: id) else { return false }
         termCount -= entry.subject.terms
+        delivered.remove(id)
         return true
     }
 
@@ -99,6 +115,40 @@ struct FilterBook {
     /// The filter is about `subject` from now on: the same, from another place on.
     mutating func move(_ id: UInt256, to subject: Subject) {
         entries[id]?.subject = subject
+    }
+
+    /// Begins a poll of a log filter. Call `ask` first, which applies rollbacks.
+    ///
+    /// - Throws: `.filterNotFound` if a rollback has discarded logs that are no longer kept. The filter is then removed,
+    ///   because its client would otherwise go on believing in them.
+    mutating func beginPoll(_ id: UInt256) throws(RPCError) -> LogPoll {
+        // A rollback moves `next` back, so whatever was delivered from there on has been discarded.
+        guard let entry = entries[id], case .logs(let filter, let next) = entry.subject,
+            let removed = delivered.logs(of: id, from: next)
+        else {
+            remove(id)
+            throw .filterNotFound
+        }
+        return LogPoll(
+            id: id, filter: filter, start: next, removed: removed, rewindCount: entry.rewindCount,
+            pollCount: entry.pollCount)
+    }
+
+    /// Whether no rollback and no other poll of the same filter has happened since `poll` began.
+    func isCurrent(_ poll: LogPoll, _ rewinds: Rewinds) -> Bool {
+        entries[poll.id]?.pollCount == poll.pollCount && rewinds.count == poll.rewindCount && !rewinds.isUnderWay
+    }
+
+    /// Records that the client gets the removed logs of `poll` and then `logs`, and that the filter continues at `next`.
+    ///
+    /// - Returns: False if the poll is not current. Nothing has changed then, and nothing may be delivered.
+    mutating func finish(_ poll: LogPoll, delivering logs: [PlacedLog], next: LogPlace, _ rewinds: Rewinds) -> Bool {
+        guard isCurrent(poll, rewinds) else { return false }
+        entries[poll.id]?.pollCount += 1
+        move(poll.id, to: .logs(poll.filter, next: next))
+        delivered.retract(from: poll.start, of: poll.id)
+        for log in logs { delivered.append(log, to: poll.id) }
+        return true
     }
 
     private func isOver(_ entry: Entry, at now: Instant) -> Bool {

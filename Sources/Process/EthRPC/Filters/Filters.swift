@@ -17,7 +17,8 @@ final class Filters: Sendable {
     /// What a filter has to tell now.
     enum Changes {
         case blocks(ClosedRange<Height>)
-        case logs(LogFilter, from: LogPlace, through: Height)
+        /// `through` is below the start of the poll if there is no new block.
+        case logs(FilterBook.LogPoll, through: Height)
         case pending([Hash32], hydrated: Bool)
         case nothing
     }
@@ -48,21 +49,22 @@ final class Filters: Sendable {
         }
     }
 
-    /// What the filter has not told yet, as far as one answer may go. It counts as told: who cannot tell it gives
-    /// it back.
-    func take(_ id: UInt256, head: Height) throws(RPCError) -> Changes {
+    /// What the filter has not delivered yet, as far as one response may go. Blocks and transactions count as delivered
+    /// at once, and logs when the poll is finished.
+    ///
+    /// - Parameter headHeight: Read after the rollbacks are applied, so that it is never the head from before them.
+    func take(_ id: UInt256, headHeight: () -> Height) throws(RPCError) -> Changes {
         try book.withLock { book throws(RPCError) in
-            switch try book.ask(id, at: .now, rewinds()) {
+            let subject = try book.ask(id, at: .now, rewinds())
+            let head = headHeight()
+            switch subject {
             case .blocks(let next):
                 guard next <= head else { return .nothing }
                 let last = min(head, next + UInt64(limits.filterChangesMax) - 1)
                 book.move(id, to: .blocks(next: last + 1))
                 return .blocks(next...last)
-            case .logs(let filter, let next):
-                guard next.height <= head else { return .nothing }
-                let last = min(head, next.height + limits.logBlocksMax - 1)
-                book.move(id, to: .logs(filter, next: LogPlace(height: last + 1)))
-                return .logs(filter, from: next, through: last)
+            case .logs(_, let next):
+                return .logs(try book.beginPoll(id), through: min(head, next.height + limits.logBlocksMax - 1))
             case .pending(let next, let hydrated):
                 let entered = events.transactions(from: next)
                 guard !entered.areMissing else {
@@ -78,14 +80,20 @@ final class Filters: Sendable {
         }
     }
 
-    /// A filter of blocks or logs goes on at `place`: what comes from there on has not been told.
-    func giveBack(_ id: UInt256, from place: LogPlace) {
+    func isCurrent(_ poll: FilterBook.LogPoll) -> Bool {
+        book.withLock { $0.isCurrent(poll, rewinds()) }
+    }
+
+    /// See `FilterBook.finish`.
+    func finish(_ poll: FilterBook.LogPoll, delivering logs: [PlacedLog], next: LogPlace) -> Bool {
+        book.withLock { $0.finish(poll, delivering: logs, next: next, rewinds()) }
+    }
+
+    /// A block filter continues at `height`, because the blocks from there on could not be delivered.
+    func giveBack(_ id: UInt256, from height: Height) {
         book.withLock { book in
-            switch try? book.ask(id, at: .now, rewinds()) {
-            case .blocks: book.move(id, to: .blocks(next: place.height))
-            case .logs(let filter, _): book.move(id, to: .logs(filter, next: place))
-            case .pending, nil: break
-            }
+            guard case .blocks(let next)? = try? book.ask(id, at: .now, rewinds()) else { return }
+            book.move(id, to: .blocks(next: min(next, height)))
         }
     }
 }

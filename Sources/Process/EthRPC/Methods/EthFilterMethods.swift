@@ -54,7 +54,7 @@ package func ethFilterMethods(_ context: RPCContext) -> [RPCMethod] {
 
 extension RPCContext {
     fileprivate func changes(of id: UInt256, _ writer: inout JSONWriter) async throws(RPCError) {
-        switch try filters.take(id, head: chain.headHeight) {
+        switch try filters.take(id, headHeight: { chain.headHeight }) {
         case .nothing:
             writer.beginArray()
             writer.endArray()
@@ -62,18 +62,21 @@ extension RPCContext {
             do throws(RPCError) {
                 try hashes(ofBlocksAt: heights, to: &writer)
             } catch {
-                filters.giveBack(id, from: LogPlace(height: heights.lowerBound))
+                filters.giveBack(id, from: heights.lowerBound)
                 throw error
             }
-        case .logs(let filter, let start, let last):
+        case .logs(let poll, let last):
+            writer.beginArray()
+            let start = writer.mark
+            // A poll that a rollback or another poll has overtaken returns nothing; the next one has the changes.
             do throws(RPCError) {
-                if let rest = try newLogs(of: filter, from: start, through: last, to: &writer) {
-                    filters.giveBack(id, from: rest)
-                }
+                let (logs, next) = try logChanges(of: poll, through: last, to: &writer)
+                if !filters.finish(poll, delivering: logs, next: next) { writer.rewind(to: start) }
             } catch {
-                filters.giveBack(id, from: start)
-                throw error
+                if filters.isCurrent(poll) { throw error }
+                writer.rewind(to: start)
             }
+            writer.endArray()
         case .pending(let hashes, hydrated: false):
             writer.array(hashes) { writer, hash in writer.hex(hash) }
         case .pending(let hashes, hydrated: true):
@@ -91,20 +94,27 @@ extension RPCContext {
         writer.endArray()
     }
 
-    /// - Returns: The first log that one answer has no room for, if any.
-    private func newLogs(
-        of filter: LogFilter, from start: LogPlace, through last: Height, to writer: inout JSONWriter
-    ) throws(RPCError) -> LogPlace? {
-        writer.beginArray()
-        var rest: LogPlace?
-        if let (start, last) = filter.part(from: start, through: last) {
-            rest = try logs(of: filter, from: start, through: last, max: limits.logsMax, to: &writer) { writer in
-                // The largest log that a block has room for fits into the other half.
-                writer.count <= limits.responseBytesMax / 2
-            }
+    /// Writes the removed logs, and then as many new ones as the response has room for.
+    ///
+    /// - Returns: The new logs that were written, and the place at which the next poll starts.
+    private func logChanges(
+        of poll: FilterBook.LogPoll, through last: Height, to writer: inout JSONWriter
+    ) throws(RPCError) -> (logs: [PlacedLog], next: LogPlace) {
+        for log in poll.removed { writer.log(log, isRemoved: true) }
+        let end = max(poll.start, LogPlace(height: last + 1))
+        guard let (first, through) = poll.filter.part(from: poll.start, through: last) else { return ([], end) }
+        var written: [PlacedLog] = []
+        let rest = try logs(
+            of: poll.filter, from: first, through: through, max: limits.logsMax - poll.removed.count, to: &writer
+        ) { log, writer in
+            // The largest log that a block has room for fits into the other half.
+            guard writer.count <= limits.responseBytesMax / 2 else { return false }
+            written.append(log)
+            return true
         }
-        writer.endArray()
-        return rest
+        // A response that cannot be sent must not advance the filter.
+        try writer.checkSize()
+        return (written, rest ?? end)
     }
 
     /// Those of the transactions that still wait or have been sealed, in full.

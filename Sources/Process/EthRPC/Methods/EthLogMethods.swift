@@ -17,17 +17,6 @@ package func ethLogMethods(_ context: RPCContext) -> [RPCMethod] {
     ]
 }
 
-/// A log's place in the chain.
-package struct LogPlace: Equatable {
-    let height: Height
-    /// Counts through the block.
-    let logIndex: Int
-
-    package init(height: Height, logIndex: Int = 0) {
-        (self.height, self.logIndex) = (height, logIndex)
-    }
-}
-
 extension RPCContext {
     /// All logs that `filter` means, as an array: of one block all there are, since nobody can ask for less.
     package func logs(of filter: LogFilter, to writer: inout JSONWriter) throws(RPCError) {
@@ -42,7 +31,7 @@ extension RPCContext {
         let rest = try logs(
             of: filter, from: LogPlace(height: first), through: heights.upperBound,
             max: isOneBlock ? .max : limits.logsMax, to: &writer
-        ) { writer throws(RPCError) in
+        ) { _, writer throws(RPCError) in
             try writer.checkSize()
             return true
         }
@@ -56,11 +45,11 @@ extension RPCContext {
 
     /// Writes the logs that match, from `start` through the block at `last`, at most `max` of them.
     ///
-    /// - Parameter hasRoom: Asked before each log whether the answer may grow.
+    /// - Parameter admits: Asked before each log whether the response may take it.
     /// - Returns: The first log for which there was no room; nil where all were written.
     package func logs(
         of filter: LogFilter, from start: LogPlace, through last: Height, max: Int, to writer: inout JSONWriter,
-        hasRoom: (inout JSONWriter) throws(RPCError) -> Bool
+        admits: (PlacedLog, inout JSONWriter) throws(RPCError) -> Bool
     ) throws(RPCError) -> LogPlace? {
         var room = max
         for height in start.height...last {
@@ -70,21 +59,10 @@ extension RPCContext {
             guard let header else { throw .internalError("block \(height) is missing") }
             guard filter.mayMatch(header.logsBloom), header.logsBloom != .empty else { continue }
             guard let block = try blocks.block(at: height) else { throw .internalError("block \(height) is missing") }
-            let inclusion = Inclusion(block)
-            var logIndex = 0
-            for (index, receipt) in try block.receipts().enumerated() {
-                for log in receipt.logs {
-                    let place = LogPlace(height: height, logIndex: logIndex)
-                    logIndex += 1
-                    guard filter.matches(log), height > start.height || place.logIndex >= start.logIndex else {
-                        continue
-                    }
-                    guard room > 0, try hasRoom(&writer) else { return place }
-                    room -= 1
-                    writer.log(
-                        log, of: block.block.transactions[index].hash, in: inclusion, at: index,
-                        logIndex: place.logIndex)
-                }
+            for log in try block.logs(where: filter.matches) where log.place >= start {
+                guard room > 0, try admits(log, &writer) else { return log.place }
+                room -= 1
+                writer.log(log)
             }
         }
         return nil

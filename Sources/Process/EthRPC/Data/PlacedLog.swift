@@ -1,0 +1,59 @@
+package import Chain
+import EthereumChain
+package import JSON
+package import Primitives
+package import RPCServer
+
+/// A log's place in the chain.
+package struct LogPlace: Comparable, Sendable {
+    let height: Height
+    /// Counts through the block.
+    let logIndex: Int
+
+    package init(height: Height, logIndex: Int = 0) {
+        (self.height, self.logIndex) = (height, logIndex)
+    }
+
+    package static func < (left: LogPlace, right: LogPlace) -> Bool {
+        (left.height, left.logIndex) < (right.height, right.logIndex)
+    }
+}
+
+/// A log with everything that its JSON says, so that it can still be written after its block is discarded.
+package struct PlacedLog: Sendable {
+    package let log: Log
+    let transaction: Hash32
+    let inclusion: Inclusion
+    let transactionIndex: Int
+    let logIndex: Int
+
+    var place: LogPlace { LogPlace(height: inclusion.height, logIndex: logIndex) }
+}
+
+extension LoadedBlock {
+    /// The logs of this block that `isWanted` accepts, in order.
+    package func logs(where isWanted: (Log) -> Bool) throws(RPCError) -> [PlacedLog] {
+        let inclusion = Inclusion(self)
+        var found: [PlacedLog] = []
+        var logIndex = 0
+        for (index, receipt) in try receipts().enumerated() {
+            for log in receipt.logs {
+                defer { logIndex += 1 }
+                guard isWanted(log) else { continue }
+                found.append(
+                    PlacedLog(
+                        log: log, transaction: block.transactions[index].hash, inclusion: inclusion,
+                        transactionIndex: index, logIndex: logIndex))
+            }
+        }
+        return found
+    }
+}
+
+extension JSONWriter {
+    package mutating func log(_ placed: PlacedLog, isRemoved: Bool = false) {
+        log(
+            placed.log, of: placed.transaction, in: placed.inclusion, at: placed.transactionIndex,
+            logIndex: placed.logIndex, isRemoved: isRemoved)
+    }
+}
