@@ -13,6 +13,7 @@ import Testing
     let stranger: NodePublicKey
     let key: AccountKey
     var allowsUnprotected = false
+    var rules = PoolTests.rules
 
     init() throws {
         council = try Council(
@@ -23,20 +24,21 @@ import Testing
         key = try AccountKey(keccak256([1]))
     }
 
-    func node() throws -> Node<NodeLimitTests.AnySignature> {
+    func node(key: NodePublicKey? = nil) throws -> Node<NodeLimitTests.AnySignature> {
         let genesis = try Genesis(
-            rules: PoolTests.rules, council: council, timestampMilliseconds: 1_000, accounts: [])
+            rules: rules, council: council, timestampMilliseconds: 1_000, accounts: [])
         var pool = PoolLimits()
         pool.allowsUnprotected = allowsUnprotected
         let settings = NodeSettings(
-            name: "cn1", chain: genesis.spec, publicKey: council.members[0].publicKey, listen: "a:1", bootstrap: [],
+            name: "cn1", chain: genesis.spec, publicKey: key ?? council.members[0].publicKey, listen: "a:1",
+            bootstrap: [],
             blockTime: .seconds(1), wallClockStart: 2_000, pool: pool)
         let tail = ChainHead(genesis.block(), certificate: nil)
         return Node(
             settings: settings, scheme: NodeLimitTests.AnySignature(), memory: NodeMemory(tail: tail))
     }
 
-    private func entry(_ nonce: UInt64) -> OfferedTransaction {
+    func entry(_ nonce: UInt64) -> OfferedTransaction {
         let content = Transaction.Content(
             chainID: 7, nonce: nonce, maxPriorityFeePerGas: 1, maxFeePerGas: 100_000_000_000, to: .zero)
         return OfferedTransaction(

@@ -21,7 +21,7 @@ extension Processes {
                 let wallet = try TestAccounts(network)
                 let (home, council) = (try network.node("rn1"), network.record.nodes.filter { $0.name.hasPrefix("cn") })
                 let late = try await wallet.transfer(from: 0, nonce: 1, through: home)
-                for node in [home] + council {
+                for node in network.record.nodes {
                     try await until("it waits at \(node.name)") { try await queued(network, node) == 1 }
                 }
                 // Nobody but the ranger has written it down.

@@ -22,6 +22,7 @@ struct Mempool: Sendable {
     /// The next batch. The peer is nil for a client's transaction.
     private var gossip: [(envelope: Bytes, from: PeerNumber?)] = []
     private var gossipDue: Duration = .zero
+    private var copies = CopyLimiter()
     /// Nil unless a large block has precedence.
     private var postponed: PostponedGossip?
 
@@ -65,10 +66,15 @@ struct Mempool: Sendable {
         return gossip.count == 1 ? max(gossipDue - now, .zero) : nil
     }
 
+    var hasGossip: Bool { !gossip.isEmpty }
+
     mutating func takeGossip(at now: Duration) -> [(envelope: Bytes, from: PeerNumber?)] {
         defer { (gossip, gossipDue) = ([], now + Self.gossipDelay) }
         return gossip
     }
+
+    /// Those of the clients' transactions that rangers get a copy of.
+    mutating func admitCopies(_ envelopes: [Bytes], at now: Duration) -> [Bytes] { copies.admit(envelopes, at: now) }
 
     /// The envelopes to gossip again, once in each period. A batch is lost if its receiver is down or has a full pool.
     mutating func takeReminders(at now: Duration) -> [Bytes] {

@@ -7,6 +7,8 @@ public import Primitives
 public indirect enum Message: Sendable, Hashable {
     case hello(Hello)
     /// Transactions in their EIP-2718 envelopes, undecoded: recovery costs more than the rest together.
+    ///
+    /// An empty first envelope marks the others as copies: the council has them already, so they are not relayed.
     case transactions([Bytes])
     case proposal(Proposal)
     case vote(SignedVote)

@@ -32,10 +32,10 @@ extension Node {
 
     /// Whether all peers have answered, and this node has every block that they had spoken of.
     public var hasCaughtUp: Bool {
-        table.peers.allSatisfy { peer in
-            peer.questionsOpen == 0 && (!isOfOurEra(peer) || peer.head <= tail.height)
-        }
+        haveAllPeersAnswered && table.peers.allSatisfy { !isOfOurEra($0) || $0.head <= tail.height }
     }
+
+    public var haveAllPeersAnswered: Bool { table.peers.allSatisfy { $0.questionsOpen == 0 } }
 
     /// Remembers who is at `endpoint`. Else the node would connect there again and again beside the connection it has,
     /// and the peer would take it for two processes with one key.
@@ -92,6 +92,8 @@ extension Node {
         case .getPeers:
             // In this order: whoever has the answer has been reminded before.
             remind(peer)
+            // The peer may be about to choose a nonce for an account that has just sent through this node.
+            if sharesPoolWithRangers, mempool.hasGossip, isOfOurEra(peer), !runState.isRollingBack { flushGossip() }
             send(.peers(endpointsToShare(except: peer)), to: [number])
         case .peers(let endpoints):
             table.countAnswer(from: number)

@@ -7,6 +7,11 @@ import Validation
 extension Node {
     /// A batch in one message stays below this.
     static var gossipBytesMax: Int { 1 << 20 }
+    /// A node ignores the copies of a peer that is more than this many blocks ahead.
+    static var copyLagMax: Height { 8 }
+
+    /// Whether rangers get copies of pending transactions (architecture.md D22).
+    var sharesPoolWithRangers: Bool { genesis.rules.isForDevelopment }
 
     /// Takes decoded transactions into the pool and answers whoever waits.
     mutating func admitted(_ entries: [OfferedTransaction?], from source: TransactionSource) {
@@ -21,7 +26,13 @@ extension Node {
             : standstill.map { PoolRefusal.stopped("\($1.reason); block \($0) is the last good one") }
         var conditions = PoolConditions(
             gasLimit: chain.gasLimit(after: tail.header.gasLimit), baseFee: chain.baseFee(after: tail.header), now: now)
-        if case .peer = source {} else { conditions.isLocal = true }
+        if case .peer(let number) = source {
+            conditions.isCopy = sharesPoolWithRangers && !entries.isEmpty && entries[0] == nil
+            // A node that is far behind needs its time for blocks, and would check the copies against an old state.
+            if conditions.isCopy, table[number]?.head ?? 0 > tail.height + Self.copyLagMax { return }
+        } else {
+            conditions.isLocal = true
+        }
         conditions.isRecalled = source == .journal
         for entry in entries {
             guard let entry else { continue }
@@ -49,15 +60,23 @@ extension Node {
         _ entry: OfferedTransaction, from source: TransactionSource, in conditions: PoolConditions,
         _ ready: inout [PooledTransaction]
     ) -> Result<Hash32, PoolRefusal> {
+        let transaction = entry.sent.transaction
+        let wasCopy = sharesPoolWithRangers && mempool.pool.isCopy(transaction.hash)
         do {
             ready += try mempool.add(entry, in: conditions)
         } catch {
+            // Its first sender may be cut off from the council, so having a copy must not stop the relay.
+            if wasCopy, !conditions.isCopy { relay(entry, from: source) }
             return .failure(error)
         }
+        if !conditions.isCopy { relay(entry, from: source) }
+        return .success(transaction.hash)
+    }
+
+    private mutating func relay(_ entry: OfferedTransaction, from source: TransactionSource) {
         let origin: PeerNumber? = if case .peer(let number) = source { number } else { nil }
         // The council is a full mesh: what one validator hands out needs no second telling.
         if origin.flatMap({ table[$0]?.isCouncil }) != true || isRanger { spread(entry.sent.transaction, from: origin) }
-        return .success(entry.sent.transaction.hash)
     }
 
     // MARK: Telling others
@@ -72,32 +91,48 @@ extension Node {
         for number in table.confidants {
             tell(batch.compactMap { $0.from == number ? nil : $0.envelope }, to: number)
         }
+        let receivers = copyReceivers
+        guard !receivers.isEmpty else { return }
+        let copies = mempool.admitCopies(batch.compactMap { $0.from == nil ? $0.envelope : nil }, at: now)
+        for number in receivers { tell(copies, to: number, asCopies: true) }
     }
 
-    private mutating func tell(_ transactions: [Bytes], to number: PeerNumber) {
-        var envelopes: [Bytes] = []
+    /// The peers that get copies. Only the node that a client has called sends them, so each peer gets one.
+    private var copyReceivers: [PeerNumber] {
+        sharesPoolWithRangers && !table.councilNumbers.isEmpty ? table.rangerNumbers : []
+    }
+
+    private mutating func tell(_ transactions: [Bytes], to number: PeerNumber, asCopies: Bool = false) {
+        let marker: [Bytes] = asCopies ? [[]] : []
+        var envelopes = marker
         var bytes = 0
         for envelope in transactions {
             if envelopes.count == Message.transactionsMax || bytes > Self.gossipBytesMax {
                 send(.transactions(envelopes), to: [number])
-                (envelopes, bytes) = ([], 0)
+                (envelopes, bytes) = (marker, 0)
             }
             envelopes.append(envelope)
             bytes += envelope.count
         }
-        if !envelopes.isEmpty { send(.transactions(envelopes), to: [number]) }
+        if envelopes.count > marker.count { send(.transactions(envelopes), to: [number]) }
+    }
+
+    /// Sends transactions that have been gossiped before to one peer, in the form that this peer gets.
+    private mutating func retell(_ envelopes: [Bytes], to number: PeerNumber) {
+        if table.confidants.contains(number) { return tell(envelopes, to: number) }
+        tell(CopyLimiter.firstPeriod(of: envelopes), to: number, asCopies: true)
     }
 
     /// Of what clients sent here a node may not have heard that has just said hello, or has got a seat in the council.
     mutating func tellLocals(to peer: Peer) {
-        guard table.confidants.contains(peer.number) else { return }
-        tell(pool.localTransactions().prefix(Message.transactionsMax).map(\.envelope), to: peer.number)
+        guard (table.confidants + copyReceivers).contains(peer.number) else { return }
+        retell(pool.localTransactions().prefix(Message.transactionsMax).map(\.envelope), to: peer.number)
     }
 
     /// Looks after what has waited for long.
     mutating func maintainPool() {
         mempool.expireIfDue(at: now)
         let envelopes = mempool.takeReminders(at: now)
-        for number in table.confidants { tell(envelopes, to: number) }
+        for number in table.confidants + copyReceivers { retell(envelopes, to: number) }
     }
 }

@@ -54,6 +54,8 @@ public struct PoolConditions: Sendable, Hashable {
     public var isLocal: Bool
     /// Whether that was before the node was started, or went back.
     public var isRecalled: Bool
+    /// Whether a peer sent it only as a copy, which this node does not relay.
+    var isCopy = false
 
     public init(gasLimit: Gas, baseFee: UInt256, now: Duration = .zero, isLocal: Bool = false, isRecalled: Bool = false)
     {

@@ -11,6 +11,8 @@ public final class PooledTransaction: Sendable {
     public let arrival: Duration
     /// Whether clients had handed it in before that: nobody knows when.
     let isRecalled: Bool
+    /// Whether it has only come as a copy, so that this node has not relayed it.
+    let isCopy: Bool
     /// Arrival decides between equal fees; no two have the same.
     let order: UInt64
     /// What the sender must own for it, in peb.
@@ -28,7 +30,7 @@ public final class PooledTransaction: Sendable {
         replacing old: PooledTransaction?
     ) {
         (sent, nonce) = (entry.sent, entry.sent.transaction.nonce)
-        isLocal = conditions.isLocal
+        (isLocal, isCopy) = (conditions.isLocal, conditions.isCopy)
         (arrival, isRecalled) = (conditions.now, conditions.isRecalled)
         (self.order, self.cost, self.slots) = (order, cost, slots)
         authorities = entry.authorities
@@ -39,9 +41,9 @@ public final class PooledTransaction: Sendable {
         )
     }
 
-    /// The same, as a client has handed it to this node.
-    init(local known: PooledTransaction) {
-        isLocal = true
+    /// The same, after it has come again: from a client, or from a peer that wants it relayed.
+    init(again known: PooledTransaction, isLocal: Bool) {
+        (self.isLocal, isCopy) = (isLocal, false)
         (sent, arrival, isRecalled, order) = (known.sent, known.arrival, known.isRecalled, known.order)
         (cost, slots, authorities) = (known.cost, known.slots, known.authorities)
         (created, bid, nonce) = (known.created, known.bid, known.nonce)

@@ -46,6 +46,8 @@ public struct TransactionPool: Sendable {
 
     public func contains(_ hash: Hash32) -> Bool { byHash[hash] != nil }
 
+    func isCopy(_ hash: Hash32) -> Bool { byHash[hash]?.isCopy == true }
+
     /// The waiting transaction `hash`.
     public func transaction(_ hash: Hash32) -> SentTransaction? { byHash[hash]?.sent }
 
@@ -79,7 +81,9 @@ public struct TransactionPool: Sendable {
         let transaction = entry.sent.transaction
         if let known = byHash[transaction.hash] {
             // Others have told of it. From now on this node sees to it as well.
-            if conditions.isLocal, !known.isLocal { _ = insert(PooledTransaction(local: known), entry) }
+            if (conditions.isLocal && !known.isLocal) || (known.isCopy && !conditions.isCopy) {
+                _ = insert(PooledTransaction(again: known, isLocal: conditions.isLocal), entry)
+            }
             throw .alreadyKnown
         }
         let bytes = try check(transaction, gasLimit: conditions.gasLimit)

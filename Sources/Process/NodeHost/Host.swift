@@ -43,6 +43,8 @@ actor Host {
     /// The pool's answers to clients that are being served right now.
     private var replies: [UInt64: [Result<Hash32, PoolRefusal>]] = [:]
     private var nextTicket: UInt64 = 0
+    /// Batches of transactions from peers that are being decoded and have not reached the pool yet.
+    private(set) var admissionsOpen = 0
     private var isStopped = false
     /// Told of whatever people may watch, in the order of events.
     let board: Board
@@ -293,10 +295,12 @@ actor Host {
 
     private func admit(_ envelopes: [Bytes], from number: PeerNumber) {
         let era = node.eras.identity
+        admissionsOpen += 1
         crew.read { reader in
             let entries = reader.entries(for: envelopes)
             self.loop.execute {
                 self.assumeIsolated { host in
+                    host.admissionsOpen -= 1
                     // What came before the chain went back is forgotten with all that waited then.
                     if host.node.eras.identity == era { host.handle(.admitted(entries, from: .peer(number))) }
                 }

@@ -107,15 +107,27 @@ struct HostService: NodeService {
     /// A peer that does not answer, or tells of blocks that nobody has, keeps nobody waiting for longer.
     private static let surveyPatience = Duration.milliseconds(500)
 
+    /// The same for transactions. It is shorter, because a peer that hangs delays every `eth_sendTransaction` by it.
+    private static let gossipTimeout = Duration.milliseconds(100)
+
     func catchUp() async {
+        await survey(atMost: Self.surveyPatience) { await host.moment { $0.hasCaughtUp }.answer }
+        _ = await settled { $0.tail.height }
+    }
+
+    func awaitGossip() async {
+        await survey(atMost: Self.gossipTimeout) { await host.hasPeersTransactions }
+    }
+
+    /// Sends every peer a request, whose response follows all that the peer has sent before, and waits for `isDone`.
+    private func survey(atMost timeout: Duration, until isDone: () async -> Bool) async {
         await host.handle(.survey)
-        let end = ContinuousClock.now + Self.surveyPatience
-        while await !host.moment({ $0.hasCaughtUp }).answer, ContinuousClock.now < end, !Task.isCancelled {
-            // Blocks that are missing come from peers, mostly within this time. It fails only where this task is cancelled,
+        let end = ContinuousClock.now + timeout
+        while await !isDone(), ContinuousClock.now < end, !Task.isCancelled {
+            // What is missing comes from peers, mostly within this time. It fails only where this task is cancelled,
             // which ends the loop.
             try? await Task.sleep(for: .milliseconds(1))
         }
-        _ = await settled { $0.tail.height }
     }
 
     func evidence(of fault: FaultRecord) async -> Bytes {

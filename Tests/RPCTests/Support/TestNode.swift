@@ -14,6 +14,8 @@ final class TestNode: NodeService, TestnetService {
         /// How many calls of `submit` came, and of how many transactions.
         var submissions: [Int] = []
         var pendingNonces: [Address: UInt64] = [:]
+        /// Pending nonces that the node learns only by waiting for gossip.
+        var gossipedNonces: [Address: UInt64] = [:]
         /// Whether what is in the pool counts for the pending nonce.
         var countsPending = false
         /// What txpool_* shows.
@@ -66,6 +68,12 @@ final class TestNode: NodeService, TestnetService {
                 contents.pool[sent.transaction.hash] = sent
                 return .success(sent.transaction.hash)
             }
+        }
+    }
+
+    func awaitGossip() async {
+        set { contents in
+            for (address, nonce) in contents.gossipedNonces { contents.pendingNonces[address] = nonce }
         }
     }
 

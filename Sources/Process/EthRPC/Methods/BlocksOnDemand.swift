@@ -30,7 +30,7 @@ final class BlocksOnDemand: Sendable {
     }
 
     /// A state that cannot be read is an error of the next question that needs it.
-    private func isOnDemand(_ context: RPCContext) -> Bool {
+    func isOnDemand(_ context: RPCContext) -> Bool {
         let (height, rewindCount) = (context.chain.headHeight, context.chain.rewinds.count)
         if let known = known.withLock({ $0 }), known.height == height, known.rewindCount == rewindCount {
             return known.isOnDemand

@@ -134,6 +134,7 @@ extension RPCContext {
 
     /// Sends what `make` fills in and signs while nobody else does.
     package func sendInTurn(_ make: () async throws(RPCError) -> SentTransaction) async throws(RPCError) -> Hash32 {
+        await awaitGossip()
         await accounts.turn.take()
         let outcome: Result<Hash32, RPCError>
         do throws(RPCError) {

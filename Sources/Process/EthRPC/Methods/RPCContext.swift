@@ -85,6 +85,15 @@ extension RPCContext {
         await demand.settle(transactions, in: self)
     }
 
+    /// Waits for transactions that other nodes have just accepted, so that their nonces are not used again. With automine
+    /// there is no need: the call that sent such a transaction has waited for its block.
+    func awaitGossip() async {
+        guard case .own(let chain) = profile.rules, chain.rules.isForDevelopment, !demand.isOnDemand(self) else {
+            return
+        }
+        await node.awaitGossip()
+    }
+
     /// The base fee of the block after `parent` (EIP-1559).
     package func nextBaseFee(after parent: EthereumHeader) throws(RPCError) -> UInt256 {
         try profile(above: parent.number).baseFee(after: parent)

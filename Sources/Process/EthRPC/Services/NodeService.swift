@@ -102,6 +102,9 @@ public protocol NodeService: Sendable {
     /// not get them.
     func catchUp() async
 
+    /// Returns once the pool has the transactions that peers had accepted at the time of the call, or after a timeout.
+    func awaitGossip() async
+
     /// What shows a fault to whoever knows the genesis alone: its proof, and how the council came about that it names.
     ///
     /// - Returns: A file for `verify-fault`: a `FaultBundle`, or the bare proof where the council was that of genesis.
@@ -130,6 +133,8 @@ public protocol NodeService: Sendable {
 extension NodeService {
     /// What a node without peers has to do for it.
     public func catchUp() async {}
+
+    public func awaitGossip() async {}
 
     /// What a node says that judges no blocks.
     public func badBlocks() async -> [BadBlockReport] { [] }
