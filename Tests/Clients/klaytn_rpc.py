@@ -408,7 +408,8 @@ def estimates_are_enough(chain):
         gas, used = int(receipt["gas"], 16), int(receipt["gasUsed"], 16)
         expect(receipt["status"] == "0x1" and gas < 1.1 * used, f"{receipt['type']} has used {used} of {gas} estimated gas")
     call = {"from": Person().address, "to": shown(chain.probe), "gasPrice": hex(chain.price), "gas": hex(GAS)}
-    chain.refuse("funds", "klay_call", call, "latest")
+    chain.refuse("funds", "eth_call", call, "latest")
+    equal("a call for which the fee is lent", chain.ask("klay_call", call, "latest"), call["from"])
     call["feePayer"] = chain.payer.address
     equal("the fee payer that a call sees", chain.ask("klay_call", call, "latest"), chain.payer.address)
     chain.ask("klay_estimateGas", call | {"typeInt": EXECUTE + DELEGATED, "input": "0x", "value": "0x0"})

@@ -23,7 +23,7 @@ public struct CallRun {
     /// The header of the block, with what is supposed of it.
     public let header: EthereumHeader
     /// What runs, but for its gas limit.
-    let content: Transaction.Content
+    private(set) var content: Transaction.Content
     private let context: TransactionContext
     private let machine = Machine()
 
@@ -65,6 +65,21 @@ public struct CallRun {
         content.accessList = accessList
         (request, state, header, self.content) = (other.request, other.state, other.header, content)
         context = other.context
+    }
+
+    /// Adds the fee for `gas` to the sender's balance, as Kaia does for calls. Buying the gas takes it away again, so
+    /// contracts see the balance that the sender really has.
+    public mutating func lendFee(for gas: Gas) throws(CallError) {
+        let (cap, tip, baseFee) = (content.maxFeePerGas, content.maxPriorityFeePerGas, context.block.baseFeePerGas)
+        // Fees that are not valid remain an obstacle.
+        guard !content.isUnpriced, cap >= tip, cap >= baseFee else { return }
+        // The balance must cover the cap, so the cap is lowered to the price that is paid.
+        content.maxFeePerGas = baseFee + min(tip, cap - baseFee)
+        var account = try sender() ?? Account()
+        let fee = content.maxFeePerGas.multipliedReportingOverflow(by: UInt256(gas))
+        let sum = account.balance.addingReportingOverflow(fee.partialValue)
+        account.balance = fee.overflow || sum.overflow ? .max : sum.partialValue
+        state.suppose(account, at: request.from)
     }
 
     /// The rules that it runs by.

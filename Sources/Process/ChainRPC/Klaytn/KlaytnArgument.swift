@@ -39,7 +39,7 @@ struct KlaytnArgument {
             gasPrice: try member(object, "gasPrice", wideQuantityArgument) ?? 0,
             gasLimit: try member(object, "gas", quantityArgument) ?? 0,
             from: try required(value, "from", addressArgument),
-            to: try member(object, "to", addressArgument),
+            to: type.recipient(try member(object, "to", addressArgument)),
             value: try member(object, "value", wideQuantityArgument) ?? 0,
             input: input ?? data ?? [], key: try member(object, "key", accountKeyArgument) ?? .unchanged,
             feeRatio: UInt64(try member(object, "feeRatio", countArgument) ?? 0),

@@ -14,7 +14,8 @@ func klaytnMethods(_ context: RPCContext, besides table: [RPCMethod]) -> [RPCMet
     rows += klaytnRewardMethods(context, of: "governance").filter { !$0.name.hasSuffix("_getRewards") }
     for family in ["klay", "kaia"] {
         rows += councilMethods(context, of: family) + klaytnBlockMethods(context, of: family)
-        rows += klaytnRewardMethods(context, of: family)
+        rows += klaytnRewardMethods(context, of: family) + klaytnFeeMethods(context, of: family)
+        rows.append(klaytnChainConfigMethod(context, of: family))
         rows += klaytnAccountMethods(context, of: family) + ethSubscriptionMethods(context, of: family)
         if context.profile.hasKlaytnTransactions {
             rows += klaytnSendingMethods(context, of: family) + klaytnTransactionMethods(context, of: family)

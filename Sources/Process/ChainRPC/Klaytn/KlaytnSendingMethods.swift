@@ -112,14 +112,28 @@ extension RPCContext {
             let key = try state.key(of: account, at: state.chain.headHeight)
             let signers = try signers(of: transaction)
             if party == .sender {
-                let keys = try accounts.keys(of: account, key[transaction.senderRole], besides: signers.sender)
-                transaction = transaction.signed(by: keys)
+                let chosen = try keys(of: account, key[transaction.senderRole], besides: signers.sender)
+                transaction = transaction.signed(by: chosen)
             } else {
                 transaction = transaction.signed(
-                    paidBy: try accounts.keys(of: account, key[.feePayer], besides: signers.feePayer))
+                    paidBy: try keys(of: account, key[.feePayer], besides: signers.feePayer))
             }
         }
         return transaction
+    }
+
+    /// The keys that sign for `account`. The chain rules accept no unsigned transaction of Klaytn's types.
+    private func keys(
+        of account: Address, _ key: KlaytnKey, besides signed: [AccountSigner]
+    ) throws(RPCError) -> [AccountKey] {
+        do throws(RPCError) {
+            return try accounts.keys(of: account, key, besides: signed)
+        } catch {
+            guard impersonation.holds(account) else { throw error }
+            throw .server(
+                "unknown account: \(account) is impersonated, but Klaytn transaction types need a real signature. Send "
+                    + "an Ethereum transaction type instead")
+        }
     }
 
     func signers(of transaction: KlaytnTransaction) throws(RPCError) -> KlaytnSigners {

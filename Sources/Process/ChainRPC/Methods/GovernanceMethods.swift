@@ -209,7 +209,7 @@ extension CouncilDecision {
 
 extension RPCContext {
     /// By Klaytn's names, as far as they mean something here, and ours.
-    fileprivate func parameters(at height: Height) throws(RPCError) -> [JSONObject.Member] {
+    func parameters(at height: Height) throws(RPCError) -> [JSONObject.Member] {
         guard case .own(let chain) = profile.rules else { throw .server("this chain has no council") }
         let rules = chain.rules
         var values: [ChainParameter: JSONValue] = [

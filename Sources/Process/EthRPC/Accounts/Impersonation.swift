@@ -18,5 +18,5 @@ package final class Impersonation: Sendable {
 
     package func end(_ address: Address) -> Bool { state.withLock { $0.accounts.remove(address) != nil } }
     package func setAll(_ areAll: Bool) { state.withLock { $0.areAll = areAll } }
-    func holds(_ address: Address) -> Bool { state.withLock { $0.areAll || $0.accounts.contains(address) } }
+    package func holds(_ address: Address) -> Bool { state.withLock { $0.areAll || $0.accounts.contains(address) } }
 }

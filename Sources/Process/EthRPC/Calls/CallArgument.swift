@@ -40,8 +40,10 @@ package struct CallArgument {
         let type = try KlaytnType(namedIn: object)
         // Without a recipient it would run as a deployment.
         let own = type?.runsCode == false ? from : nil
+        var to = try member(object, "to", addressArgument)
+        if let type { to = type.recipient(to) }
         request = CallRequest(
-            from: from, to: try member(object, "to", addressArgument) ?? own,
+            from: from, to: to ?? own,
             value: try member(object, "value", wideQuantityArgument) ?? .zero, data: input ?? data ?? [], gas: gas,
             nonce: nonce, chainID: chainID, gasPrice: gasPrice, maxFeePerGas: maxFeePerGas,
             maxPriorityFeePerGas: maxPriorityFeePerGas,

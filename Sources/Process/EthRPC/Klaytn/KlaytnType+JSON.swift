@@ -1,5 +1,6 @@
 package import Chain
 package import JSON
+package import Primitives
 package import RPCServer
 
 extension KlaytnType {
@@ -20,6 +21,9 @@ extension KlaytnType {
         }
         self = type
     }
+
+    /// The recipient that `to` means. Kaia's ethers-ext writes the zero address for that of a deployment.
+    package func recipient(_ to: Address?) -> Address? { purpose == .smartContractDeploy && to == .zero ? nil : to }
 }
 
 extension JSONObject {

@@ -19,12 +19,7 @@ package func ethCallMethods(_ context: RPCContext) -> [RPCMethod] {
             "eth_call", "Executes a call on the state of a block, without sending a transaction.", callParameters,
             result: "bytes",
             .asking { arguments, writer throws(RPCError) in
-                let context = try await context.at(arguments.blockOrHash(1))
-                let run = try context.run(arguments)
-                let gas = run.gas(atMost: context.limits.callGasMax)
-                defer { context.observe(run, gas: gas) }
-                writer.hex(
-                    try answering(context.limits, "") { () throws(CallError) in try run.answer(gas: gas) })
+                writer.hex(try await context.at(arguments.blockOrHash(1)).call(arguments))
             }),
         RPCMethod(
             "eth_estimateGas", "Returns the lowest gas limit at which a transaction succeeds.", callParameters,
@@ -73,6 +68,19 @@ extension RPCContext {
     fileprivate func estimationBlock(_ arguments: Arguments) throws(RPCError) -> BlockReference {
         if case .own = profile.rules, arguments[1] == nil { return .pending }
         return try arguments.blockOrHash(1)
+    }
+
+    /// What the call of argument 0 returns.
+    ///
+    /// - Parameter lendsFee: Whether the sender needs no balance for the gas.
+    package func call(_ arguments: Arguments, lendsFee: Bool = false) throws(RPCError) -> Bytes {
+        var call = try run(arguments)
+        let gas = call.gas(atMost: limits.callGasMax)
+        defer { observe(call, gas: gas) }
+        return try answering(limits, "") { () throws(CallError) in
+            if lendsFee { try call.lendFee(for: gas) }
+            return try call.answer(gas: gas)
+        }
     }
 
     /// The call of argument 0 on the state of argument 1, with what arguments 2 and 3 suppose.
