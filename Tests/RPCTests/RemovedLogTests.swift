@@ -11,7 +11,7 @@ import Testing
 
 /// What log filters and log subscriptions deliver after a rollback.
 @Suite(.timeLimit(.minutes(5))) struct RemovedLogTests {
-    /// Seals a block with one log for each of `marks`, which is the first byte of its data. Mark 0 is another contract's.
+    /// Seals a block with one log for each mark, which is the first byte of its data. Mark 0 is another contract's.
     private func seal(_ marks: [UInt8], padding: Int = 0, on world: TestServer) throws {
         let logs = marks.map { mark in
             Log(

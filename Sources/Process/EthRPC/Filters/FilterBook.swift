@@ -3,7 +3,7 @@ import RPCServer
 
 /// The filters that clients have installed, and how far each has been read. Time comes as `now`.
 ///
-/// A filter remembers the first height that it has not reported, so nothing accumulates for a client that stops polling.
+/// A filter remembers the first height that it has not reported, so nothing accumulates for an idle client.
 /// A log filter also remembers the latest logs that it has delivered, in case a rollback discards them.
 struct FilterBook {
     typealias Instant = ContinuousClock.Instant
@@ -119,8 +119,8 @@ struct FilterBook {
 
     /// Begins a poll of a log filter. Call `ask` first, which applies rollbacks.
     ///
-    /// - Throws: `.filterNotFound` if a rollback has discarded logs that are no longer kept. The filter is then removed,
-    ///   because its client would otherwise go on believing in them.
+    /// - Throws: `.filterNotFound` if a rollback has discarded logs that are no longer kept. The filter is then
+    ///   removed, because its client would otherwise go on believing in them.
     mutating func beginPoll(_ id: UInt256) throws(RPCError) -> LogPoll {
         // A rollback moves `next` back, so whatever was delivered from there on has been discarded.
         guard let entry = entries[id], case .logs(let filter, let next) = entry.subject,
@@ -139,7 +139,7 @@ struct FilterBook {
         entries[poll.id]?.pollCount == poll.pollCount && rewinds.count == poll.rewindCount && !rewinds.isUnderWay
     }
 
-    /// Records that the client gets the removed logs of `poll` and then `logs`, and that the filter continues at `next`.
+    /// Records that the client gets the removed logs of `poll` and then `logs`, and that it continues at `next`.
     ///
     /// - Returns: False if the poll is not current. Nothing has changed then, and nothing may be delivered.
     mutating func finish(_ poll: LogPoll, delivering logs: [PlacedLog], next: LogPlace, _ rewinds: Rewinds) -> Bool {

@@ -85,8 +85,8 @@ extension RPCContext {
         await demand.settle(transactions, in: self)
     }
 
-    /// Waits for transactions that other nodes have just accepted, so that their nonces are not used again. With automine
-    /// there is no need: the call that sent such a transaction has waited for its block.
+    /// Waits for transactions that other nodes have just accepted, so that their nonces are not used again. With
+    /// automine there is no need: the call that sent such a transaction has waited for its block.
     func awaitGossip() async {
         guard case .own(let chain) = profile.rules, chain.rules.isForDevelopment, !demand.isOnDemand(self) else {
             return
