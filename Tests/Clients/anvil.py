@@ -216,6 +216,8 @@ class LikeAnvil(unittest.TestCase):
         self.assertEqual((rpc.head("number"), rpc("eth_getTransactionReceipt", sent)), (3, None))
         rpc("anvil_rollback")
         self.assertEqual(rpc.head("number"), 2)
+        # The second block of anvil_mine would come back.
+        self.assertEqual((rpc.error_code("anvil_rollback"), rpc.head("number")), (-32000, 2))
 
     def test_dropped_transactions_leave_every_pool(self):
         def holders(transaction):

@@ -16,7 +16,7 @@ struct Development: SystemContract {
     private enum Slot {
         static let ahead = DevelopmentOrder.aheadSlot
         static let nextTimestamp: UInt256 = 1
-        static let blocksDue: UInt256 = 2
+        static let blocksDue = DevelopmentOrder.blocksDueSlot
         static let step: UInt256 = 3
         static let rhythm = DevelopmentOrder.rhythmSlot
         static let all = [ahead, nextTimestamp, blocksDue, step, rhythm]

@@ -16,6 +16,8 @@ public enum DevelopmentOrder: Hashable, Sendable {
 
     /// Where the contract keeps `ChainClock.aheadMilliseconds`.
     public static let aheadSlot: UInt256 = 0
+    /// Where it keeps `ChainClock.blocksDue`.
+    public static let blocksDueSlot: UInt256 = 2
     /// Where it keeps `ChainClock.Rhythm.number`.
     public static let rhythmSlot: UInt256 = 4
 

@@ -46,13 +46,17 @@ extension RPCContext {
     func mine(_ blocks: UInt64, secondsBetween seconds: UInt64) async throws(RPCError) -> Range<Height> {
         guard blocks > 0 else { return 0..<0 }
         let first = try await carryOut([.mine(blocks: blocks, secondsBetween: seconds)])
-        let last = first + blocks - 1
-        var (height, changedAt) = (first, ContinuousClock.now)
+        try await waitForBlock(first + blocks - 1)
+        return first..<first + blocks
+    }
+
+    /// Throws if the chain stops growing before it has that block.
+    func waitForBlock(_ last: Height) async throws(RPCError) {
+        var (height, changedAt) = (chain.headHeight, ContinuousClock.now)
         while chain.headHeight < last {
             if chain.headHeight != height { (height, changedAt) = (chain.headHeight, .now) }
             try await pause(since: changedAt, for: "block \(last)")
         }
-        return first..<last + 1
     }
 
     /// - Returns: The hashes of the transactions.

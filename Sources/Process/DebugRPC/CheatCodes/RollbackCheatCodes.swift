@@ -1,4 +1,5 @@
 import EthRPC
+import Governance
 import JSON
 import Primitives
 import RPCServer
@@ -14,13 +15,20 @@ func rollbackCheatCodes(_ context: RPCContext, _ eras: any EraService) -> [RPCMe
                 throw ArgumentError("a network cannot fork another chain")
             }
         }
-        try await context.rollBack(depth: nil, by: eras)
+        try await context.rollBack(to: 0, by: eras)
     }
     table += context.cheatCode(
         ["anvil_rollback"], "Rolls the whole network back by a number of blocks, by default one.",
         [.optional("depth", .count)]
     ) { arguments throws(RPCError) in
-        try await context.rollBack(depth: try arguments.readOptional(0, looseQuantity) ?? 1, by: eras)
+        let depth = try arguments.readOptional(0, looseQuantity) ?? 1
+        let height = try await context.height(atDepth: depth)
+        guard try context.clockWord(DevelopmentOrder.blocksDueSlot, at: height) == 0 else {
+            throw .server(
+                "block \(height) is one of several that a single call has mined, so the others would be mined again: "
+                    + "roll back to before that call, or use evm_snapshot")
+        }
+        try await context.rollBack(to: height, by: eras)
     }
     table += context.cheatCode(
         ["anvil_reorg"], "Replaces the latest blocks with as many new ones. The list of transactions must be empty.",
@@ -30,19 +38,26 @@ func rollbackCheatCodes(_ context: RPCContext, _ eras: any EraService) -> [RPCMe
         guard arguments[1] == nil || arguments[1]?.array?.isEmpty == true else {
             throw .invalidArgument(1, "transactions are not supported: call anvil_rollback and send them afterwards")
         }
-        try await context.rollBack(depth: depth, by: eras)
-        try await context.mine(depth, secondsBetween: 0)
+        let height = try await context.height(atDepth: depth)
+        // The rest of an earlier mining call is mined again by itself.
+        let due = min(depth, try context.clockWord(DevelopmentOrder.blocksDueSlot, at: height))
+        try await context.rollBack(to: height, by: eras)
+        try await context.waitForBlock(height + due)
+        for _ in due..<depth { try await context.mine(1, secondsBetween: 0) }
     }
     return table
 }
 
 extension RPCContext {
-    /// Discards the last `depth` blocks, or all blocks for nil, and the pending transactions.
-    fileprivate func rollBack(depth: UInt64?, by eras: any EraService) async throws(RPCError) {
+    fileprivate func height(atDepth depth: UInt64) async throws(RPCError) -> Height {
         await node.catchUp()
         let head = chain.headHeight
-        guard depth ?? 0 <= head else { throw .invalidArgument(0, "the depth exceeds the chain's height, \(head)") }
-        let height = head - (depth ?? head)
+        guard depth <= head else { throw .invalidArgument(0, "the depth exceeds the chain's height, \(head)") }
+        return head - depth
+    }
+
+    /// Discards the later blocks and the pending transactions.
+    fileprivate func rollBack(to height: Height, by eras: any EraService) async throws(RPCError) {
         guard let block = try blocks.block(at: height) else { throw .headerNotFound }
         let order = ContinuationOrder(height: height, block: block.hash, keepsTransactions: false)
         if case .failure(let refusal) = await eras.goOn(by: order) { throw .server(refusal.message) }
