@@ -41,8 +41,12 @@ def write_bytecode(project):
 
 
 def prepare_brownie(project):
-    settings = {"networks": {"development": {"cmd_settings": {"port": free_port()}}}}
-    (project / "brownie-config.yaml").write_text(json.dumps(settings), encoding="utf-8")
+    # In the home directory, because Brownie 1.22 fails on a project's "cmd_settings". Only the port is not its default.
+    settings = {"port": free_port(), "gas_limit": 12_000_000, "accounts": 10, "base_fee": 0}
+    network = {"name": "Anvil", "id": "development", "cmd": "anvil", "host": "http://127.0.0.1", "cmd_settings": settings}
+    (project.parent / ".brownie").mkdir()
+    path = project.parent / ".brownie/network-config.yaml"
+    path.write_text(json.dumps({"live": [], "development": [network]}), encoding="utf-8")
     return ["brownie", "test"], 4
 
 
