@@ -402,9 +402,8 @@ let tests: [Target] = [
         "ChildChainTests",
         uses: [
             "Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess", "NativeCalls",
-            "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Node", "Misconduct", "Simulator",
-            "SampleChain",
-            "ContractCases",
+            "Governance", "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Node", "Misconduct",
+            "Simulator", "SampleChain", "ContractCases",
         ]),
     tests(
         "CourtTests",

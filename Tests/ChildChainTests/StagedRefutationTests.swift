@@ -4,6 +4,7 @@ import ChildChainContracts
 import Crypto
 import EVM
 import FaultProofs
+import Governance
 import Misconduct
 import Primitives
 import SampleChain
@@ -159,7 +160,9 @@ struct `A refutation with a staged proof` {
     @Test(arguments: [true, false])
     func `never convicts the signers of a valid block that has one itself`(isProven: Bool) throws {
         var (upper, _, valid) = try nestedBlocks(isProven: isProven)
-        let whole = FaultProof(.execution(valid))
+        let (whole, abandoned) = (
+            FaultProof(.execution(valid)), try proofByAbandonedReplay(against: valid.block, on: upper.child)
+        )
         try upper.stage(whole)
         #expect(try upper.finish(whole) == .rejected)
 
@@ -173,14 +176,27 @@ struct `A refutation with a staged proof` {
         try other.stage(FaultProof(.execution(opposite)))
         #expect(try other.finish(FaultProof(.execution(opposite))) == .reverted)
 
-        // Without any outcome the replay is abandoned. One of these witnesses has exactly the nodes that it then reads.
-        for count in 1..<valid.witness.count {
-            var shorter = valid
-            shorter.witness.removeSubrange(count...)
-            let proof = FaultProof(.execution(shorter))
-            try other.stage(proof)
-            #expect(try other.finish(proof) == .rejected)
+        // Without any outcome the replay is abandoned, and then contradicts the block.
+        try other.stage(abandoned)
+        #expect(try other.finish(abandoned) == .rejected)
+    }
+
+    /// The proof that a replay without an assumed outcome gives against the next block of `chain`, which is valid.
+    private func proofByAbandonedReplay(against block: Block, on chain: SampleChain) throws -> FaultProof {
+        let (genesis, features) = (chain.genesis, try [ChainFeature]().enabled(in: chain.genesis))
+        let context = ChainContext(genesis, features: features, scheme: P256()) { context in
+            var spec = genesis.spec
+            let contracts = [ChainFeature.rewards, .childChains].flatMap { $0.contracts(context) }
+            spec.natives = NativeContracts(
+                Dictionary(uniqueKeysWithValues: contracts.map { ($0.address, $0.contract) }))
+            return spec
         }
+        let replayed = context.replayedChain(of: genesis, verifying: P256())
+        let proof = proveInvalid(
+            block, by: .sealed(try chain.certificate(of: block)), after: chain.ancestry, reading: chain.ledger,
+            on: replayed.spec)
+        try #require(replayed.monitor.isAbandoned)
+        return try #require(proof)
     }
 
     /// A chain that verifies a staged proof in its next block, and its parent.
