@@ -33,7 +33,7 @@ struct HostNeighbours: LaunchedNetwork {
         }
     }
 
-    var deletedChainsPath: String { begun.folder.deletedChainsPath }
+    var deletedChainsPath: String { begun.folder.top.deletedChainsPath }
 
     func nodes() async -> [NetworkNode] {
         let areProcesses = await canRun()

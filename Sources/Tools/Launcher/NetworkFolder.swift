@@ -35,6 +35,8 @@ public struct NetworkFolder: Hashable, Sendable {
     public var environmentPath: String { "\(path)/.env" }
     public var genesisPath: String { "\(path)/genesis.json" }
     public var deletedChainsPath: String { "\(path)/\(Self.deletedChainsName)" }
+    /// The outermost network folder that contains this one, or this one.
+    package var top: NetworkFolder { Array(sequence(first: self, next: \.enclosing)).last ?? self }
     public static let deletedChainsName = "deleted-chains.json"
     /// Made first and locked by each launcher: a folder with it and without a record is an unfinished network.
     var lockPath: String { "\(path)/\(Self.lockName)" }

@@ -40,7 +40,7 @@ struct EscrowRemainder {
         guard owners.isEmpty else {
             let more = owners.count > Self.namedMax ? ", and there are \(owners.count - Self.namedMax) more" : ""
             throw refusal(
-                "it belongs to contracts or to accounts whose private keys this network does not have: "
+                "contracts or accounts whose private keys this network does not have still own KLAY there: "
                     + owners.prefix(Self.namedMax).joined(separator: ", ") + more)
         }
         try await requireNoFundedChildren(at: height)

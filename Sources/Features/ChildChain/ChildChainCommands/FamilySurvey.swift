@@ -16,8 +16,14 @@ package enum FamilySurvey {
         var lines = parent.map { ["Parent chain: chain \($0)."] } ?? []
         guard let children = await answers("council_children", of: network).first?.items else { return lines }
         let launched = network.folder.children.compactMap { try? LocalNetwork($0.folder) }
+        var deleted: Set<UInt64> = []
+        do throws(ChainError) { deleted = try network.folder.deletedChainIDs() } catch { lines.append("\(error).") }
         for child in children {
             let own = launched.first { $0.record.chainID == child["chainId"]?.unsigned }
+            // What is left in its escrow was burned.
+            if own == nil, child["frozen"] == true, child["chainId"]?.unsigned.map(deleted.contains) == true {
+                continue
+            }
             lines += below(
                 child,
                 advice: own.map { "\($0.command("reset")) withdraws its users' funds and then removes it" }
@@ -101,7 +107,7 @@ package enum FamilySurvey {
             "Its users have deposited \(held.formattedKLAY), and its council has staked \(bond.formattedKLAY).",
         ]
         if isFrozen {
-            sentences.append("It is frozen: its whole council signed an invalid block or withheld blocks. \(advice).")
+            sentences.append("It is frozen: \(LinkMonitor.freezeCauses). \(advice).")
         }
         if !era.isZero {
             sentences.append(

@@ -162,6 +162,9 @@ struct Farewell {
             for case .failure(let error) in rest { trouble = error.description }
             guard !Task.isCancelled else { throw TestnetError.waitGivenUp }
             guard ContinuousClock.now < end else {
+                if isOnItsWay { trouble = "deposits from the parent chain are still in transit" }
+                let stopped = network.record.nodes.filter { !network.isRunning($0) }.map(\.name)
+                if !stopped.isEmpty { trouble += ". Start \(stopped.enumeration) with \(network.command("up"))" }
                 throw TestnetError.operation("could not send the withdrawals", reason: trouble)
             }
             await pause(Self.interval)
@@ -211,7 +214,7 @@ struct Farewell {
         try await ForcedExit(parent: ancestors[ancestors.count - 2], child: parent)
             .withdraw(relayers.map(\.address), paidBy: payers[0]).requireNoFailures()
         for key in relayers { try await RelayerAccounts.sweep(key, to: payers[0].address, on: exit.payer) }
-        return "all funds were withdrawn to chain \(exit.payer.chainID), including the council's stake"
+        return "all funds were withdrawn to chain \(exit.payer.chainID), including any stake that the council had left"
             + remainder.remark
     }
 
@@ -237,7 +240,7 @@ struct Farewell {
         }
         for (_, key) in network.relayers { try await RelayerAccounts.sweep(key, to: payers[0].address, on: parent) }
         return bond.isZero
-            ? "all KLAY was withdrawn to the parent chain; the council has lost its stake"
+            ? "all KLAY was withdrawn to the parent chain; the council had no stake left there"
             : "all KLAY was withdrawn to the parent chain, including the council's stake of \(bond.formattedKLAY)"
     }
 

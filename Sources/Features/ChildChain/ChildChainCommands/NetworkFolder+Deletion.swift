@@ -6,8 +6,6 @@ import Launcher
 import Primitives
 
 extension NetworkFolder {
-    private var top: NetworkFolder { Array(sequence(first: self, next: \.enclosing)).last ?? self }
-
     /// The chains of this tree whose funds were withdrawn before they were deleted.
     func deletedChainIDs() throws(ChainError) -> Set<UInt64> {
         Set(try DeletedChain.all(in: top.deletedChainsPath).map(\.chainID))

@@ -92,8 +92,9 @@ private func familyMethods(_ context: RPCContext, link: (any ParentService)?) ->
 package func childHealthChecks(_ context: RPCContext, launched network: (any LaunchedNetwork)?) async -> [HealthCheck] {
     guard case .own(let chain) = context.profile.rules, chain.rules.canHaveChildren else { return [] }
     let height = context.chain.headHeight
-    let registered: [ChildReport]
+    let (registered, deleted): ([ChildReport], [DeletedChain])
     do {
+        deleted = try network.map { try DeletedChain.all(in: $0.deletedChainsPath) } ?? []
         let answer = try context.ask(SystemAddress.chainRegistry, RegistryCall.children, at: height)
         registered = try RegistryCall.chainIDs(in: answer).map { id in
             var child = try context.child(id, at: height, hasRangers: false)
@@ -104,13 +105,16 @@ package func childHealthChecks(_ context: RPCContext, launched network: (any Lau
             return child
         }
     } catch {
-        return [HealthCheck(ChildObservation.checkName, inconclusive: "cannot read the registry: \(error)")]
+        return [HealthCheck(ChildObservation.checkName, inconclusive: "cannot list the child chains: \(error)")]
     }
     let launched = (network?.descendants ?? []).filter { $0.rules.parent?.parentID == chain.rules.chainID }
     let asked = launched.map { child in (id: child.rules.chainID, nodes: Task { await child.askHealth() }) }
     let unregistered = asked.map(\.id).filter { id in !registered.contains { $0.chainID == id } }
     var checks: [HealthCheck] = []
-    for id in registered.filter({ !$0.isClosed }).map(\.chainID) + unregistered {
+    // What is left in the escrow of a deleted chain was burned.
+    let gone = Set(deleted.map(\.chainID)).subtracting(asked.map(\.id))
+    let open = registered.filter { !$0.isClosed && !($0.standing.isFrozen && gone.contains($0.chainID)) }
+    for id in open.map(\.chainID) + unregistered {
         var child = ChildObservation(chainID: id, nodes: await asked.first { $0.id == id }?.nodes.value ?? .unknown)
         let record = registered.first { $0.chainID == id }
         (child.isFrozen, child.missingBlock) = (record?.standing.isFrozen ?? false, record?.demanded?.height)

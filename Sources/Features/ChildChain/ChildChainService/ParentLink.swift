@@ -99,7 +99,7 @@ package final class ParentLink: Sendable {
             kind = .frozen
             problems = [
                 .failed(
-                    "this chain is frozen because its whole council sealed an invalid block or withheld blocks",
+                    "this chain is frozen: \(LinkMonitor.freezeCauses)",
                     reason: "users can withdraw their funds with a forced exit: see `exit --help`")
             ]
         case .proceed(let published?):

@@ -49,7 +49,7 @@ package struct TreeRollback: Sendable {
             return "would put funds back on the child chain \(deleted.name), which has been deleted since. "
                 + "Restore a snapshot that includes that chain instead"
         }
-        for id in children {
+        for id in children where !network.descendants.contains(where: { $0.rules.chainID == id }) {
             // Only a closed chain is frozen with nothing left.
             guard try await own.registration(of: id)?.isFrozen == true, try await funds(of: id, at: .latest).isZero,
                 case let then = try await funds(of: id, at: .height(height)), !then.isZero

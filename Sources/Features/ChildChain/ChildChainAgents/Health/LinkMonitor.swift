@@ -32,6 +32,9 @@ package struct LinkMonitor: Sendable {
     }
 
     package static let checkName = "parent"
+    /// The registry does not say which of these applies.
+    package static let freezeCauses =
+        "its owner closed it, or its whole council sealed an invalid block or withheld blocks"
     /// A problem that ends sooner is part of a start, a rollback or a failover.
     package static let problemTimeMax = Duration.seconds(10)
     /// Work may be due for this long, or for `blocksMax` block times if that is longer.
@@ -119,7 +122,7 @@ package struct LinkMonitor: Sendable {
         case .frozen:
             HealthFinding(
                 .linkFrozen, .critical, subject: subject,
-                "the chain is frozen because its whole council sealed an invalid block or withheld blocks",
+                "the chain is frozen: \(Self.freezeCauses)",
                 advice: "Users can withdraw their funds with a forced exit: see `exit --help`.")
         case .disconnected(let reason):
             HealthFinding(
