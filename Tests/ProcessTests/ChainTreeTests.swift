@@ -234,6 +234,17 @@ extension Processes {
                 #expect(try await client.registration(of: shop.chainID)?.bond == 0)
                 // Half of the stake of till's council, which was 40% of the first account's KLAY on shop.
                 #expect(try await client.messageCounts(with: shop.chainID).held > UInt64(100).klay)
+                let health = try await root.call(root.node("cn1"), "council_health")
+                #expect(health["findings"]?.items?.contains { $0["code"] == "child.frozen" } == false)
+            }
+        }
+
+        @Test func `has no child with fees from the start, whose first deposits nobody could deliver`() async throws {
+            try await withTree { tree, root in
+                let manifest = root.folder.path + "/fees.json"
+                try SettingsFile.write(Bytes(#"{"baseFeePerGas": "1000000000"}"#.utf8), to: manifest)
+                try await tree.run("up", "--manifest", manifest, on: "shop", succeeds: false)
+                #expect(root.folder.children.isEmpty)
             }
         }
 

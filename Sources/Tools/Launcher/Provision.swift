@@ -32,12 +32,22 @@ public struct Provision: Sendable {
     /// The fee payers of `load`: only a few, as with real services.
     package static let loadFeePayerAccounts: Range<UInt32> = loadAccountsFrom - 20..<loadAccountsFrom
 
+    /// The first deposits on a child chain are delivered by a relayer that has no KLAY there yet.
+    static func checkFees(of manifest: TestnetManifest) throws(TestnetError) {
+        guard manifest.parentNode != nil, manifest.baseFeePerGas ?? 0 > 0, manifest.alloc.isEmpty else { return }
+        throw .operation(
+            "cannot create a child chain with a base fee",
+            reason: "nobody could pay for delivering the first deposits. Remove \"baseFeePerGas\", and when the chain "
+                + "runs, raise the fee with `firetower vote kip71.lowerboundbasefee`")
+    }
+
     /// Writes the folder, durably. The record comes last: a folder without it was never finished and may be made anew.
     ///
     /// - Parameter timestampMilliseconds: The time of the genesis block, since 1970.
     public func write(timestampMilliseconds: UInt64) throws(TestnetError) -> NetworkRecord {
         let mnemonic = try Self.mnemonic(of: manifest)
         try Self.checkEmulation(of: manifest)
+        try Self.checkFees(of: manifest)
         var checked = manifest
         checked.mnemonic = mnemonic
         var provision = Provision(checked, in: folder)

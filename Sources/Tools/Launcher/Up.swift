@@ -95,6 +95,7 @@ public struct Up: Sendable {
                     reason: "the manifest assigns them to separate hosts; see `prepare --help`")
             }
             _ = try Provision.mnemonic(of: wishes.merged)
+            try Provision.checkFees(of: wishes.merged)
             try Provision.checkEmulation(of: wishes.merged)
             try await makeRoom(for: wishes.merged, report)
         }
