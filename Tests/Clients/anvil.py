@@ -111,6 +111,8 @@ class Process(unittest.TestCase):
             self.assertEqual(rpc("eth_getTransactionByHash", sent)["gas"], hex(40_000_000))
             self.assertEqual((rpc("anvil_getAutomine"), rpc.head("number")), (False, 0))
             self.assertEqual(len(processes_naming(temporary)), 2, "a node and the watchdog")
+            [folder] = temporary.glob("firetower-*")
+            subprocess.run([PROGRAM, "add", "ranger", "--dir", folder], capture_output=True, timeout=DEADLINE, check=True)
             process.send_signal(number)
             self.assertEqual(process.wait(DEADLINE), code)
             expect_no_remains(temporary)
@@ -263,6 +265,13 @@ class Up(unittest.TestCase):
         self.assertEqual(rpc("evm_setNextBlockTimestamp", later), str(later))
         rpc("evm_setIntervalMining", 600_000)
         self.assertEqual(rpc("anvil_getIntervalMining"), 600)
+
+    def test_an_idle_chain_takes_a_child_and_a_fault(self):
+        self.up("--like", "anvil", "--rangers", "1")
+        self.addCleanup(self.command, "reset", "--force")
+        for words in [("up", "--child", "shop", "--council", "1", "--rangers", "0"), ("inject", "hidden-mint", "--wait", "30s")]:
+            done = self.command(*words)
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_a_default_network_keeps_its_answers_and_its_interval(self):
         rpc = self.up("--block-time", "100ms")

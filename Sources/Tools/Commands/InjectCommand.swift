@@ -82,8 +82,10 @@ struct InjectCommand: AsyncParsableCommand {
         let fault = try known(name)
         let network = try options.network()
         let lookout = try await FaultLookout(for: fault, at: level(of: fault), in: network)
+        let isIdle = try await network.waitsForTransactions()
         let scheduled = try await FaultLab(network).inject(order(of: fault))
         say(Self.announcement(fault, scheduled))
+        if isIdle, !scheduled.isAtOnce { say("this chain reaches that block only with transactions or evm_mine") }
         let proof =
             fault.isProvable
             ? "\(network.command("faults")) lists the fault proof"

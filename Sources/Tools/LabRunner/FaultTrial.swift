@@ -53,8 +53,10 @@ public struct FaultTrial: Sendable {
             group.addTask { await LabWatch(network, notebook, nodes: nodes, skipsPast: true).run() }
             defer { group.cancelAll() }
             do throws(TestnetError) {
+                let isIdle = try await network.waitsForTransactions()
                 let scheduled = try await commit(in: network, notebook)
                 ordered(scheduled)
+                if isIdle { group.addTask { await network.keepMining() } }
                 let isStuck = await watch(scenario(scheduled, seenBy: observers[0]), network, notebook)
                 let isInterrupted = Task.isCancelled
                 var seen = await ProofReader(network: network, notebook: notebook, check: check).run()

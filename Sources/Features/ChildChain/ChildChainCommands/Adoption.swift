@@ -71,7 +71,7 @@ extension LocalNetwork {
             try await onChain { () throws(ChainError) in try await !parent.balance(of: payer.address).isZero }
         }
         let bond = min(Self.bondMax, try await parent.balance(of: payer.address) * 4 / 10)
-        let window = Self.challengePeriod(under: try await parent.council(sealing: .height(parent.height())))
+        let window = Self.challengePeriod(under: try await parent.council(sealing: .pending))
         let rangers = try await parent.genesis().rules.hasTreeRules ? rangerAccounts : []
         let data = try RegistryCall.register(genesis(), window: window, rangers: rangers)
         do {

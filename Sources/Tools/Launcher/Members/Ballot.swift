@@ -53,7 +53,7 @@ struct Ballot: Sendable {
                     reason: "no new block or vote within \(deadline.text); see \(network.command("status"))")
             }
             guard !Task.isCancelled else { throw .waitGivenUp }
-            await notice.reportIfDue(try await miningMode() == "byHand" ? Self.miningAdvice : nil)
+            await notice.reportIfDue(try await network.miningMode() == "byHand" ? Self.miningAdvice : nil)
             await pause(Self.interval)
         }
     }
@@ -103,7 +103,7 @@ struct Ballot: Sendable {
         let poor = zip(keys, balances).filter { $1 < cost }.map(\.0)
         if !poor.isEmpty, try isUnpaid() {
             try await Faucet(network, on: chain).pay(poor.map { ($0.address, cost) })
-        } else if able.isEmpty, try await waitsForTransactions() {
+        } else if able.isEmpty, try await network.waitsForTransactions() {
             for key in poor { _ = try await network.fund(key.address, with: cost) }
         }
 
@@ -154,18 +154,6 @@ struct Ballot: Sendable {
         let wallet = HDWallet(mnemonic: network.record.mnemonic)
         for key in try network.rewardKeys(wallet) + network.developmentKeys() { keys[key.address] = key }
         return keys
-    }
-
-    private func miningMode() async throws(TestnetError) -> String? {
-        try await onChain { () throws(ChainError) in
-            try await chain.request(RPCRequest("council_status"))["clock"]?["blocks"]?.text
-        }
-    }
-
-    /// Whether the chain makes no empty blocks, or hardly any.
-    private func waitsForTransactions() async throws(TestnetError) -> Bool {
-        if try await miningMode() == "onDemand" { return true }
-        return try network.sealsOnlyTransactions()
     }
 
     private func isUnpaid() throws(TestnetError) -> Bool {

@@ -304,7 +304,7 @@ extension NodeRecord {
         let prefix = role == .council ? "cn" : "rn"
         let ports = Ports(base: record.basePort)
         let number = (1...).first { number in !record.nodes.contains { $0.name == "\(prefix)\(number)" } } ?? 0
-        let place = (0...).first { place in !record.nodes.contains { $0.rpc.port == ports.rpc(place).port } } ?? 0
+        let place = (0...).first { place in !record.nodes.contains { $0.listen.port == ports.listen(place).port } } ?? 0
         let hasAccount = try network.genesis().rules.economy != nil || role == .council
         self.init(
             name: "\(prefix)\(number)", role: role, address: address,

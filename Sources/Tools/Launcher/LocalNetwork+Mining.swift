@@ -1,0 +1,31 @@
+internal import ChainAccess
+internal import ChainClient
+internal import JSON
+internal import Primitives
+
+extension LocalNetwork {
+    private static let miningInterval = Duration.milliseconds(100)
+
+    /// As `council_status` names it.
+    func miningMode() async throws(TestnetError) -> String? {
+        try await onChain { () throws(ChainError) in
+            try await chainClient().request(RPCRequest("council_status"))["clock"]?["blocks"]?.text
+        }
+    }
+
+    /// Whether the chain makes no empty blocks, or hardly any.
+    package func waitsForTransactions() async throws(TestnetError) -> Bool {
+        if try await miningMode() == "onDemand" { return true }
+        return try sealsOnlyTransactions()
+    }
+
+    /// Orders empty blocks until the task is canceled.
+    package func keepMining() async {
+        let chain = chainClient()
+        while !Task.isCancelled {
+            // It fails once the chain has halted or stalled, which the caller observes by itself.
+            _ = try? await chain.requestOnce(RPCRequest("evm_mine"))
+            await pause(Self.miningInterval)
+        }
+    }
+}
