@@ -93,6 +93,14 @@ import Trie
     /// Methods that run code.
     private static let calls: Set<String> = ["eth_call", "eth_estimateGas"]
 
+    /// Names geth's default block in a request whose only parameter is a call. Our estimates default to the pending one.
+    private static func atLatestBlock(_ request: Bytes) throws -> Bytes {
+        let json = try JSONParser.parse(request)
+        guard json["method"]?.string == "eth_estimateGas", json["params"]?.array?.count == 1 else { return request }
+        try #require(request.suffix(2).elementsEqual("]}".utf8))
+        return request.dropLast(2) + Bytes(#","latest"]}"#.utf8)
+    }
+
     @Test(arguments: RecordedChain.Source.all)
     func `what is asked of the head's state is answered as it was recorded`(source: RecordedChain.Source) async throws {
         let chain = try RecordedChain(source)
@@ -108,7 +116,7 @@ import Trie
             for conversation in try Conversation.all(in: source, of: method)
             where !Self.outdated.contains("\(source.folder)/\(conversation.file)") {
                 for (request, theirs) in conversation.exchanges {
-                    let ours = try await server.post(request).json()
+                    let ours = try await server.post(Self.atLatestBlock(request)).json()
                     // Clients compare the code and the data of an error, and let the words be.
                     let isSame =
                         theirs["error"] == nil
