@@ -130,7 +130,7 @@ final class EventFeed: NotificationSource {
                 return delivered.logs(of: subscription.id, from: start)
             }
             guard let removed else {
-                // The client would go on believing in the logs that are no longer kept.
+                // Otherwise the client would never learn that the evicted logs were discarded.
                 piece.giveUp([subscription])
                 continue
             }

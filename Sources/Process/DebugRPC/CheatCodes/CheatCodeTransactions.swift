@@ -11,7 +11,7 @@ import Validation
 
 // A cheat code that changes the state is a transaction to the Development contract, signed with a publicly known key.
 extension RPCContext {
-    /// A block comes at once with each order; a chain that stands still for so long takes none.
+    /// A cheat code is mined at once, so after this long the chain has stalled.
     private static var orderPatience: Duration { .seconds(20) }
     private static var orderInterval: Duration { .milliseconds(2) }
     private static var orderGas: Gas { 10_000_000 }

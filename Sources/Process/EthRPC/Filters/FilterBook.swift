@@ -120,7 +120,7 @@ struct FilterBook {
     /// Begins a poll of a log filter. Call `ask` first, which applies rollbacks.
     ///
     /// - Throws: `.filterNotFound` if a rollback has discarded logs that are no longer kept. The filter is then
-    ///   removed, because its client would otherwise go on believing in them.
+    ///   removed, because its client would otherwise still treat them as valid.
     mutating func beginPoll(_ id: UInt256) throws(RPCError) -> LogPoll {
         // A rollback moves `next` back, so whatever was delivered from there on has been discarded.
         guard let entry = entries[id], case .logs(let filter, let next) = entry.subject,
