@@ -87,6 +87,8 @@ struct ForgeAction: ScenarioAction {
         let child: ScenarioChild
         /// What its votes were signed for.
         let identity: Hash32
+        /// The messages that it had received from its parent.
+        let received: UInt64
     }
 
     let child: ScenarioChild
@@ -110,7 +112,10 @@ struct ForgeAction: ScenarioAction {
             throw TestnetError.operation(
                 "cannot forge a block on \(child.name)", reason: "it is frozen or not registered")
         }
-        network.note(Forgery(child: child, identity: standing.identity))
+        let received = try await network.client(of: child.name).messageCounts(
+            with: network.chain(child.parent).record.chainID
+        ).received
+        network.note(Forgery(child: child, identity: standing.identity, received: received))
         let order = FaultOrder(fault: fault, level: "S", node: nil, height: .ahead(Self.blocksAhead), seed: 1)
         let height = try await FaultLab(chain).inject(order).height
         let parent = try network.client(of: child.parent)
@@ -176,7 +181,12 @@ struct RefutedCheckpointCondition: ScenarioCondition {
             return "the parent chain has not accepted a proof"
         }
         guard !isFrozen else { return "it was rolled back" }
-        let era = try await network.trustedClient(of: child.name).latestRecovery()?.era ?? 0
-        return era >= verdict.continuation.era ? nil : "its nodes have not rolled back"
+        let own = try await network.trustedClient(of: child.name)
+        guard try await own.latestRecovery()?.era ?? 0 >= verdict.continuation.era else {
+            return "its nodes have not rolled back"
+        }
+        // The rollback may reach below deposits, which later steps want to spend.
+        let received = try await own.messageCounts(with: network.chain(child.parent).record.chainID).received
+        return received >= forgery.received ? nil : "the deposits of its discarded blocks have not arrived again"
     }
 }
