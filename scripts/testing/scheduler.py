@@ -2,6 +2,7 @@
 
 import contextlib
 import enum
+import itertools
 import os
 import re
 import shutil
@@ -202,5 +203,9 @@ def signal_group(job: Job, number: signal.Signals) -> None:
 
 def excerpt(lines: Sequence[str]) -> list[str]:
     """The end of a log, after the error messages that came before it."""
-    errors = [line for line in lines[:-TAIL_LINES_MAX] if ERROR_LINE.search(line)]
+    errors = []
+    for before, line in itertools.pairwise(["", *lines[:-TAIL_LINES_MAX]]):
+        # Swift Testing prints the comment of a failed expectation below it.
+        if ERROR_LINE.search(line) or (line.startswith("↳") and "recorded an issue" in before):
+            errors.append(line)
     return [*errors[:ERROR_LINES_MAX], *lines[-TAIL_LINES_MAX:]]
