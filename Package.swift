@@ -115,7 +115,8 @@ let process: [Target] = [
     shell("Page", uses: [], plugins: ["EmbedFiles"], excluding: ["Files"]),
     // JSON-RPC over HTTP and WebSocket: transport, dispatch, subscriptions, rpc.discover, metrics. It knows no chain.
     shell(
-        "RPCServer", uses: ["CZlib", "Primitives", "Crypto", "JSON", "Page", .nio, .nioPosix, .nioHTTP1, .nioWebSocket]),
+        "RPCServer",
+        uses: ["Primitives", "Compression", "Crypto", "JSON", "Page", .nio, .nioPosix, .nioHTTP1, .nioWebSocket]),
     // Reads blocks, transactions and receipts from the JSON of other nodes.
     shell("EthJSON", uses: ["Primitives", "Crypto", "JSON", "Chain", "EthereumChain"]),
     // Decodes console.log, and calls, events and revert data by their ABIs, for people to read.
@@ -131,8 +132,8 @@ let process: [Target] = [
     shell(
         "DebugRPC",
         uses: [
-            "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls", "Governance",
-            "RPCServer", "EthRPC",
+            "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
+            "Governance", "RPCServer", "EthRPC", .nio,
         ]),
     // council_, ranger_, klay_, testnet_. Assembles the method table and starts the server.
     shell(

@@ -131,6 +131,7 @@ class LikeAnvil(unittest.TestCase):
         cls.nodes = [Client(node["url"]) for node in cls.rpc("testnet_network")["nodes"]]
 
     def tearDown(self):
+        self.rpc("evm_setAutomine", True)
         self.assertIsNone(self.rpc("anvil_reset"))
         self.assertEqual((self.rpc.head("number"), self.rpc("anvil_getAutomine")), (0, True))
 
@@ -179,7 +180,7 @@ class LikeAnvil(unittest.TestCase):
 
     def test_what_cannot_be_done_is_an_error(self):
         for method, parameters, code in [
-            ("evm_setBlockGasLimit", [1], -32000), ("anvil_setNextBlockBaseFeePerGas", [1], -32000),
+            ("evm_setBlockGasLimit", [1], -32000), ("hardhat_mine", [2**40], -32000),
             ("anvil_setChainId", [1], -32000), ("anvil_setTime", [1], -32000), ("anvil_rollback", [1], -32602),
             ("anvil_reset", [{"forking": {"blockNumber": 1}}], -32602), ("anvil_reorg", [0, [["0x", 0]]], -32602),
             ("anvil_setIntervalMining", [2**63], -32602), ("anvil_dealERC20", [DEV0, STRANGER, 1], -32000),
@@ -218,8 +219,10 @@ class LikeAnvil(unittest.TestCase):
         self.assertEqual((rpc.head("number"), rpc("eth_getTransactionReceipt", sent)), (3, None))
         rpc("anvil_rollback")
         self.assertEqual(rpc.head("number"), 2)
-        # The second block of anvil_mine would come back.
-        self.assertEqual((rpc.error_code("anvil_rollback"), rpc.head("number")), (-32000, 2))
+        rpc("anvil_setBalance", STRANGER, 1)
+        rpc("anvil_mine", 2)
+        rpc("anvil_rollback", 2)
+        self.assertEqual((rpc.head("number"), rpc("eth_getBalance", STRANGER)), (2, "0x1"))
 
     def test_dropped_transactions_leave_every_pool(self):
         def holders(transaction):

@@ -4,6 +4,7 @@ import EVM
 import Primitives
 import SystemContracts
 import Testing
+import Validation
 
 @testable import Node
 
@@ -118,7 +119,7 @@ import Testing
         #expect(told(node.handle(.timer(.maintenance), at: .seconds(62))).isEmpty)
         let spent = StateChanges.AccountChange(
             address: key.address, before: nil, after: Account(nonce: 2_000, balance: 1))
-        _ = node.mempool.update(after: StateChanges(accounts: [spent]))
+        _ = node.mempool.update(after: StateChanges(accounts: [spent]), overridden: OverriddenState())
         #expect(told(node.handle(.timer(.maintenance), at: .seconds(95))).isEmpty)
     }
 

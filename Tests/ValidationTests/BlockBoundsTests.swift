@@ -82,7 +82,8 @@ struct `The bounds of a block that a contract may have to judge` {
 
     @Test func `limit the gas that transactions use, whatever the gas limit`() throws {
         let chain = try chain(gasLimit: 1 << 40)
-        let execution = try BlockExecution(chain.build().block.header, on: chain.spec, reading: chain.ledger)
+        let execution = try BlockExecution(
+            chain.build().block.header, BlockCheats(), on: chain.spec, reading: chain.ledger)
         let gasLeft = execution.gasLeft
         #expect(gasLeft == ExecutionEvidence.blockGasMax)
     }

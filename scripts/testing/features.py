@@ -8,7 +8,7 @@ FEATURES = {
     "child-chains": [
         "ChildChainTests", "ProcessTests.Processes/`A chain below another one`", "child-chain-clients",
     ],
-    "cheat-codes": ["anvil", "brownie"],
+    "cheat-codes": ["anvil", "overrides"],
     "chain-trees": ["ProcessTests.Processes/`A chain tree`"],
     "consensus": [
         "ConsensusTests", "NodeTests", "SimulatorTests.ChangingCouncilTests", "SimulatorTests.HealingTests",

@@ -154,6 +154,7 @@ class Plan:
             client("court-files", PYTHON, "Tests/Clients/court_files.py"),
             client("klaytn-signing", PYTHON, "Tests/Clients/klaytn_signing.py"),
             client("anvil", *with_program("Tests/Clients/anvil.py")),
+            client("overrides", *with_program("Tests/Clients/overrides.py")),
             client("brownie", *with_program(frameworks, "brownie")),
             client("ape", *with_program(frameworks, "ape")),
             client("wake", *with_program(frameworks, "wake")),

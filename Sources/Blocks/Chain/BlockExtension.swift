@@ -20,6 +20,8 @@ public struct BlockExtension: Hashable, Sendable {
     public var clock = ChainClock()
     /// What votes have made of the gas from the next height on.
     public var gas = GasTerms()
+    /// The cheat codes that this block applies, on a development chain.
+    public var cheats = BlockCheats()
     /// The root of the block's access list.
     public var accessListRoot: Hash32
     /// Milliseconds since 1970; strictly above the parent's. The header's timestamp is this in whole seconds.
@@ -31,8 +33,10 @@ public struct BlockExtension: Hashable, Sendable {
     public static let changeVersion: UInt64 = 2
     /// Of one whose gas is as the genesis says.
     public static let clockVersion: UInt64 = 3
-    /// Of any other.
+    /// Of one without cheats.
     public static let gasVersion: UInt64 = 4
+    /// Of any other.
+    public static let cheatsVersion: UInt64 = 5
 
     /// That of a block whose council seals the next height too.
     public init(
@@ -53,17 +57,19 @@ public struct BlockExtension: Hashable, Sendable {
     ///   - clock: That of the next height.
     public init(
         of council: Council, before next: Council, amendments: Amendments = Amendments(),
-        clock: ChainClock = ChainClock(), accessListRoot: Hash32, timestampMilliseconds: UInt64
+        clock: ChainClock = ChainClock(), cheats: BlockCheats = BlockCheats(), accessListRoot: Hash32,
+        timestampMilliseconds: UInt64
     ) {
         self.init(
             nextCouncilHash: council.hash, accessListRoot: accessListRoot, timestampMilliseconds: timestampMilliseconds)
         if next != council { nextCouncil = next }
-        (rulesVersion, gas, self.clock) = (amendments.rulesVersion, amendments.gas, clock)
+        (rulesVersion, gas, self.clock, self.cheats) = (amendments.rulesVersion, amendments.gas, clock, cheats)
         version = expectedVersion
     }
 
     /// The lowest version that can say what this says. No other is valid, so that there is one encoding.
     public var expectedVersion: UInt64 {
+        if !cheats.isEmpty { return Self.cheatsVersion }
         if gas != GasTerms() { return Self.gasVersion }
         if clock != ChainClock() { return Self.clockVersion }
         return nextCouncil == nil && rulesVersion == nil ? Self.steadyVersion : Self.changeVersion
@@ -85,7 +91,7 @@ public struct BlockExtension: Hashable, Sendable {
 extension BlockExtension: RLPEncodable, RLPDecodable {
     /// [version, hash of the council, access list root, milliseconds]; from version 2 on also the next council, or
     /// an empty list where it is the same, and the version of the rules, or 0 for that of genesis; from 3 on the clock,
-    /// and from 4 on the gas.
+    /// from 4 on the gas, and from 5 on the cheats, unless they are empty.
     public func encode(into encoder: inout RLPEncoder) {
         encoder.list { list in
             list.append(version)
@@ -97,6 +103,7 @@ extension BlockExtension: RLPEncodable, RLPDecodable {
             list.append(rulesVersion ?? 0)
             if version >= Self.clockVersion { list.append(clock) }
             if version >= Self.gasVersion { list.append(gas) }
+            if version >= Self.cheatsVersion, !cheats.isEmpty { list.append(cheats) }
         }
     }
 
@@ -113,6 +120,7 @@ extension BlockExtension: RLPEncodable, RLPDecodable {
             rulesVersion = rules == 0 ? nil : rules
             if version >= Self.clockVersion { clock = try ChainClock(from: &list) }
             if version >= Self.gasVersion { gas = try GasTerms(from: &list) }
+            if version >= Self.cheatsVersion, !list.isAtEnd { cheats = try BlockCheats(from: &list) }
         }
         try list.finish()
     }

@@ -4,9 +4,12 @@ extension FeatureEntry {
     package static let safeSlashing = FeatureEntry(name: "safeSlashing")
     /// The amendment with which Rangers and ChainRegistry accept a fault proof in several transactions.
     package static let stagedProofs = FeatureEntry(name: "stagedProofs")
+    /// The amendment with which the cheat codes of a development chain are overrides instead of transactions.
+    package static let overrides = FeatureEntry(name: "overrides")
 }
 
 extension ChainRules {
     package var hasSafeSlashing: Bool { feature(named: FeatureEntry.safeSlashing.name) != nil }
     package var hasStagedProofs: Bool { feature(named: FeatureEntry.stagedProofs.name) != nil }
+    package var hasOverrides: Bool { isForDevelopment && feature(named: FeatureEntry.overrides.name) != nil }
 }

@@ -25,25 +25,17 @@ extension GasTerms: RLPEncodable, RLPDecodable {
     /// Each as a list, empty where votes have said nothing: zero is a fee.
     public func encode(into encoder: inout RLPEncoder) {
         encoder.list { list in
-            for value in [gasLimit.map { UInt256($0) }, baseFeeMin, baseFeeMax] {
-                list.list { item in if let value { item.append(value) } }
-            }
+            list.append(OptionalItem(gasLimit))
+            list.append(OptionalItem(baseFeeMin))
+            list.append(OptionalItem(baseFeeMax))
         }
     }
 
     public init(from decoder: inout RLPDecoder) throws(RLPError) {
         var list = try decoder.list()
-        func value<Value>(
-            _ read: (inout RLPDecoder) throws(RLPError) -> Value
-        ) throws(RLPError) -> Value? {
-            var item = try list.list()
-            let value = item.isAtEnd ? nil : try read(&item)
-            try item.finish()
-            return value
-        }
-        gasLimit = try value { (item) throws(RLPError) in try item.uint64() }
-        baseFeeMin = try value { (item) throws(RLPError) in try item.uint256() }
-        baseFeeMax = try value { (item) throws(RLPError) in try item.uint256() }
+        gasLimit = try OptionalItem<Gas>(from: &list).value
+        baseFeeMin = try OptionalItem<UInt256>(from: &list).value
+        baseFeeMax = try OptionalItem<UInt256>(from: &list).value
         try list.finish()
     }
 }

@@ -70,11 +70,11 @@ public struct ProvenCouncils: Hashable, Sendable {
     /// Takes the next sealed block of the chain into account, whose seals and extension were checked. What blocks above it
     /// have said is forgotten, what was decided about later heights is not.
     public mutating func follow(_ head: ChainHead) {
-        let above = (terms.lastIndex { $0.first <= head.height } ?? 0) + 1
+        let above = (terms.lastIndex { $0.first <= head.header.number } ?? 0) + 1
         if above < terms.count {
             terms[above...] = ArraySlice(terms[above...].filter { $0.continuation != nil })
         }
-        while let last = steps.last, last.sealed.header.number >= head.height { steps.removeLast() }
+        while let last = steps.last, last.sealed.header.number >= head.header.number { steps.removeLast() }
         guard let next = head.extension.nextCouncil, let certificate = head.certificate else { return }
         let sealed = CertifiedHeader(header: head.header, certificate: certificate)
         add(CouncilHistory.Step(sealed: sealed, extension: head.extension), before: next)

@@ -53,6 +53,9 @@ public enum SystemAddress {
     /// What Klaytn keeps for precompiled contracts, Ethereum's among them.
     public static let precompiles: ClosedRange<Address> = low(1)...validateSender
 
+    /// Where native contracts stand, Klaytn's precompiled ones included.
+    public static let nativeRange: ClosedRange<Address> = vmLog...native(0xff)
+
     /// The native contracts of every chain, in ascending order of address.
     public static let natives = [rewards]
 

@@ -145,21 +145,26 @@ public struct Transaction: Sendable {
     public var claimedSender: Address? {
         let address = Address(lastBytesOf: signature.r.hash)
         guard signature.s.isZero, !signature.yParity, !signature.r.isZero, klaytn == nil else { return nil }
-        return signature.r == Self.claim(of: address) ? address : nil
+        return signature == .claim(of: address) ? address : nil
     }
 
     /// `content` from `sender`, which has not signed it. The preconditions of `init` hold.
     public static func claimed(_ content: Content, from sender: Address) -> Transaction {
-        Transaction(content, signature: AccountSignature(r: claim(of: sender), s: 0, yParity: false))
+        Transaction(content, signature: .claim(of: sender))
     }
 
-    private static func claim(of sender: Address) -> UInt256 { sender == .zero ? 1 << 160 : UInt256(sender) }
+    /// Whether the sender has not signed it, in any transaction type.
+    public var claimsSender: Bool { klaytn?.fields.claims(.sender) ?? (claimedSender != nil) }
 
     /// The sender, by what counts on a chain with these rules.
     ///
     /// - Throws: As `recoverSender`.
     public func sender(under rules: ChainRules, knowing memo: SignerMemo? = nil) throws(TransactionError) -> Address {
         if rules.isForDevelopment, let claimedSender { return claimedSender }
+        if let klaytn, klaytn.fields.hasClaim, rules.hasOverrides {
+            _ = try klaytn.signersBesidesClaims()
+            return klaytn.fields.from
+        }
         guard let memo else { return try recoverSender() }
         return try memo.sender(of: self)
     }
@@ -167,6 +172,13 @@ public struct Transaction: Sendable {
     /// The order of secp256k1 (SEC 2, section 2.4.1).
     private static let curveOrder = UInt256(
         Hash32(0xffff_ffff_ffff_ffff, 0xffff_ffff_ffff_fffe, 0xbaae_dce6_af48_a03b, 0xbfd2_5e8c_d036_4141))
+}
+
+extension AccountSignature {
+    /// What an impersonated account has in place of a signature (`Transaction.claimedSender`).
+    public static func claim(of account: Address) -> AccountSignature {
+        AccountSignature(r: account == .zero ? 1 << 160 : UInt256(account), s: 0, yParity: false)
+    }
 }
 
 /// The hash covers every field and the signature, so it stands for the whole.

@@ -5,7 +5,7 @@ public import Primitives
 public struct Ancestry: Hashable, Sendable {
     public var parent: Header
     public var parentExtension: BlockExtension
-    /// keccak(rlp(parent)), kept because everything below the block names it.
+    /// The hash that the next block names: keccak(rlp(parent)), unless empty blocks are derived from the parent.
     public let parentHash: Hash32
     /// The council that seals this height.
     public var council: Council
@@ -15,7 +15,7 @@ public struct Ancestry: Hashable, Sendable {
     public init(parent: Header, parentExtension: BlockExtension, council: Council, committee: Committee) {
         self.parent = parent
         self.parentExtension = parentExtension
-        parentHash = parent.hash
+        parentHash = parentExtension.lastHash(ofBlock: parent.hash)
         self.council = council
         self.committee = committee
     }
@@ -26,12 +26,14 @@ public struct Ancestry: Hashable, Sendable {
     }
 
     public init(after parent: Header, _ parentExtension: BlockExtension, council: Council, under rules: ChainRules) {
-        (self.parent, self.parentExtension, self.council, parentHash) = (parent, parentExtension, council, parent.hash)
-        committee = council.committee(at: parent.number &+ 1, parent: parentHash, sizeMax: rules.committeeSizeMax)
+        (self.parent, self.parentExtension, self.council) = (parent, parentExtension, council)
+        parentHash = parentExtension.lastHash(ofBlock: parent.hash)
+        committee = council.committee(
+            at: parent.number &+ parentExtension.runLength &+ 1, parent: parentHash, sizeMax: rules.committeeSizeMax)
     }
 
     /// The height of the block that comes next.
-    public var height: Height { parent.number &+ 1 }
+    public var height: Height { parent.number &+ parentExtension.runLength &+ 1 }
 }
 
 /// What is known of the round in which a block was first proposed, and so of whom it must pay.

@@ -16,6 +16,8 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
     private var journal: Journal<State>
     /// What the transactions may use together: the block's gas limit, unless `BlockBounds` allow less.
     var gasCapacity: Gas
+    /// How many empty blocks are derived from this one.
+    var runLength: UInt64 = 0
     public private(set) var gasUsed: Gas = 0
     public private(set) var blobGasUsed: Gas = 0
     public private(set) var receipts: [Receipt] = []
@@ -134,6 +136,13 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
         let effects = journal.closeTransaction()
         steps.append(effects)
         return effects
+    }
+
+    /// Applies a block's overrides, as part of its opening.
+    mutating func apply(_ cheats: BlockCheats, of header: Header) throws(State.Failure) {
+        guard !cheats.overrides.isEmpty || cheats.parentRun > 0 else { return }
+        let effects = try amend { (journal) throws(State.Failure) in try journal.apply(cheats, of: header) }
+        if policy.economy != nil { destroyed = destroyed &+ effects.loss(mayGain: true) }
     }
 
     // MARK: The end

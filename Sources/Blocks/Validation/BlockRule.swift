@@ -9,6 +9,8 @@ public enum BlockRule: String, CaseIterable, Hashable, Sendable {
     case proposer, nextCouncil
     /// The block goes back to an earlier version of the rules.
     case rulesVersion
+    /// Cheat codes that the chain does not allow, or settings that do not follow from them.
+    case overrides
     // The body, without any state.
     case blockSize, transactionsRoot
     case transactionSignature, chainID, transactionKind, transactionGasLimit, intrinsicGas, feeCap

@@ -16,6 +16,10 @@ public struct BuildRequest: Sendable {
     public var timeMax: Duration?
     /// The version of the rules that the council takes up with this block; nil: all stays as it is.
     public var rulesVersion: UInt64?
+    /// They must be within the chain's limits for one block.
+    public var overrides: [Override] = []
+    /// `BlockCheats.clockOffset`.
+    public var clockOffset: Int64 = 0
 
     public init(
         ancestry: Ancestry, beneficiary: Address, timestampMilliseconds: UInt64, candidates: [SentTransaction] = [],
@@ -60,6 +64,7 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
     package let header: Header
     private let request: BuildRequest
     private let chain: ChainSpec
+    private let cheats: BlockCheats
     package var execution: BlockExecution<BlockState<Ledger>>
     private var transactions: [Transaction] = []
     /// An upper bound of the block's encoding.
@@ -75,22 +80,24 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
     package init(_ request: BuildRequest, reading ledger: Ledger, on chain: ChainSpec) throws(Ledger.Failure) {
         let parent = request.ancestry.parent
         let chain = chain.inForce(after: request.ancestry.parentExtension)
-        let (earliest, overflow) = request.ancestry.parentExtension.timestampMilliseconds.addingReportingOverflow(1)
+        let parentExtension = request.ancestry.parentExtension
+        let cheats = BlockCheats(request.overrides, after: parentExtension.cheats, clockOffset: request.clockOffset)
+        let (before, overridden) = (parentExtension.lastMilliseconds, cheats.settings)
         var request = request
         request.timestampMilliseconds =
-            request.ancestry.parentExtension.clock.due(after: earliest &- 1)
-            ?? max(request.timestampMilliseconds, overflow ? .max : earliest)
-        self.request = request
-        self.chain = chain
+            parentExtension.clock.due(after: before) ?? cheats.dueMilliseconds(after: before)
+            ?? max(request.timestampMilliseconds, before == .max ? .max : before + 1)
+        (self.request, self.chain, self.cheats) = (request, chain, cheats)
         header = Header(
             parentHash: request.ancestry.parentHash, beneficiary: request.beneficiary, number: request.ancestry.height,
-            gasLimit: chain.gasLimit(after: parent.gasLimit), timestamp: request.timestampMilliseconds / 1_000,
-            extraData: [],
-            prevRandao: prevRandao(parentHash: request.ancestry.parentHash, number: request.ancestry.height),
-            baseFeePerGas: chain.baseFee(after: parent))
-        execution = try BlockExecution(header, on: chain, reading: ledger)
+            gasLimit: overridden.gasLimit ?? chain.gasLimit(after: parent.gasLimit),
+            timestamp: request.timestampMilliseconds / 1_000, extraData: [],
+            prevRandao: overridden.prevRandao
+                ?? prevRandao(parentHash: request.ancestry.parentHash, number: request.ancestry.height),
+            baseFeePerGas: overridden.baseFee ?? chain.baseFee(after: parent))
+        execution = try BlockExecution(header, cheats, on: chain, reading: ledger)
         execution.reserve(transactions: request.candidates.count)
-        encodedBytes = Self.frameBytesMax
+        encodedBytes = cheats.overrides.reduce(Self.frameBytesMax) { $0 + $1.weight }
     }
 
     var isFull: Bool { execution.gasLeft < GasSchedule.transaction }
@@ -168,7 +175,7 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
             of: council, before: outlook.succession.council ?? council,
             amendments: Amendments(
                 rulesVersion: request.rulesVersion ?? parent.rulesVersion, gas: outlook.succession.gas ?? parent.gas),
-            clock: outlook.clock, accessListRoot: outcome.accessList.root,
+            clock: outlook.clock, cheats: cheats, accessListRoot: outcome.accessList.root,
             timestampMilliseconds: request.timestampMilliseconds)
         var header = header
         header.stateRoot = outcome.stateRoot

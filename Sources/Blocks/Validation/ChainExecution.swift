@@ -40,21 +40,23 @@ public struct BlockState<Base: LedgerReader>: StagedProofReader {
 
 /// The steps of a block of a chain with a `ChainSpec`. Ethereum's, which other people's tests want, are others.
 extension BlockExecution {
-    /// Starts the block that `header` begins, and makes the chain's own calls.
+    /// Starts the block that `header` begins, applies its overrides, and makes the chain's own calls.
     package init<Ledger: LedgerReader>(
-        _ header: Header, on chain: ChainSpec, reading ledger: Ledger
+        _ header: Header, _ cheats: BlockCheats, on chain: ChainSpec, reading ledger: Ledger
     ) throws(Ledger.Failure) where State == BlockState<Ledger> {
         self.init(
             in: BlockEnvironment(header, under: chain.rules), policy: TransactionPolicy(chain.rules),
             natives: chain.natives,
             on: BlockState(before: header.number, parentHash: header.parentHash, on: ledger))
-        gasCapacity = chain.rules.gasCapacity(of: header)
+        (gasCapacity, runLength) = (chain.rules.gasCapacity(of: header), cheats.run?.count ?? 0)
+        try apply(cheats, of: header)
         try open(with: chain.openingCalls(block, header))
     }
 
     /// Makes the calls that end a block, and asks what holds from the next height on.
     package mutating func close(_ header: Header, on chain: ChainSpec) throws(State.Failure) -> Outlook {
         for message in chain.closing(block, destroyed) { try call(message) }
+        if runLength > 0, let message = chain.runClosing?(block, runLength) { try call(message) }
         var outlook = Outlook()
         if let succession = chain.succession, let answer = try call(succession.question), answer.succeeded {
             outlook.succession = succession.outcome(answer.output)

@@ -26,6 +26,8 @@ public struct ChainSpec: Sendable {
     public var eraOpening: @Sendable (Continuation) -> [CallMessage] = { _ in [] }
     /// Behind the last one.
     public var closing: ClosingCalls
+    /// After those, once for all blocks of an `EmptyRun`.
+    public var runClosing: (@Sendable (BlockEnvironment, _ count: UInt64) -> CallMessage)?
     /// After all that; nil where nobody ever comes or goes.
     public var succession: Succession?
     /// How time passes above a block, on chains for development; nil where it passes by itself.

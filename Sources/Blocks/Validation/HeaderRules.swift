@@ -8,7 +8,7 @@ public import Primitives
 ///   - committee: The committee of the header's height.
 ///   - council: The council that seals the header's height.
 ///   - chain: Says whether members of the council may come and go.
-/// - Throws: `extraData`, `fixedFields`, `nextCouncil`, `timestamp`, `gasUsed` or `proposer`.
+/// - Throws: `extraData`, `fixedFields`, `nextCouncil`, `timestamp`, `gasUsed`, `overrides` or `proposer`.
 public func checkHeader(
     _ header: Header, _ blockExtension: BlockExtension, committee: Committee, council: Council, round: RoundBound,
     on chain: ChainSpec
@@ -25,6 +25,8 @@ public func checkHeader(
     try require(
         .gasUsed, header.gasUsed <= header.gasLimit, expected: "at most \(header.gasLimit.grouped)",
         found: header.gasUsed.grouped)
+    try checkCheats(blockExtension.cheats, under: chain.rules)
+    if let coinbase = blockExtension.cheats.coinbase { return try require(.proposer, header.beneficiary, is: coinbase) }
     try checkProposer(header, committee: committee, round: round)
 }
 
@@ -44,24 +46,22 @@ private func checkNextCouncil(
 /// The rules between a header and its parent.
 ///
 /// - Parameter chain: What it is above the parent.
-/// - Throws: `parentHash`, `number`, `nextCouncil`, `timestamp`, `gasLimit`, `baseFee` or `rulesVersion`.
+/// - Throws: `parentHash`, `number`, `nextCouncil`, `overrides`, `timestamp`, `gasLimit`, `baseFee` or `rulesVersion`.
 public func checkHeader(
     _ header: Header, _ blockExtension: BlockExtension, after parent: Header, _ parentExtension: BlockExtension,
     parentHash: Hash32, on chain: ChainSpec
 ) throws(BlockFault) {
     try require(.parentHash, header.parentHash, is: parentHash)
-    let (number, overflow) = parent.number.addingReportingOverflow(1)
+    let (number, overflow) = parent.number.addingReportingOverflow(parentExtension.runLength + 1)
     try require(.number, header.number == number && !overflow, expected: "\(number)", found: "\(header.number)")
     let council = chain.eras.continuation(beginningAt: header.number)?.council.hash ?? parentExtension.nextCouncilHash
     try require(.nextCouncil, blockExtension.councilHash, is: council)
-    try require(
-        .timestamp, blockExtension.timestampMilliseconds > parentExtension.timestampMilliseconds,
-        expected: "later than \(parentExtension.timestampMilliseconds) ms",
-        found: "\(blockExtension.timestampMilliseconds) ms")
-    if let due = parentExtension.clock.due(after: parentExtension.timestampMilliseconds) {
-        try require(.timestamp, blockExtension.timestampMilliseconds, is: due)
-    }
-    if let gasLimit = chain.gas.gasLimit {
+    try checkCheats(blockExtension.cheats, after: parentExtension.cheats)
+    try checkTimestamp(of: blockExtension, after: parentExtension)
+    let overridden = blockExtension.cheats.settings
+    if let gasLimit = overridden.gasLimit {
+        try require(.gasLimit, header.gasLimit, is: gasLimit)
+    } else if let gasLimit = chain.gas.gasLimit {
         try require(
             .gasLimit, header.gasLimit == gasLimit, expected: "\(gasLimit.grouped), as voted by the council",
             found: header.gasLimit.grouped)
@@ -71,12 +71,22 @@ public func checkHeader(
     } else {
         try checkGasLimit(header, after: parent, under: chain.rules)
     }
-    try require(.baseFee, header.baseFeePerGas, is: chain.baseFee(after: parent))
+    try require(.baseFee, header.baseFeePerGas, is: overridden.baseFee ?? chain.baseFee(after: parent))
     let (next, inForce) = (blockExtension.rulesVersion, parentExtension.rulesVersion)
     try require(
         .rulesVersion, next ?? 0 >= inForce ?? 0 && next.map { $0 > chain.genesis.rules.version } ?? true,
         expected: "at least version \(inForce ?? chain.genesis.rules.version) of the rules",
         found: "version \(next ?? chain.genesis.rules.version)")
+}
+
+private func checkTimestamp(of blockExtension: BlockExtension, after parent: BlockExtension) throws(BlockFault) {
+    let (time, before) = (blockExtension.timestampMilliseconds, parent.lastMilliseconds)
+    try require(.timestamp, time > before, expected: "later than \(before) ms", found: "\(time) ms")
+    if let due = parent.clock.due(after: before) {
+        try require(.timestamp, time, is: due)
+    } else if let due = blockExtension.cheats.dueMilliseconds(after: before) {
+        try require(.timestamp, time / 1_000, is: due / 1_000)
+    }
 }
 
 /// Yellow Paper, section 4.3.4: the gas limit moves by less than one part in `gasLimitBoundDivisor`.
@@ -104,7 +114,9 @@ private func checkFixedFields(_ header: Header, _ blockExtension: BlockExtension
     try demand("excessBlobGas", header.excessBlobGas, 0)
     try demand("parentBeaconBlockRoot", header.parentBeaconBlockRoot, .zero)
     try demand("requestsHash", header.requestsHash, Header.emptyRequestsHash)
-    try demand("prevRandao", header.prevRandao, prevRandao(parentHash: header.parentHash, number: header.number))
+    try demand(
+        "prevRandao", header.prevRandao,
+        blockExtension.cheats.settings.prevRandao ?? prevRandao(parentHash: header.parentHash, number: header.number))
     try demand(
         "extension version", blockExtension.version,
         blockExtension.expectedVersion)

@@ -100,11 +100,12 @@ extension PartyReader where Self: ~Copyable {
             return stored.isLegacy || transaction.claimedSender != nil ? nil : .keyIsNotLegacy(sender)
         }
         // Signatures that give no key were refused without any state. Here they are nobody's.
-        let (fields, signers, own) = (klaytn.fields, try? klaytn.signers(), stored.key)
-        guard let signers, own.accepts(signers.sender, of: sender, as: fields.senderRole) else {
+        let (fields, signers, own) = (klaytn.fields, try? klaytn.signersBesidesClaims(), stored.key)
+        guard let signers, fields.claims(.sender) || own.accepts(signers.sender, of: sender, as: fields.senderRole)
+        else {
             return .wrongSigners(.sender, sender, own[fields.senderRole], signers?.sender ?? [])
         }
-        if let payer = fields.feePayer {
+        if let payer = fields.feePayer, !fields.claims(.feePayer) {
             let key = try key(of: payer).key
             guard key.accepts(signers.feePayer, of: payer, as: .feePayer) else {
                 return .wrongSigners(.feePayer, payer, key[.feePayer], signers.feePayer)

@@ -17,6 +17,8 @@ public struct TransactionPolicy: Hashable, Sendable {
     public var economy: EconomyRules?
     /// Whether Klaytn's types count, and with them the keys of accounts.
     public var takesKlaytn: Bool = false
+    /// Whether the sender and the fee payer of those types may be impersonated.
+    public var takesKlaytnClaims: Bool = false
 
     public init(gasMax: Gas?, blobsMax: Int, takesClaims: Bool = false, economy: EconomyRules? = nil) {
         self.gasMax = gasMax
@@ -29,7 +31,7 @@ public struct TransactionPolicy: Hashable, Sendable {
     public init(_ rules: ChainRules) {
         self.init(
             gasMax: rules.transactionGasMax, blobsMax: 0, takesClaims: rules.isForDevelopment, economy: rules.economy)
-        takesKlaytn = rules.hasKlaytnTransactions
+        (takesKlaytn, takesKlaytnClaims) = (rules.hasKlaytnTransactions, rules.hasOverrides)
         if rules.parent != nil { envelopeBytesMax = Self.shownBytesMax }
     }
 

@@ -65,6 +65,10 @@ public struct TransactionRules: Sendable {
         do throws(TransactionError) {
             try check(transaction)
             if policy.takesClaims, let claimed = transaction.claimedSender { return claimed }
+            if policy.takesKlaytnClaims, let klaytn = transaction.klaytn, klaytn.fields.hasClaim {
+                _ = try klaytn.signersBesidesClaims()
+                return klaytn.fields.from
+            }
             // EIP-2: s in the lower half, so that nobody but the sender can give the transaction another hash.
             guard let known, transaction.klaytn == nil else { return try transaction.recoverSender() }
             guard transaction.signature.isLowS else { throw .highS }

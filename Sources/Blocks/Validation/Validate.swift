@@ -192,7 +192,7 @@ private func run<Ledger: LedgerReader>(
 ) throws(ValidationFailure<Ledger.Failure>) -> (effects: BlockEffects, outlook: Outlook) {
     var execution: BlockExecution<BlockState<Ledger>>
     do throws(Ledger.Failure) {
-        execution = try BlockExecution(block.header, on: chain, reading: ledger)
+        execution = try BlockExecution(block.header, block.extension.cheats, on: chain, reading: ledger)
     } catch {
         throw .unreadable(error)
     }

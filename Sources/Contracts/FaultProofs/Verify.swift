@@ -109,7 +109,7 @@ struct Verifier<Scheme: SignatureScheme> {
     func bind(
         _ parent: Header, _ parentExtension: BlockExtension, toChild header: Header
     ) throws(ProofRejection) {
-        let hash = parent.hash
+        let hash = parentExtension.lastHash(ofBlock: parent.hash)
         guard header.parentHash == hash else {
             throw .unbound(part: "the parent", expected: header.parentHash, found: hash)
         }

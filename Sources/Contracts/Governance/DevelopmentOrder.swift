@@ -19,7 +19,7 @@ public enum DevelopmentOrder: Hashable, Sendable {
     /// Where it keeps `ChainClock.blocksDue`.
     public static let blocksDueSlot: UInt256 = 2
     /// Where it keeps `ChainClock.Rhythm.number`.
-    public static let rhythmSlot: UInt256 = 4
+    public static let rhythmSlot: UInt256 = Override.miningModeSlot
 
     /// The input of the call.
     public var data: Bytes {

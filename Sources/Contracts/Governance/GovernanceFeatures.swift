@@ -1,3 +1,4 @@
+import ABI
 import Chain
 import EVM
 package import NativeCalls
@@ -34,5 +35,9 @@ extension ChainSpec {
     package mutating func connectGovernance() {
         if rules.hasCouncilVotes { succession = CouncilVotes.succession(under: rules) }
         if rules.isForDevelopment { timekeeper = Development.timekeeper }
+        guard rules.allowsEmptyRuns else { return }
+        runClosing = { block, count in
+            .bySystem(to: SystemAddress.rewards, RewardsABI.distributeRun.data((block.beneficiary, count)))
+        }
     }
 }

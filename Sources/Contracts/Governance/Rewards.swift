@@ -33,11 +33,12 @@ public struct Rewards: SystemContract {
 
     package func functions<State: StateReader>() -> [SystemFunction<State>] {
         commonFunctions() + (rules.economy != nil ? supplyFunctions() : [])
+            + (rules.allowsEmptyRuns ? [SystemFunction(RewardsABI.distributeRun, body: distribute(_:to:blocks:))] : [])
     }
 
     private func commonFunctions<State: StateReader>() -> [SystemFunction<State>] {
         [
-            SystemFunction(RewardsABI.distribute, body: distribute),
+            SystemFunction(RewardsABI.distribute, body: distribute(_:to:)),
             SystemFunction(RewardsABI.blockReward) {
                 (call: inout SystemCall<State>) throws(NativeFailure<State.Failure>) in try terms(&call).blockReward
             },
@@ -86,8 +87,17 @@ public struct Rewards: SystemContract {
     private func distribute<State: StateReader>(
         _ call: inout SystemCall<State>, to proposer: Address
     ) throws(NativeFailure<State.Failure>) {
+        try distribute(&call, to: proposer, blocks: 1)
+    }
+
+    private func distribute<State: StateReader>(
+        _ call: inout SystemCall<State>, to proposer: Address, blocks: UInt64
+    ) throws(NativeFailure<State.Failure>) {
         try call.require(call.caller == SystemAddress.caller, "only the chain itself distributes")
-        let shares = Rewards.shares(by: try terms(&call))
+        let (terms, count) = (try terms(&call), UInt256(blocks))
+        guard !terms.blockReward.multipliedReportingOverflow(by: count).overflow else { throw call.overflowed() }
+        let each = Rewards.shares(by: terms)
+        let shares = Shares(proposer: each.proposer &* count, poc: each.poc &* count, kir: each.kir &* count)
         // A share of nothing does not even touch its account.
         for (address, amount) in [
             (proposer, shares.proposer), (rules.pocFund, shares.poc), (rules.kirFund, shares.kir),

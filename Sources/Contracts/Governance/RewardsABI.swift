@@ -4,6 +4,8 @@ public import Primitives
 /// The functions of the Rewards contract at `SystemAddress.rewards`.
 public enum RewardsABI {
     public static let distribute = ABIMethod<Address, Void>.nonpayable("distribute", "proposer")
+    public static let distributeRun = ABIMethod<(Address, UInt64), Void>.nonpayable(
+        "distributeRun", "proposer", "blocks")
     public static let blockReward = ABIMethod<Void, UInt256>.view("blockReward", returns: "peb")
     public static let split = ABIMethod<Void, (UInt64, UInt64, UInt64)>.view("split", returns: "proposer", "poc", "kir")
     public static let shares = ABIMethod<Void, (UInt256, UInt256, UInt256)>.view(

@@ -166,6 +166,16 @@ public struct QBFT: Sendable {
         return actions
     }
 
+    /// Whether a block of this height is being built or voted on.
+    public var isUnderWay: Bool { round > 0 || isDecided || accepted != nil || pending != nil || proposingRound != nil }
+
+    /// Takes back `blockIsDue`: the block is due after `patience` instead.
+    public mutating func postpone(by patience: Duration) -> [Action] {
+        precondition(!isUnderWay, "a block that was proposed cannot be postponed")
+        isDue = false
+        return [.startTimer(round: 0, after: patience + timeout)]
+    }
+
     /// The body of `block` where this validator has seen it: accepted, prepared, or in somebody's round change.
     ///
     /// Whoever decides without having executed the block need not ask others, who may have no more (consensus.md 24).

@@ -140,7 +140,10 @@ extension ByzantineNode {
         else { return nil }
         let author = stage.committee.proposer(height: stage.height, round: part.order.round)
         if case .proposedFresh(let round) = bound, round != part.order.round { return nil }
-        guard block.header.beneficiary == author.rewardAddress else { return nil }
+        let isFreshWithCoinbase = bound == .proposedFresh(part.order.round) && block.extension.cheats.coinbase != nil
+        guard block.header.beneficiary == author.rewardAddress || isFreshWithCoinbase else {
+            return nil
+        }
         self.stage?.remember(spoiled: block.hash)
         return part.order.conduct
     }

@@ -111,7 +111,10 @@ extension ByzantineNode {
             if case .applied = outcome { contradict(block.hash, for: part.order) }
             settle(part.order, outcome)
         }
-        orders.forget(through: block.number)
+        for order in orders.ahead where order.height > block.number && order.height <= block.block.lastHeight {
+            settle(order, .missed("height \(order.height) is in a run of empty blocks, which nobody proposes"))
+        }
+        orders.forget(through: block.block.lastHeight)
         if let height = laxHeight, block.number >= height + Self.hindsight { laxHeight = nil }
         reviewFork()
         setStage()

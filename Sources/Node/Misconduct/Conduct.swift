@@ -62,7 +62,7 @@ public struct Conduct: Hashable, Sendable {
         var run = LaxRun(self, on: chain)
         var execution: BlockExecution<BlockState<Ledger>>
         do throws(Ledger.Failure) {
-            execution = try run.begin(block.header, reading: ledger)
+            execution = try run.begin(block, reading: ledger)
         } catch {
             throw .unreadable(error)
         }

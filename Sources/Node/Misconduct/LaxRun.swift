@@ -25,9 +25,9 @@ struct LaxRun {
     }
 
     func begin<Ledger: LedgerReader>(
-        _ header: Header, reading ledger: Ledger
+        _ block: Block, reading ledger: Ledger
     ) throws(Ledger.Failure) -> BlockExecution<BlockState<Ledger>> {
-        try BlockExecution(header, on: chain, reading: ledger)
+        try BlockExecution(block.header, block.extension.cheats, on: chain, reading: ledger)
     }
 
     /// Runs one transaction, and spoils the first slot that it changes, or who has paid for it, if that is the fault.

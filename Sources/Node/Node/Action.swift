@@ -10,6 +10,10 @@ public import Validation
 public enum Action: Sendable {
     /// Encode once, send to each.
     case send(Message, to: [PeerNumber])
+    /// Send once clients can read every block that was appended before.
+    case sendOnceStored(Message, to: PeerNumber)
+    /// Show these new pending overrides to clients, and keep them for a restart.
+    case keepOverrides([Override])
     case connect(endpoint: String)
     case disconnect(PeerNumber, because: String)
     /// Decode, recover, read the sender's account; answer with `.admitted`.

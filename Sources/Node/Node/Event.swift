@@ -47,6 +47,8 @@ public enum Event: Sendable {
     case survey
     /// A cheat code removes these transactions from the pool.
     case dropped([Hash32])
+    /// Overrides from a client or from the disk. All peers are asked to confirm, even if there are none.
+    case overridden([Override])
     /// The computer's clock was set: it is so many Unix milliseconds now.
     case clockSet(UInt64)
 }

@@ -1,6 +1,7 @@
 import Chain
 import EVM
 import Primitives
+import Validation
 
 /// The transaction pool together with its traffic: gossip to send, gossip received but postponed, and periodic upkeep.
 struct Mempool: Sendable {
@@ -34,16 +35,27 @@ struct Mempool: Sendable {
 
     /// Returns the transactions that have become executable.
     mutating func add(
-        _ entry: OfferedTransaction, in conditions: PoolConditions
+        _ entry: OfferedTransaction, in conditions: PoolConditions, overridden state: OverriddenState
     ) throws(PoolRefusal) -> [PooledTransaction] {
-        try pool.add(lateChanges.current(entry), in: conditions)
+        try pool.add(lateChanges.current(entry).overridden(by: state), in: conditions)
     }
 
     /// Applies a sealed block's changes and returns the transactions that have become executable.
-    mutating func update(after changes: StateChanges) -> [PooledTransaction] {
+    ///
+    /// - Parameter state: What the overrides do that are still pending.
+    mutating func update(after changes: StateChanges, overridden state: OverriddenState) -> [PooledTransaction] {
         let keys = changes.storage.filter { $0.address == SystemAddress.accountKeys }
         lateChanges.add(changes.accounts, keys: keys)
-        return pool.update(accounts: changes.accounts.map { ($0.address, $0.after) }, keys: keys)
+        let accounts = changes.accounts.map { ($0.address, state.poolAccount($0.address, before: $0.after)) }
+        return pool.update(accounts: accounts, keys: keys)
+    }
+
+    /// The same for overrides that have just become pending.
+    mutating func update(after new: OverriddenState) -> [PooledTransaction] {
+        let accounts = new.addresses.compactMap { address in
+            pool.account(address).map { (address, new.poolAccount(address, before: $0)) }
+        }
+        return accounts.isEmpty ? [] : pool.update(accounts: accounts)
     }
 
     /// Returns whether the pool had the transaction.

@@ -31,6 +31,10 @@ public indirect enum Message: Sendable, Hashable {
     /// What is said on this connection from here on belongs to that era.
     case decisions([Decision], areAll: Bool)
     case getDecisions
+    /// Only on chains with overrides.
+    case overrides(OverrideBatch)
+    /// Confirms the batch with this serial. The height is that of the latest block that was sealed or under way then.
+    case overridesReceived(serial: UInt64, height: Height)
 
     public static let transactionsMax = 4_096
     public static let transactionBytesMax = 131_072
@@ -104,6 +108,8 @@ extension Message {
         case .accessList: 13
         case .decisions: 14
         case .getDecisions: 15
+        case .overrides: 16
+        case .overridesReceived: 17
         }
     }
 
@@ -144,6 +150,10 @@ extension Message {
             list.append(list: decisions)
             list.append(areAll)
         case .getDecisions: break
+        case .overrides(let batch): list.append(batch)
+        case .overridesReceived(let serial, let height):
+            list.append(serial)
+            list.append(height)
         }
     }
 
@@ -200,6 +210,8 @@ extension Message {
         case 13: .accessList(block: try list.hash(), list: try list.bytes(max: accessListBytesMax))
         case 14: .decisions(try list.array(of: Decision.self, max: Eras.countMax), areAll: try list.bool())
         case 15: .getDecisions
+        case 16: .overrides(try OverrideBatch(from: &list))
+        case 17: .overridesReceived(serial: try list.uint64(), height: try list.uint64())
         default: nil
         }
     }

@@ -1,15 +1,78 @@
 public import Chain
-import Primitives
+public import Primitives
 import Validation
 
 // Clocks: what a new block's time may be, and when it is due.
 extension Node {
     /// Unix milliseconds now, as far as this node knows, or what the chain was told in their place.
-    var wallClock: UInt64 { time.unixMilliseconds &+ clock.aheadMilliseconds }
+    var wallClock: UInt64 { wallClock(offset: clockOffset(after: [])) }
+
+    private func wallClock(offset: Int64) -> UInt64 {
+        time.unixMilliseconds &+ clock.aheadMilliseconds &+ UInt64(bitPattern: offset)
+    }
+
+    /// The offset with which the wall clock reads `milliseconds` now.
+    private func offset(reading milliseconds: UInt64) -> Int64 {
+        Int64(bitPattern: milliseconds &- wallClock(offset: 0))
+    }
+
+    /// The time of the head, in Unix milliseconds.
+    private var headTime: UInt64 { tail.extension.lastMilliseconds }
+
+    /// The rollback to the head, if no block has come since, on a chain with overrides.
+    private var freshRollback: Continuation? {
+        eras.latest.flatMap { $0.height == tail.height && genesis.rules.hasOverrides ? $0 : nil }
+    }
+
+    /// `BlockCheats.clockOffset` after these overrides.
+    private func clockOffset(after overrides: [Override]) -> Int64 {
+        var offset = tail.extension.cheats.clockOffset
+        if !clock.rhythm.waits {
+            // Health checks expect the timestamps of timed blocks to keep up with the clock.
+            offset = max(offset, 0)
+        } else if let rollback = freshRollback, !rollback.keepsTransactions {
+            // As in anvil, a revert takes the clock back too.
+            offset = Int64(bitPattern: headTime &- rollback.decidedAt &- clock.aheadMilliseconds)
+        }
+        for entry in overrides {
+            if case .clockOffset(let milliseconds) = entry.change { offset = milliseconds }
+            if case .timeIncrease(let seconds) = entry.change {
+                offset = max(offset, self.offset(reading: headTime)) &+ Int64(clamping: seconds * 1_000)
+            }
+        }
+        return offset
+    }
+
+    /// The cheats of the next block, if it is built now with these overrides.
+    func cheats(with overrides: [Override]) -> BlockCheats {
+        var cheats = BlockCheats(overrides, after: tail.extension.cheats, clockOffset: clockOffset(after: overrides))
+        // Later blocks continue from a timestamp that was set.
+        if let due = cheats.dueMilliseconds(after: headTime) {
+            cheats.clockOffset = offset(reading: due &+ (cheats.run.map { $0.count * $0.step * 1_000 } ?? 0))
+        }
+        return cheats
+    }
+
+    /// Milliseconds by which the chain's clock was ahead of the wall clock at the head. Negative if it was behind.
+    public var sealedClockOffset: Int64 {
+        Int64(bitPattern: clock.aheadMilliseconds) &+ tail.extension.cheats.clockOffset
+    }
+
+    /// The same after all pending overrides.
+    public var pendingClockOffset: Int64 {
+        Int64(bitPattern: clock.aheadMilliseconds) &+ clockOffset(after: overrides.all)
+    }
+
+    /// The coinbase that cheat codes have set, and the time of the next block if it is built now.
+    public var nextBlock: (coinbase: Address?, timestampMilliseconds: UInt64) {
+        let cheats = cheats(with: nextOverrides.overrides)
+        return (cheats.coinbase, timestamp(ofBlockWith: cheats))
+    }
 
     /// What cheat codes have set, with the configured mining mode if they have set none.
     public var clock: ChainClock {
         var clock = tail.extension.clock
+        clock.rhythm = overrides.settings.miningMode ?? clock.rhythm
         if clock.rhythm == .configured { clock.rhythm = settings.initialMining }
         return clock
     }
@@ -17,36 +80,39 @@ extension Node {
     /// The head's time and what has passed since it came. A quorum has agreed on it, so it is no later than most clocks
     /// were: whoever is behind it has a clock that is wrong, or was put right.
     private var chainClock: UInt64 {
-        let sum = tail.extension.timestampMilliseconds.addingReportingOverflow(time.millisecondsSinceHead)
+        let sum = headTime.addingReportingOverflow(time.millisecondsSinceHead)
         return sum.overflow ? .max : sum.partialValue
     }
 
     /// The latest time that a proposed block may bear.
-    var timestampMax: UInt64 {
-        if let due = clock.due(after: tail.extension.timestampMilliseconds) { return due }
-        let sum = max(wallClock, chainClock).addingReportingOverflow(UInt64(rules.timestampDriftMilliseconds))
+    func timestampMax(for block: Block) -> UInt64 {
+        let cheats = block.extension.cheats
+        if let due = clock.due(after: headTime) { return due }
+        // Validation checks a timestamp that cheat codes have set.
+        guard cheats.dueMilliseconds(after: headTime) == nil else { return .max }
+        let now = max(wallClock(offset: cheats.clockOffset), chainClock)
+        let sum = now.addingReportingOverflow(UInt64(rules.timestampDriftMilliseconds))
         return sum.overflow ? .max : sum.partialValue
     }
 
     /// The time of a block that is built now. Where the chain is ahead of this clock, its time passes at half speed, so
     /// that it neither stands still for contracts nor stays ahead for ever.
-    public var timestampForBuilding: UInt64 {
-        if let due = clock.due(after: tail.extension.timestampMilliseconds) { return due }
+    func timestamp(ofBlockWith cheats: BlockCheats) -> UInt64 {
+        if let due = clock.due(after: headTime) ?? cheats.dueMilliseconds(after: headTime) { return due }
         // Contract tests that have a block for each transaction expect a later second in each.
-        let step = clock.rhythm.waits ? 1_000 - tail.extension.timestampMilliseconds % 1_000 : 1
-        let sum = tail.extension.timestampMilliseconds.addingReportingOverflow(
-            max(step, time.millisecondsSinceHead / 2))
-        return max(wallClock, sum.overflow ? .max : sum.partialValue)
+        let step = clock.rhythm.waits ? 1_000 - headTime % 1_000 : 1
+        let sum = headTime.addingReportingOverflow(max(step, time.millisecondsSinceHead / 2))
+        return max(wallClock(offset: cheats.clockOffset), sum.overflow ? .max : sum.partialValue)
     }
 
     /// Orders that ask for no block have one of their own, so that transactions get the block and the time that are meant
     /// for them; nil where other transactions may come in as well.
     var ordersOnly: (transactions: [SentTransaction], timestamp: UInt64)? {
-        guard let timekeeper = settings.chain.timekeeper, clock.blocksDue == 0 else { return nil }
+        guard let timekeeper = settings.chain.timekeeper, clock.blocksDue == 0, !overrides.hasMining else { return nil }
         let orders = mempool.pool.orders(baseFee: nextBaseFee)
         let wishes = orders.map { timekeeper.wish($0.transaction.data) }
         guard !orders.isEmpty, !wishes.contains(.block) else { return nil }
-        let head = tail.extension.timestampMilliseconds
+        let head = headTime
         var timestamp = max(wallClock, head &+ 1)
         for case .timestamp(let wanted) in wishes {
             // It may be past by the clock, but not by the chain's.
@@ -61,12 +127,18 @@ extension Node {
     mutating func timeUntilDue() -> Duration {
         if isAwaitingWork { return .zero }
         guard blockTime > .zero else { return idlePeriod }
-        return time.timeUntilBlockIsDue(estimate: restOfPeriodByClock)
+        let rest = freshRollback == nil ? .zero : min(blockTime, Self.pauseAfterRollback)
+        return time.timeUntilBlockIsDue(estimate: max(rest, restOfPeriodByClock))
     }
+
+    /// The time that a revert has to restore the pending overrides of its snapshot, such as a mining mode.
+    private static var pauseAfterRollback: Duration { .seconds(1) }
+
+    private var hasNextTimestamp: Bool { clock.nextTimestamp > 0 || overrides.settings.timestamp != nil }
 
     /// After a start, and after catching up, only the head's own time tells when it came.
     private var restOfPeriodByClock: Duration {
-        let due = tail.extension.timestampMilliseconds.addingReportingOverflow(UInt64(blockTime.milliseconds))
+        let due = headTime.addingReportingOverflow(UInt64(blockTime.milliseconds))
         guard !due.overflow, due.partialValue > wallClock else { return .zero }
         return min(.milliseconds(Int64(clamping: due.partialValue - wallClock)), blockTime)
     }
@@ -83,7 +155,7 @@ extension Node {
     /// How long nothing to do delays the next block, where blocks do not come by the clock.
     private var idlePeriod: Duration {
         switch clock.rhythm {
-        case .configured where clock.nextTimestamp == 0: settings.idlePeriod
+        case .configured where !hasNextTimestamp: settings.idlePeriod
         // Whoever has named the time of the next block has a transaction for it.
         case .configured, .every: max(settings.idlePeriod, Self.patienceForWork)
         case .onDemand, .byHand: Self.patienceWithoutRhythm
@@ -94,7 +166,10 @@ extension Node {
     private static var patienceWithoutRhythm: Duration { .seconds(86_400) }
 
     /// Whether somebody has ordered a block.
-    var hasOrder: Bool { clock.blocksDue > 0 || mempool.pool.hasOrder(baseFee: nextBaseFee) }
+    var hasOrder: Bool {
+        clock.blocksDue > 0 || (overrides.hasMining && overrideGossip.mayMine)
+            || mempool.pool.hasOrder(baseFee: nextBaseFee)
+    }
 
     /// Whether a transaction waits that the next block could hold, and blocks come for transactions.
     var hasWork: Bool {
@@ -102,5 +177,5 @@ extension Node {
     }
 
     /// Whether the next block should come now that a transaction is here.
-    var isAwaitingWork: Bool { hasOrder || ((blockTime == .zero || clock.nextTimestamp > 0) && hasWork) }
+    var isAwaitingWork: Bool { hasOrder || ((blockTime == .zero || hasNextTimestamp) && hasWork) }
 }

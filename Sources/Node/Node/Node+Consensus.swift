@@ -56,7 +56,7 @@ extension Node {
     }
 
     private mutating func execute(_ candidate: QBFT.Candidate) {
-        guard candidate.block.extension.timestampMilliseconds <= timestampMax else {
+        guard candidate.block.extension.timestampMilliseconds <= timestampMax(for: candidate.block) else {
             let why =
                 "its timestamp is more than \(rules.timestampDriftMilliseconds.grouped) ms ahead of this node's clock"
             return refuse(candidate.block, hash: candidate.hash, why: why)
@@ -122,17 +122,22 @@ extension Node {
 
     /// What the next block is made of, if this node makes it now.
     package var buildRequest: BuildRequest {
-        let orders = ordersOnly
-        return BuildRequest(
-            ancestry: ancestry, beneficiary: consensus.committee.member(address)?.rewardAddress ?? .zero,
-            timestampMilliseconds: orders?.timestamp ?? timestampForBuilding,
-            candidates: orders?.transactions
-                ?? mempool.pool.candidates(baseFee: chain.baseFee(after: tail.header), max: candidatesMax),
-            timeMax: settings.timeouts.base, rulesVersion: dueRulesVersion)
+        let (orders, next) = (ordersOnly, nextOverrides)
+        let cheats = cheats(with: next.overrides)
+        var request = BuildRequest(
+            ancestry: ancestry,
+            beneficiary: cheats.coinbase ?? consensus.committee.member(address)?.rewardAddress ?? .zero,
+            timestampMilliseconds: orders?.timestamp ?? timestamp(ofBlockWith: cheats), timeMax: settings.timeouts.base,
+            rulesVersion: dueRulesVersion)
+        (request.overrides, request.clockOffset) = (cheats.overrides, cheats.clockOffset)
+        guard !next.isFull, cheats.run == nil else { return request }
+        let baseFee = cheats.settings.baseFee ?? chain.baseFee(after: tail.header)
+        request.candidates = orders?.transactions ?? mempool.pool.candidates(baseFee: baseFee, max: candidatesMax)
+        return request
     }
 
     /// More transactions than this do not fit into the next block; some more, since not all may run.
-    private var candidatesMax: Int { max(3_000, Int(chain.gasLimit(after: tail.header.gasLimit) / 20_000)) }
+    private var candidatesMax: Int { max(3_000, Int(nextGasLimit / 20_000)) }
 
     mutating func built(_ block: ValidatedBlock?, height: Height, round: UInt64) {
         endWork(on: nil)
@@ -197,17 +202,19 @@ extension Node {
             return halt(because: "a commit certificate does not match its block: \(error)")
         }
         tail = ChainHead(validated.block, certificate: certificate)
+        let (height, hash) = (validated.number, validated.hash)
+        overrides.sealed(tail.extension.cheats.overrides, at: height)
         heedCouncil(after: tail)
-        time.sealed(tail.hash, blockTime: blockTime)
-        ranger.sealed(SealedHeader(tail.header, hash: tail.hash, certificate: certificate))
-        investigations.keep(validated.accessList, of: tail.hash)
+        time.sealed(hash, blockTime: blockTime)
+        ranger.sealed(SealedHeader(tail.header, hash: hash, certificate: certificate))
+        investigations.keep(validated.accessList, of: hash)
         for commit in seals.commits where isUnheard(commit.value) { archive(commit) }
         note(
             .sealed(
-                height: tail.height, round: certificate.round, block: tail.hash,
-                transactions: validated.block.transactions.count))
-        for remark in validated.remarks { note(.contractSaid(remark, height: tail.height)) }
-        announce(mempool.update(after: validated.changes))
+                height: height, round: certificate.round, block: hash, transactions: validated.block.transactions.count)
+        )
+        for remark in validated.remarks { note(.contractSaid(remark, height: height)) }
+        announce(mempool.update(after: validated.changes, overridden: overrides.state))
         endPrecedence()
         let wasFull = sync.isFull
         sync.headMoved(to: tail.height)
@@ -219,6 +226,7 @@ extension Node {
         tellFinds()
         haltIfRulesAreUnknown()
         advance()
+        if genesis.rules.hasOverrides { confirmOverrides() }
     }
 
     /// What to do at a new head: the next sealed block if there is one, else consensus.
@@ -337,7 +345,8 @@ extension Node {
     /// can fill another's place with forgeries.
     private mutating func keep(_ message: ConsensusMessage, from number: PeerNumber) {
         let signed = message.signedVote
-        guard signed.vote.height == tail.height + 2, table[number]?.address == signed.validator else { return }
+        let afterNext = tail.height + 2 + (cheats(with: nextOverrides.overrides).run?.count ?? 0)
+        guard signed.vote.height == afterNext, table[number]?.address == signed.validator else { return }
         buffer.hold(message, council: councils.council(at: tail.height + 1), admitsNewcomers: mayCouncilChange)
     }
 }

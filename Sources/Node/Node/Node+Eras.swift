@@ -151,7 +151,7 @@ extension Event {
         case .peerUp, .peerDown, .connectFailed, .reached, .received, .heard, .keyClash, .clockSet, .storageFailed,
             .continued, .admitted, .verified, .survey, .dropped, .timer(.maintenance):
             true
-        case .started, .validated, .built, .durable, .signed, .proved, .timer, .decided, .found: false
+        case .started, .validated, .built, .durable, .signed, .proved, .timer, .decided, .found, .overridden: false
         }
     }
 }

@@ -104,6 +104,8 @@ extension Node {
         case .accessList(let block, let list): receive(accessListOf: block, list, from: number)
         case .decisions(let decisions, let areAll): heard(decisions, areAll: areAll, from: number)
         case .getDecisions: tellDecisions(to: number)
+        case .overrides(let batch): receive(batch, from: number)
+        case .overridesReceived(let serial, let height): confirmed(overridesThrough: serial, height: height, by: number)
         }
     }
 
@@ -181,6 +183,7 @@ extension Node {
         for height in forks.heights { reviseFork(at: height) }
         storeVotes()
         askForVotes()
+        maintainOverrides()
         maintainPool()
     }
 }

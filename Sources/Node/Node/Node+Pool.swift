@@ -24,8 +24,9 @@ extension Node {
             runState.isRollingBack
             ? PoolRefusal.syncing
             : standstill.map { PoolRefusal.stopped("\($1.reason); block \($0) is the last good one") }
-        var conditions = PoolConditions(
-            gasLimit: chain.gasLimit(after: tail.header.gasLimit), baseFee: chain.baseFee(after: tail.header), now: now)
+        var conditions = PoolConditions(gasLimit: nextGasLimit, baseFee: nextBaseFee, now: now)
+        // A chain that starts without fees has no minimum tip either, unless its manifest sets one.
+        conditions.waivesTip = conditions.baseFee.isZero && !genesis.baseFeePerGas.isZero && genesis.rules.hasOverrides
         if case .peer(let number) = source {
             conditions.isCopy = sharesPoolWithRangers && !entries.isEmpty && entries[0] == nil
             // A node that is far behind needs its time for blocks, and would check the copies against an old state.
@@ -63,7 +64,7 @@ extension Node {
         let transaction = entry.sent.transaction
         let wasCopy = sharesPoolWithRangers && mempool.pool.isCopy(transaction.hash)
         do {
-            ready += try mempool.add(entry, in: conditions)
+            ready += try mempool.add(entry, in: conditions, overridden: overrides.state)
         } catch {
             // Its first sender may be cut off from the council, so having a copy must not stop the relay.
             if wasCopy, !conditions.isCopy { relay(entry, from: source) }
@@ -103,6 +104,7 @@ extension Node {
     }
 
     private mutating func tell(_ transactions: [Bytes], to number: PeerNumber, asCopies: Bool = false) {
+        if !transactions.isEmpty { sendNewOverrides(to: number) }
         let marker: [Bytes] = asCopies ? [[]] : []
         var envelopes = marker
         var bytes = 0
@@ -125,6 +127,7 @@ extension Node {
 
     /// Of what clients sent here a node may not have heard that has just said hello, or has got a seat in the council.
     mutating func tellLocals(to peer: Peer) {
+        if !overrides.all.isEmpty { sendNewOverrides(to: peer.number) }
         guard (table.confidants + copyReceivers).contains(peer.number) else { return }
         retell(pool.localTransactions().prefix(Message.transactionsMax).map(\.envelope), to: peer.number)
     }

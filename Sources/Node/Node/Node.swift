@@ -26,6 +26,8 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     public internal(set) var ranger: RangerState
     var buffer = ConsensusBuffer()
     var mempool: Mempool
+    var overrides: PendingOverrides
+    var overrideGossip = OverrideGossip()
     var table: PeerTable
     var sync = SyncState()
     var voteQueue = VoteQueue()
@@ -54,6 +56,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
             isSilent: memory.lacksVotes)
         time = NodeTime(wallClockStart: settings.wallClockStart)
         mempool = Mempool(rules: rules, limits: settings.pool)
+        overrides = PendingOverrides(head: memory.tail.height)
         ranger = RangerState(desk: FaultDesk(known: memory.faults), seals: RecentSeals(memory.seals))
         table = PeerTable(bootstrap: settings.bootstrap)
         if let followed = memory.followed { ranger.follow(followed) }
@@ -86,7 +89,9 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .heard(let message, let number):
             source = number
             receive(message, from: number)
-        case .admitted(let entries, let source): admitted(entries, from: source)
+        case .admitted(let entries, let source):
+            admitted(entries, from: source)
+            if case .peer = source, overrideGossip.admissionEnded() { endIdleness() }
         case .validated(let purpose, let block, let outcome): validated(purpose, block: block, outcome)
         case .built(let block, let height, let round): built(block, height: height, round: round)
         case .durable(let records): perform(consensus.durable(records))
@@ -100,6 +105,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .decided(let decision): decided(decision)
         case .survey: askForPeers(table.numbers)
         case .dropped(let hashes): drop(hashes)
+        case .overridden(let new): overridden(by: new)
         case .continued(let tail, let councils): continued(after: tail, councils)
         case .clockSet(let milliseconds): time.setWallClock(unixMilliseconds: milliseconds)
         }
@@ -151,6 +157,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     package var rules: ChainRules { chain.rules }
 
     mutating func emit(_ action: Action) {
+        if case .admit = action { overrideGossip.admissionBegan() }
         actions.append(action)
     }
 

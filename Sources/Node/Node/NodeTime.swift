@@ -48,6 +48,11 @@ struct NodeTime: Sendable {
         pace.sealed(block, at: now, blockTime: blockTime)
     }
 
+    /// The next block is due a whole period from now.
+    mutating func restartPeriod(_ blockTime: Duration) {
+        pace.expect(at: now + blockTime)
+    }
+
     /// - Parameter estimate: Used, and remembered, if the head's proposal was not seen here.
     mutating func timeUntilBlockIsDue(estimate: Duration) -> Duration {
         let due = pace.due ?? now + estimate

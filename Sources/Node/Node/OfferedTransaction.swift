@@ -38,8 +38,29 @@ public struct OfferedTransaction: Sendable, Hashable {
         }
     }
 
+    /// The same after pending overrides.
+    func overridden(by state: OverriddenState) -> OfferedTransaction {
+        guard !state.isEmpty else { return self }
+        var entry = self
+        entry.account = state.poolAccount(sent.sender, before: account)
+        if let code = entry.account.flatMap({ state.code($0.codeHash) }) {
+            entry.isFromContract = !code.isEmpty && !isDelegation(code) && !sent.transaction.claimsSender
+        }
+        for (address, other) in others {
+            entry.others[address]?.account = state.poolAccount(address, before: other.account)
+        }
+        return entry
+    }
+
     /// Whether the sender has lent its name to other code (EIP-7702): others can spend what it has.
     var isFromDelegated: Bool { !isFromContract && account?.hasCode == true }
+}
+
+extension OverriddenState {
+    /// The pool does not know the storage of accounts. It matters only where a contract loses both code and nonce.
+    func poolAccount(_ address: Address, before: Account?) -> Account? {
+        account(address, before: before) { false }
+    }
 }
 
 /// What holds while a transaction is taken in.
@@ -56,6 +77,8 @@ public struct PoolConditions: Sendable, Hashable {
     public var isRecalled: Bool
     /// Whether a peer sent it only as a copy, which this node does not relay.
     var isCopy = false
+    /// Whether `PoolLimits.tipMin` does not apply, because a cheat code has set the base fee to zero.
+    var waivesTip = false
 
     public init(gasLimit: Gas, baseFee: UInt256, now: Duration = .zero, isLocal: Bool = false, isRecalled: Bool = false)
     {

@@ -36,7 +36,7 @@ struct SyncState: Sendable {
 
     /// The height that should be asked for next, given the head.
     func wanted(after head: Height) -> Height {
-        (queue.last?.value.block.number ?? head) + 1
+        (queue.last?.value.block.lastHeight ?? head) + 1
     }
 
     /// Whether the block at `height` is the next one wanted, and has room.

@@ -54,6 +54,15 @@ public struct TransactionPool: Sendable {
     /// The nonce after the sender's pending transactions; nil where nothing of it waits.
     public func nextNonce(of address: Address) -> UInt64? { senders[address]?.nextNonce }
 
+    /// What the pool takes the account for; nil if no waiting transaction names it. A sender's code hash only tells
+    /// whether it has code.
+    func account(_ address: Address) -> Account? {
+        if let party = parties[address] { return party.account ?? Account() }
+        return senders[address].map {
+            Account(nonce: $0.nonce, balance: $0.balance, codeHash: $0.isDelegated ? .zero : Account.emptyCodeHash)
+        }
+    }
+
     func isOrder(_ pooled: PooledTransaction) -> Bool {
         takesOrders && pooled.transaction.to == SystemAddress.development
     }
@@ -86,7 +95,7 @@ public struct TransactionPool: Sendable {
             }
             throw .alreadyKnown
         }
-        let bytes = try check(transaction, gasLimit: conditions.gasLimit)
+        let bytes = try check(transaction, in: conditions)
         guard entry.authorities.count <= limits.authorizationsMax,
             transaction.authorizations.count <= limits.authorizationsMax
         else {
@@ -108,7 +117,7 @@ public struct TransactionPool: Sendable {
     }
 
     /// What can be said without the sender's account. Returns the bytes of the envelope.
-    private func check(_ transaction: Transaction, gasLimit: Gas) throws(PoolRefusal) -> Int {
+    private func check(_ transaction: Transaction, in conditions: PoolConditions) throws(PoolRefusal) -> Int {
         // What it carries is counted first: encoding all of it is the greater work.
         let (data, limit) = (transaction.data.count, limits.envelopeBytesMax)
         let bytes = data <= limit ? transaction.envelope.count : data
@@ -119,8 +128,9 @@ public struct TransactionPool: Sendable {
             throw .impossible(error)
         }
         guard transaction.chainID != nil || limits.allowsUnprotected else { throw .unprotected }
+        let gasLimit = conditions.gasLimit
         guard transaction.gasLimit <= gasLimit else { throw .exceedsBlockGasLimit(limit: gasLimit) }
-        guard transaction.maxPriorityFeePerGas >= limits.tipMin else {
+        guard transaction.maxPriorityFeePerGas >= limits.tipMin || conditions.waivesTip else {
             throw .tipTooLow(least: limits.tipMin, found: transaction.maxPriorityFeePerGas)
         }
         return bytes

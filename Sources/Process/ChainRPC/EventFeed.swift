@@ -101,13 +101,21 @@ final class EventFeed: NotificationSource {
         if isRolledBack { removedLogs(above: last, filters.map(\.0), &piece) }
         guard height > last, !listeners.isEmpty || !filters.isEmpty else { return }
         let first = height - last > Self.headsAtOnceMax ? height - Self.headsAtOnceMax + 1 : last + 1
-        for height in first...height {
+        // The logs of the blocks before those must not be lost.
+        var next = filters.isEmpty ? first : last + 1
+        let end = height
+        while case let height = next, height <= end {
             do throws(RPCError) {
                 guard let block = try context.blocks.block(at: height) else {
                     throw .internalError("block \(height) is missing")
                 }
-                piece.add(listeners) { writer in writer.headerObject(block.header, hash: block.hash) }
+                if height >= first {
+                    piece.add(listeners) { writer in writer.headerObject(block.header, hash: block.hash) }
+                }
                 try logs(of: block, filters, &piece)
+                next =
+                    height >= first
+                    ? height + 1 : min(first, try height + 1 + context.derivedBlocks(after: block.header))
             } catch {
                 let latest = context.chain.rewinds
                 // A rollback is taking the block away. It announces its head, and the feed continues from there.

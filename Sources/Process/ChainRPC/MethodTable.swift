@@ -28,7 +28,7 @@ private func methodTable(_ context: RPCContext, testnet: (any TestnetService)?) 
     }
     if case .ethereum(let rules) = context.profile.rules { table += testingMethods(context, under: rules) }
     if let testnet { table += testnetMethods(context, testnet) }
-    if let eras = context.eras { table += eraMethods(context, eras) }
+    if let eras = context.eras { table += snapshotMethods(context, eras) + eraMethods(context, eras) }
     var unsupported: [RPCMethod] = []
     if case .own(let chain) = context.profile.rules, chain.rules.isForDevelopment {
         table += developmentMethods(context)

@@ -29,6 +29,8 @@ public struct NodeConfiguration: Hashable, Sendable {
     /// An empty file with this name in the data folder says that the validator's key is as new as the folder: it need not
     /// ask anybody what it has signed. The node removes it at its first start.
     public static let neverVotedMark = "never-voted"
+    /// The file in the data directory that holds the pending overrides.
+    public static let overridesFile = "overrides.log"
     /// Where the node waits for other nodes.
     public var listen: Endpoint
     /// Where other nodes reach it, if that is not where it listens: a container or a pod listens on all its addresses

@@ -144,10 +144,17 @@ final class BlockSource: Sendable {
             }
             let certified: CertifiedBlock = try Self.decoded(value, at: height)
             try Self.check(certified.block.number, isFor: height)
+            guard certified.block.lastHeight == height else {
+                if !blocks.isEmpty { break }
+                throw RemoteFailure(
+                    .malformed,
+                    "blocks \(height) to \(certified.block.lastHeight) were mined as one run by a cheat code, which "
+                        + "only the network's own rangers can verify")
+            }
             blocks.append(try PreparedBlock(certified))
         }
         // From the last block down, one question for each decision among them: most chains have none.
-        var decision = try await decision(behind: heights.upperBound - 1)
+        var decision = try await decision(behind: heights.lowerBound + Height(blocks.count) - 1)
         for (index, height) in zip(blocks.indices, heights).reversed() {
             guard let latest = decision else { break }
             if latest.continuation.height >= height { decision = try await self.decision(behind: height) }

@@ -25,6 +25,11 @@ final class Board: Sendable {
         var penalisedPeers = 0
         /// The last block below a fork; nil where there is none.
         var trusted: Height?
+        /// The overrides that no block up to `head` has applied, in ascending order of id.
+        var overrides: [Override] = []
+        var overrideVersion = 0
+        /// The ids of the overrides in blocks that are being written.
+        var applying: [(height: Height, ids: Set<UInt64>)] = []
     }
 
     private let state: Mutex<State>
@@ -39,9 +44,36 @@ final class Board: Sendable {
     func moved(to head: Height) {
         let isNew = state.withLock { state in
             defer { state.head = max(state.head, head) }
+            while let block = state.applying.first, block.height <= head {
+                state.overrides.removeAll { block.ids.contains($0.id) }
+                state.applying.removeFirst()
+                state.overrideVersion += 1
+            }
             return head > state.head
         }
         if isNew { events.publish(.head(head)) }
+    }
+
+    var overrideVersion: Int { state.withLock { $0.overrideVersion } }
+
+    /// Nil unless `height` is the head.
+    func pendingOverrides(above height: Height) -> (overrides: [Override], version: Int)? {
+        state.withLock { $0.head == height ? ($0.overrides, $0.overrideVersion) : nil }
+    }
+
+    func add(_ overrides: [Override]) {
+        state.withLock { state in
+            state.overrides += overrides
+            state.overrides.sort { $0.id < $1.id }
+            state.overrideVersion += 1
+        }
+    }
+
+    /// The block's overrides stop being pending at the moment at which it becomes visible.
+    func willShow(_ block: Block) {
+        let overrides = block.extension.cheats.overrides
+        guard !overrides.isEmpty else { return }
+        state.withLock { $0.applying.append((block.number, Set(overrides.map(\.id)))) }
     }
 
     /// The latest blocks on disk, which all clients ask for at once.
@@ -73,6 +105,7 @@ final class Board: Sendable {
         state.withLock { state in
             (state.chain.eras, state.head, state.trusted) = (eras, head, nil)
             state.rewinds.add(to: head)
+            (state.overrides, state.applying, state.overrideVersion) = ([], [], state.overrideVersion + 1)
         }
         // Subscriptions report removed logs now: the next block may not come for a long time.
         events.publish(.head(head))

@@ -91,39 +91,29 @@ extension FiledChain {
     }
 
     package func account(_ address: Address, at height: Height) throws(ChainReadError) -> Account? {
-        try checkState(at: height)
-        return try read { (view) throws(StorageError) in try view.account(address, at: height) }
+        try sealedAccount(address, at: height)
     }
 
     package func storage(_ address: Address, _ slot: UInt256, at height: Height) throws(ChainReadError) -> UInt256 {
-        try checkState(at: height)
-        return try read { (view) throws(StorageError) in try view.storage(address, slot, at: height) }
+        try sealedStorage(address, slot, at: height)
     }
 
     package func hasStorage(_ address: Address, at height: Height) throws(ChainReadError) -> Bool {
-        try checkState(at: height)
-        return try readFarBack { (view) throws(StorageError) in try view.hasStorage(address, at: height) }
+        try hasSealedStorage(address, at: height)
     }
 
     package func slots(of address: Address, at height: Height, countMax: Int) throws(ChainReadError) -> [UInt256] {
-        try checkState(at: height)
-        return try readFarBack { (view) throws(StorageError) in
-            try view.slots(of: address, at: height, countMax: countMax)
-        }
+        try sealedSlots(of: address, at: height, countMax: countMax)
     }
 
     package func addresses(at height: Height, countMax: Int) throws(ChainReadError) -> [Address] {
-        try checkState(at: height)
-        return try readFarBack { (view) throws(StorageError) in try view.addresses(at: height, countMax: countMax) }
+        try sealedAddresses(at: height, countMax: countMax)
     }
 
     package func stateRoot(
         at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
     ) throws(ChainReadError) -> Hash32 {
-        try checkState(at: height)
-        return try readFarBack { (view) throws(StorageError) in
-            try settle(changes, on: view.ledger(at: height), clearing: cleared).stateRoot
-        }
+        try sealedStateRoot(at: height, after: changes, clearing: cleared)
     }
 
     package func code(_ hash: Hash32) throws(ChainReadError) -> Bytes {
@@ -139,5 +129,44 @@ extension FiledChain {
         return AccountProof(
             leaf: stored.leaf, nodes: stored.nodes,
             slots: stored.slots.map { AccountProof.Slot(value: $0.value, proof: $0.nodes) })
+    }
+}
+
+// The state as the store has it, without overrides.
+extension FiledChain {
+    func sealedAccount(_ address: Address, at height: Height) throws(ChainReadError) -> Account? {
+        try checkState(at: height)
+        return try read { (view) throws(StorageError) in try view.account(address, at: height) }
+    }
+
+    func sealedStorage(_ address: Address, _ slot: UInt256, at height: Height) throws(ChainReadError) -> UInt256 {
+        try checkState(at: height)
+        return try read { (view) throws(StorageError) in try view.storage(address, slot, at: height) }
+    }
+
+    func hasSealedStorage(_ address: Address, at height: Height) throws(ChainReadError) -> Bool {
+        try checkState(at: height)
+        return try readFarBack { (view) throws(StorageError) in try view.hasStorage(address, at: height) }
+    }
+
+    func sealedSlots(of address: Address, at height: Height, countMax: Int) throws(ChainReadError) -> [UInt256] {
+        try checkState(at: height)
+        return try readFarBack { (view) throws(StorageError) in
+            try view.slots(of: address, at: height, countMax: countMax)
+        }
+    }
+
+    func sealedAddresses(at height: Height, countMax: Int) throws(ChainReadError) -> [Address] {
+        try checkState(at: height)
+        return try readFarBack { (view) throws(StorageError) in try view.addresses(at: height, countMax: countMax) }
+    }
+
+    func sealedStateRoot(
+        at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
+    ) throws(ChainReadError) -> Hash32 {
+        try checkState(at: height)
+        return try readFarBack { (view) throws(StorageError) in
+            try settle(changes, on: view.ledger(at: height), clearing: cleared).stateRoot
+        }
     }
 }

@@ -38,7 +38,11 @@ extension Host {
         // What was in blocks comes first: what waited may follow on its nonces.
         let waiting = end.transactions + node.transactionsToKeep
         stranded = StrandedTransactions(blocksLeft: StrandedTransactions.blocksMax)
+        let isKept = board.chain.eras.latest?.keepsTransactions == true
+        let overrides = end.overrides + (isKept ? node.pendingOverrides : [])
         handle(.continued(end.head, end.councils))
+        if !overrides.isEmpty { handle(.overridden(overrides)) }
+        rewriteOverrides()
         guard !waiting.isEmpty else { return rewriteJournal() }
         // Until the pool has them, nothing else holds them over a crash.
         noteInJournal(waiting)
@@ -52,12 +56,14 @@ struct RewoundChain: Sendable {
     let councils: ProvenCouncils
     /// What waits for a block again.
     let transactions: [Transaction]
+    let overrides: [Override]
 }
 
 /// Takes the whole network back, as JSON-RPC asks for it, in the name of whoever launched it.
 struct HostEras: EraService {
     let host: Host
     let board: Board
+    let readers: StoreReaderPool
     /// What the network's nodes trust.
     let key: NodeKey
     /// nil where no launcher has started this node.
@@ -66,9 +72,10 @@ struct HostEras: EraService {
 
     /// Peers that are slower than this are left to follow when they can.
     private static let patience = Duration.seconds(5)
-    private static let interval = Duration.milliseconds(2)
+    private static let interval = Duration.milliseconds(1)
 
     func goOn(by order: ContinuationOrder) async -> Result<Continuation, FaultRefusal> {
+        if let reason = problem(endingAt: order.height) { return .failure(FaultRefusal(reason)) }
         for objection in extensions.compactMap(\.rollbackObjection) {
             if let reason = await objection(order.height) { return .failure(FaultRefusal(reason)) }
         }
@@ -77,6 +84,19 @@ struct HostEras: EraService {
             for hook in extensions.compactMap(\.afterRollback) { await hook() }
         }
         return result
+    }
+
+    /// A run of derived blocks is sealed as a whole, so the chain cannot end inside it.
+    private func problem(endingAt height: Height) -> String? {
+        do throws(StorageError) {
+            let run = try readers.read { (view) throws(StorageError) in try view.run(containing: height + 1) }
+            return run.map {
+                "blocks \($0.header.number) to \($0.height) were mined as one run, which cannot be split: roll back to "
+                    + "block \($0.header.number - 1) or block \($0.height)"
+            }
+        } catch {
+            return "cannot read block \(height): \(error)"
+        }
     }
 
     private func rollBack(by order: ContinuationOrder) async -> Result<Continuation, FaultRefusal> {
@@ -126,7 +146,6 @@ extension HostEras {
 /// Goes on by itself once a bad block is sealed, where the configuration says so: all honest nodes decide the same.
 struct SelfRecovery {
     let eras: HostEras
-    let readers: StoreReaderPool
     let log: Logger
 
     /// Proofs of all who signed the block have come by then, mostly. Whoever is convicted later keeps its seat.
@@ -144,13 +163,11 @@ struct SelfRecovery {
     private func recover() async {
         guard let (height, stop) = await eras.host.moment({ $0.standstill }).answer else { return }
         do {
-            let found = try readers.read { (view) throws(StorageError) in
-                (try view.header(at: height), try view.extension(at: height))
-            }
-            guard let header = found.0 else { return }
+            let found = try eras.readers.read { (view) throws(StorageError) in try view.head(endingAt: height) }
+            guard let head = found else { return }
             var order = ContinuationOrder(
-                height: height, block: header.hash, without: stop.guilty, keepsTransactions: true)
-            order.decidedAt = found.1?.timestampMilliseconds
+                height: height, block: head.hash, without: stop.guilty, keepsTransactions: true)
+            order.decidedAt = head.extension.timestampMilliseconds
             let outcome = await eras.goOn(by: order)
             // Another node may know of more guilty ones: one of the two decisions holds for all.
             guard await eras.host.moment({ $0.standstill }).answer != nil else {

@@ -59,7 +59,7 @@ extension Host {
             (report.silentThrough, report.silentUntilHeard) = (silence.through, silence.waitsFor)
         }
         (report.peers, report.banned) = (node.peers.filter { $0.hello != nil }.map(\.address), node.banned)
-        (report.clock, report.eras) = (node.clock, node.eras)
+        (report.clock, report.clockOffset, report.eras) = (node.clock, node.sealedClockOffset, node.eras)
         return report
     }
 

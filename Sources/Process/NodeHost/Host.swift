@@ -28,11 +28,16 @@ actor Host {
     let ledger: LedgerWorker
     let votes: VoteLogWorker?
     private let journal: JournalWorker?
+    /// Nil on a chain without overrides.
+    let overrideJournal: OverrideJournal?
+    /// Each is a request, so `RPCLimits.requestsWaitingMax` limits them.
+    var overrideWaiters: [OverrideWaiter] = []
     let crew: Crew
     let patience: DiskPatiences
     let log: Logger
     private(set) var network: PeerNetwork?
     private let started = ContinuousClock.now
+    var uptime: Duration { ContinuousClock.now - started }
 
     /// Events that came while another was being handled, or before the start.
     private var events: [Event] = []
@@ -61,14 +66,15 @@ actor Host {
     init(
         loop: any EventLoop, node: Node<P256>, key: NodeKey, sponsor: AccountKey?, ledger: LedgerWorker,
         votes: VoteLogWorker?,
-        journal: JournalWorker?, crew: Crew, patience: DiskPatiences, board: Board, log: Logger
+        journal: JournalWorker?, overrideJournal: OverrideJournal?, crew: Crew, patience: DiskPatiences, board: Board,
+        log: Logger
     ) {
         self.loop = loop
         byzantine = ByzantineNode(node, sponsor: sponsor) { key.signed($0, on: board.chain) }
         self.key = key
         self.ledger = ledger
         self.votes = votes
-        self.journal = journal
+        (self.journal, self.overrideJournal) = (journal, overrideJournal)
         self.crew = crew
         self.patience = patience
         self.board = board
@@ -96,6 +102,7 @@ actor Host {
         isStopped = true
         for timer in timers.values { timer.cancel() }
         timers = [:]
+        wakeOverrideWaiters { _ in true }
     }
 
     /// Applies one event and everything that follows from it at once.
@@ -108,16 +115,17 @@ actor Host {
         defer { isHandling = false }
         var next = 0
         while next < events.count {
-            let actions = byzantine.handle(events[next], at: ContinuousClock.now - started)
+            let actions = byzantine.handle(events[next], at: uptime)
             next += 1
             for action in actions { perform(action) }
         }
         events.removeAll(keepingCapacity: events.count < 1_024)
+        if !overrideWaiters.isEmpty { wakeConfirmedWaiters() }
     }
 
     /// Takes an order to misbehave.
     func obey(_ injection: Injection) {
-        for action in byzantine.inject(injection, at: ContinuousClock.now - started) { perform(action) }
+        for action in byzantine.inject(injection, at: uptime) { perform(action) }
     }
 
     func hold(_ drill: DrillOrder) {
@@ -126,7 +134,7 @@ actor Host {
 
     /// Forgets every order to misbehave that has not begun.
     func withdrawOrders() {
-        for action in byzantine.callOff(at: ContinuousClock.now - started) { perform(action) }
+        for action in byzantine.callOff(at: uptime) { perform(action) }
     }
 
     /// Forgets every order to misbehave, and what has come of those before.
@@ -148,6 +156,8 @@ actor Host {
         switch action {
         case .send(let message, let numbers):
             send(message.encoded, to: numbers, isVital: message.beginsEra)
+        case .sendOnceStored(let message, let number): onceStored { $0.send(message.encoded, to: [number]) }
+        case .keepOverrides(let overrides): keep(overrides)
         case .connect(let endpoint): connect(endpoint)
         case .disconnect(let number, let reason):
             network?.disconnect(PeerID(value: number), because: .penalised(reason))
@@ -250,7 +260,13 @@ actor Host {
             self.post(.storageFailed($0))
         }
         if !block.block.transactions.isEmpty { recallStranded() }
+        if !block.block.extension.cheats.overrides.isEmpty { onceStored { $0.rewriteOverrides() } }
         runStakingAgent()
+    }
+
+    /// Runs `work` on the host's loop once the blocks that were appended so far are on disk.
+    private func onceStored(_ work: @escaping @Sendable (isolated Host) -> Void) {
+        ledger.afterAppends { self.loop.execute { self.assumeIsolated { work($0) } } }
     }
 
     private func serve(from: Height, count: UInt64, to number: PeerNumber) {

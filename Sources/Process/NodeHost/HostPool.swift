@@ -21,10 +21,7 @@ struct HostPool: PoolService {
     }
 
     func dropEverywhere(_ selection: PoolSelection) async -> Result<Bool, FaultRefusal> {
-        let own = service.host.publicKey.address
-        let others = (await neighbours?.nodes() ?? []).filter {
-            $0.address != own && ($0.process == nil || $0.process == "running")
-        }
+        let others = await neighbours?.running(besides: service.host.publicKey.address) ?? []
         var wasPending = false
         var failures: [String: String] = [:]
         for _ in 0..<Self.passesMax {
@@ -53,11 +50,10 @@ struct HostPool: PoolService {
             case .transaction(let hash): ["hash": .string(hash.hex)]
             case .sender(let sender): ["from": .string(sender.hex)]
             }
-        let client = RPCClient(try RPCAddress(parsing: node.url).endpoint)
-        defer { client.close() }
-        let answer = try await client.call("testnet_dropTransactions", .object(filter))
+        let answer = try await node.call("testnet_dropTransactions", .object(filter))
         guard let count = answer.unsigned else {
-            throw RPCClientError.malformed(client.endpoint, reason: "expected a number, found \(answer.summary)")
+            throw RPCClientError.malformed(
+                try RPCAddress(parsing: node.url).endpoint, reason: "expected a number, found \(answer.summary)")
         }
         return Int(clamping: count)
     }

@@ -30,7 +30,7 @@ struct HostService: NodeService {
 
     /// What the node says now, once the block after which it is so can be read from disk. The pool lets go of a
     /// block's transactions as soon as it is sealed: without the wait they would be nowhere for some milliseconds.
-    private func settled<Answer: Sendable>(_ ask: @Sendable (borrowing Node<P256>) -> Answer) async -> Answer {
+    func settled<Answer: Sendable>(_ ask: @Sendable (borrowing Node<P256>) -> Answer) async -> Answer {
         let (answer, height) = await host.moment(ask)
         if board.head < height { await host.writeSealed() }
         return answer
@@ -57,8 +57,10 @@ struct HostService: NodeService {
             node.pool.version == known
                 ? nil
                 : (
-                    node.tail.height, node.pool, node.nextBaseFee, node.timestampForBuilding,
-                    node.council(at: node.tail.height + 1).member(self.host.publicKey.address)?.rewardAddress ?? .zero
+                    node.tail.height, node.pool, node.nextBaseFee, node.nextBlock.timestampMilliseconds,
+                    node.nextBlock.coinbase ?? node.council(at: node.tail.height + 1).member(
+                        self.host.publicKey.address)?.rewardAddress
+                        ?? .zero
                 )
         }
         guard let (parent, pool, baseFee, timestamp, beneficiary) = next else { return .unchanged }

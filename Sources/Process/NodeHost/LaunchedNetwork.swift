@@ -1,5 +1,7 @@
 package import Chain
+import ChainClient
 package import EthRPC
+import JSON
 package import Primitives
 
 /// The network that a launcher started this node in. The program supplies it, so that a node does not import the launcher.
@@ -10,6 +12,21 @@ package protocol LaunchedNetwork: NetworkService {
     var descendants: [LaunchedChain] { get }
     /// The file that lists the descendants that were deleted. It may not exist.
     var deletedChainsPath: String { get }
+}
+
+extension LaunchedNetwork {
+    func running(besides own: Address) async -> [NetworkNode] {
+        await nodes().filter { $0.address != own && ($0.process == nil || $0.process == "running") }
+    }
+}
+
+extension NetworkNode {
+    /// Calls a JSON-RPC method of the node.
+    func call(_ method: String, _ parameter: JSONTree) async throws -> JSONTree {
+        let client = RPCClient(try RPCAddress(parsing: url).endpoint)
+        defer { client.close() }
+        return try await client.call(method, parameter)
+    }
 }
 
 /// A descendant of a launched network.

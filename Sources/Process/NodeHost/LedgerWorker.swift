@@ -86,6 +86,7 @@ actor LedgerWorker {
         let number = appends.order()
         enqueue(isOfSync: true) { worker in
             worker.appended = number
+            worker.board.willShow(block.block)
             worker.write(orElse: fail) { store in
                 if isMoreComing { try store.hold(block) } else { try store.append(block) }
                 if worker.unrepeatable.contains(block.hash) { try store.flush() }
@@ -132,10 +133,11 @@ actor LedgerWorker {
             }
             unrepeatable = []
             console?.written(through: store.writtenHeight)
+            let isKept = eras.latest?.keepsTransactions == true
             return .success(
                 RewoundChain(
                     head: store.head, councils: try store.councils(since: board.chain.genesis),
-                    transactions: eras.latest?.keepsTransactions == true ? left.transactions : []))
+                    transactions: isKept ? left.transactions : [], overrides: isKept ? left.overrides : []))
         } catch {
             return .failure(error)
         }

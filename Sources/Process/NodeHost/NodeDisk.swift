@@ -25,6 +25,8 @@ package struct NodeDisk {
     let journal: TransactionJournal?
     /// What the journal holds.
     let recalled: [Bytes]
+    /// The pending overrides and their file. Nil on a chain without overrides.
+    let overrides: (file: TransactionJournal, pending: [Override])?
 
     let patience: DiskPatiences
 
@@ -62,15 +64,24 @@ package struct NodeDisk {
             voteLog = try openVoteLog(settings, store, chain, key, log, patience.votes, into: &memory)
         }
         let journal = openJournal(settings, log)
+        let overrides =
+            try chain.rules.hasOverrides
+            ? TransactionJournal.openOverrides(
+                in: settings.dataDirectory, era: chain.eras.identity.genesis, besides: store) : nil
         return NodeDisk(
             store: store, chain: chain, voteLog: voteLog, memory: memory, faults: known.records,
             journal: journal?.journal,
-            recalled: journal?.envelopes ?? [], patience: patience)
+            recalled: journal?.envelopes ?? [], overrides: overrides, patience: patience)
     }
 
-    /// Takes the chain to the last of `eras`, while the node does not run.
+    /// Takes the chain to the last of `eras`, while the node does not run. Its pending overrides stay pending.
     package func goOn(by eras: Eras) throws {
         _ = try store.goOn(by: eras)
+        if let (file, pending) = overrides {
+            let era = eras.identity.genesis
+            // They came from this file, so they fit into it.
+            _ = try file.replace(withOverrides: pending.map { .init(era: era, head: store.head.height, entry: $0) })
+        }
         try voteLog?.begin(era: eras.identity.genesis)
     }
 

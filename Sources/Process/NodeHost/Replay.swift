@@ -61,12 +61,12 @@ struct Replay {
     }
 
     private func execute(_ height: Height, by council: Council) throws -> ValidatedBlock {
-        guard let parent = try store.view.block(at: height - 1), let block = try store.view.block(at: height),
+        guard let parent = try store.view.head(endingAt: height - 1), let block = try store.view.block(at: height),
             let certificate = try store.view.certificate(at: height), let senders = try store.view.senders(at: height)
         else { throw StartError.replay(height: height, reason: "the stored data is incomplete") }
         do {
             return try validate(
-                block, after: Ancestry(after: parent, council: council, under: chain.rules),
+                block, after: Ancestry(after: parent.header, parent.extension, council: council, under: chain.rules),
                 reading: store.ledger, on: chain, round: .sealed(certificate.round),
                 senders: Dictionary(
                     zip(block.transactions.map(\.hash), senders), uniquingKeysWith: { first, _ in first }))

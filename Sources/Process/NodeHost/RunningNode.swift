@@ -85,6 +85,8 @@ package struct RunningNode {
         let injections = try InjectionFile(in: settings.dataDirectory)
             .pending(in: chain.eras.identity.genesis, above: disk.store.head.height)
         var process = assemble(settings, chain, key, disk, board, readers, log)
+        // The host holds this back until it has started.
+        if let pending = disk.overrides?.pending, !pending.isEmpty { await process.host.handle(.overridden(pending)) }
         for injection in injections where settings.allowFaultInjection { await process.host.obey(injection) }
         do {
             try await process.begin(
@@ -120,11 +122,13 @@ package struct RunningNode {
             nonisolated(unsafe) let log = log
             votes = unsafe VoteLogWorker(log: log, loop: voteLoop)
         }
-        let crew = Crew(reader: readers)
+        let (crew, journalLoop) = (Crew(reader: readers), group.next())
         let host = Host(
             loop: hostLoop, node: node, key: key, sponsor: settings.developmentAccounts?.sponsor, ledger: ledger,
             votes: votes,
-            journal: journal(of: disk, on: group.next(), log), crew: crew, patience: disk.patience, board: board,
+            journal: journal(of: disk, on: journalLoop, log),
+            overrideJournal: overrideJournal(of: disk, on: journalLoop, log), crew: crew, patience: disk.patience,
+            board: board,
             log: log)
 
         let events = HostNetwork(host: host)
@@ -158,8 +162,8 @@ package struct RunningNode {
         let extensions = try features.map { try $0(context) }
         // Clients come last: whoever gets an answer talks to a node that has begun.
         server = try await Self.serve(settings, chain, key, host, board, readers, console, extensions, neighbours)
-        if settings.recoverByItself, let eras = Self.eras(settings, host, board, extensions, neighbours) {
-            await host.recover(by: SelfRecovery(eras: eras, readers: readers, log: log))
+        if settings.recoverByItself, let eras = Self.eras(settings, host, board, readers, extensions, neighbours) {
+            await host.recover(by: SelfRecovery(eras: eras, log: log))
         }
         agents = extensions.flatMap(\.agents).map { agent in Task { await agent() } }
         log.info(
@@ -171,6 +175,13 @@ package struct RunningNode {
         // Opened on this thread; from here on it belongs to its worker alone.
         nonisolated(unsafe) let owned = journal
         return unsafe JournalWorker(journal: owned, log: log, loop: loop)
+    }
+
+    private static func overrideJournal(of disk: NodeDisk, on loop: any EventLoop, _ log: Logger) -> OverrideJournal? {
+        guard let file = disk.overrides?.file else { return nil }
+        // Opened on this thread; from here on it belongs to its worker alone.
+        nonisolated(unsafe) let owned = file
+        return unsafe OverrideJournal(file: owned, log: log, loop: loop)
     }
 
     /// Where the council changes, the chain says who votes at which height, and anybody may start.
@@ -196,12 +207,14 @@ package struct RunningNode {
 
     /// What takes the whole network back; nil where this node may not.
     private static func eras(
-        _ settings: NodeConfiguration, _ host: Host, _ board: Board, _ extensions: [NodeExtension],
+        _ settings: NodeConfiguration, _ host: Host, _ board: Board, _ readers: StoreReaderPool,
+        _ extensions: [NodeExtension],
         _ neighbours: (any LaunchedNetwork)?
     ) -> HostEras? {
         // The parent of a chain would take no commitment any more.
         guard settings.allowFaultInjection, settings.parentNode == nil, let key = settings.decider else { return nil }
-        return HostEras(host: host, board: board, key: key, neighbours: neighbours, extensions: extensions)
+        return HostEras(
+            host: host, board: board, readers: readers, key: key, neighbours: neighbours, extensions: extensions)
     }
 
     private static func serve(
@@ -216,6 +229,10 @@ package struct RunningNode {
         if chain.rules.isForDevelopment {
             configuration.cheatCodes = settings.cheatCodes
             configuration.cheatCodes.pool = HostPool(service: service, neighbours: neighbours)
+        }
+        if chain.rules.hasOverrides {
+            configuration.cheatCodes.overrides = HostOverrides(
+                service: service, saved: SavedWork(in: settings.dataDirectory), neighbours: neighbours)
         }
         configuration.host = settings.rpc.host
         // Whoever finds the node by its name may also ask it there.
@@ -238,7 +255,7 @@ package struct RunningNode {
             configuration.callObserver = { console.show($0, gas: $1) }
         }
         configuration.featureHealthChecks = extensions.compactMap(\.healthChecks)
-        configuration.eras = eras(settings, host, board, extensions, neighbours)
+        configuration.eras = eras(settings, host, board, readers, extensions, neighbours)
         configuration.developmentAccounts = try settings.developmentAccounts?.keys ?? []
         if let wallet = settings.developmentAccounts {
             configuration.rewardKey = { wallet.rewardKey(of: $0) }

@@ -41,11 +41,16 @@ package final class StoreReaderPool: Sendable {
             var bytes = 0
             // Both numbers come from a peer: no sum of them may overflow.
             guard from <= view.headHeight else { return blocks }
-            for height in from...(from + min(count, view.headHeight - from)) where height - from < count {
-                guard bytes < Self.servedBytesMax else { break }
-                guard let block = try view.encodedCertifiedBlock(at: height) else { break }
-                blocks.append(block)
-                bytes += block.count
+            var height = from
+            while blocks.count < count, bytes < Self.servedBytesMax {
+                if let block = try view.encodedCertifiedBlock(at: height) {
+                    blocks.append(block)
+                    (bytes, height) = (bytes + block.count, height + 1)
+                } else if let run = try view.run(containing: height) {
+                    height = run.height + 1
+                } else {
+                    break
+                }
             }
             return blocks
         }
@@ -88,7 +93,7 @@ package final class StoreReaderPool: Sendable {
         let code = try view.code(account?.codeHash ?? Account.emptyCodeHash)
         var entry = OfferedTransaction(
             sent, account: account,
-            isFromContract: !code.isEmpty && !isDelegation(code) && sent.transaction.claimedSender == nil)
+            isFromContract: !code.isEmpty && !isDelegation(code) && !sent.transaction.claimsSender)
         guard rules?.hasKlaytnTransactions == true else { return entry }
         try entry.readParties(
             account: { (address) throws(StorageError) in try view.account(address, at: height) },

@@ -17,6 +17,13 @@ struct StoredChain: FiledChain {
     var board: Board?
     /// The newest block that this node shows.
     let head: @Sendable () -> Height
+    var showsOverrides: Bool
+    let overriddenStates: Memo<OverrideKey, OverriddenState> = Memo(generationMax: 8)
+
+    init(chain: ChainSpec, readers: StoreReaderPool, board: Board? = nil, head: @escaping @Sendable () -> Height) {
+        (self.chain, self.readers, self.board, self.head) = (chain, readers, board, head)
+        showsOverrides = chain.rules.hasOverrides
+    }
 
     var headHeight: Height { head() }
     var rewinds: Rewinds { board?.rewinds ?? Rewinds() }
@@ -24,7 +31,17 @@ struct StoredChain: FiledChain {
 
     func block(at height: Height) throws(ChainReadError) -> EthereumBlock? {
         if let known = atHand.first(where: { $0.block.number == height }) { return EthereumBlock(known.block) }
-        return try read { (view) throws(StorageError) in try view.block(at: height) }.map { EthereumBlock($0) }
+        return try read { (view) throws(StorageError) -> EthereumBlock? in
+            if let block = try view.block(at: height) { return EthereumBlock(block) }
+            guard let run = try view.run(containing: height) else { return nil }
+            return EthereumBlock(header: EthereumHeader(run.derivedHeader(at: height)), transactions: [])
+                .named(run.hash(at: height))
+        }
+    }
+
+    func emptyRun(at height: Height) throws(ChainReadError) -> ClosedRange<Height>? {
+        try read { (view) throws(StorageError) in try view.run(containing: height) }
+            .map { $0.header.number + 1...$0.height }
     }
 
     func header(at height: Height) throws(ChainReadError) -> EthereumHeader? {
@@ -36,7 +53,10 @@ struct StoredChain: FiledChain {
     }
 
     func milliseconds(at height: Height) throws(ChainReadError) -> UInt64? {
-        try read { (view) throws(StorageError) in try view.extension(at: height)?.timestampMilliseconds }
+        try read { (view) throws(StorageError) -> UInt64? in
+            guard let time = try view.extension(at: height)?.timestampMilliseconds else { return nil }
+            return try view.header(at: height).map { $0.timestamp &* 1_000 &+ time % 1_000 }
+        }
     }
 
     func certificate(at height: Height) throws(ChainReadError) -> CommitCertificate? {

@@ -8,6 +8,8 @@ extension ChainStore {
         /// The transactions of those blocks in their order, as many as `transactionsMax`.
         public var transactions: [Transaction] = []
         public static let transactionsMax = 16_384
+        /// Their overrides with a lasting effect, in order.
+        public var overrides: [Override] = []
     }
 
     /// Goes back to the last block that the chain shares with `eras`, and keeps those decisions.
@@ -15,13 +17,15 @@ extension ChainStore {
     /// Blocks above are kept aside, the latest `EraTable.leftBlocksMax` of them. Proven faults stay. It takes time and room
     /// by what those blocks have changed; a crash leaves the chain as it was or as it shall be.
     public func goOn(by eras: Eras) throws(StorageError) -> LeftBlocks {
-        try flush()
+        // The rewind folds the write-ahead log into the file.
+        try writeHeld()
+        try flushState(isMoreComing: true)
         let own = try self.eras(of: eras.genesis)
         let target = try own.lastShared(with: eras, head: head.height) { (height) throws(StorageError) in
             try view.hash(at: height)
         }
         let left = try readBlocks(above: target)
-        guard let newHead = try view.head(at: target) else { throw view.missing("block \(target)") }
+        guard let newHead = try view.head(endingAt: target) else { throw view.missing("block \(target)") }
         try rewindState(to: target) { () throws(StorageError) in
             for block in left {
                 if let encoded = block.encoded {
@@ -41,7 +45,8 @@ extension ChainStore {
         knownEras = eras
         went(backTo: newHead)
         let transactions = left.lazy.flatMap(\.block.transactions).prefix(LeftBlocks.transactionsMax)
-        return LeftBlocks(transactions: Array(transactions))
+        let overrides = left.flatMap(\.block.extension.cheats.overrides).filter(\.isLasting)
+        return LeftBlocks(transactions: Array(transactions), overrides: overrides)
     }
 
     /// The decisions that the chain has gone on by.
@@ -65,9 +70,9 @@ extension ChainStore {
         let encoded: Bytes?
     }
 
-    private func readBlocks(above height: Height) throws(StorageError) -> [LeftBlock] {
+    private func readBlocks(above kept: Height) throws(StorageError) -> [LeftBlock] {
         var found: [LeftBlock] = []
-        for height in stride(from: height + 1, through: head.height, by: 1) {
+        while case let height = (found.last?.block.lastHeight ?? kept) + 1, height <= head.height {
             guard let block = try view.block(at: height) else { throw view.missing("block \(height)") }
             found.append(LeftBlock(block: block, encoded: try view.encodedCertifiedBlock(at: height)))
         }

@@ -36,7 +36,7 @@ public final class ChainStore {
     /// The last block.
     public private(set) var head: ChainHead
     /// The last block that is on the medium: `head`, unless some are held.
-    public var writtenHeight: Height { head.height - Height(held.count) }
+    public var writtenHeight: Height { held.first.map { $0.number - 1 } ?? head.height }
     /// The block whose state is at hand: `head`, except between opening after a crash and the last `reapply`.
     public var stateHeight: Height { state.height }
     /// The block whose state is in the file. Everything up to it survives without being executed again.
@@ -167,6 +167,8 @@ public final class ChainStore {
     ) throws(StorageError) {
         try state.rewind(to: height, with: writeMore)
     }
+
+    func flushState(isMoreComing: Bool) throws(StorageError) { try state.flush(isMoreComing: isMoreComing) }
 
     /// This block is the last one again.
     func went(backTo block: ChainHead) {

@@ -138,14 +138,13 @@ extension ChainStore {
         _ tables: Tables
     ) throws(StorageError) -> (head: ChainHead, stateHeight: Height, stateRoot: Hash32) {
         let (stateHeight, stateRoot) = try tables.meta.state()
-        let headHeight = try tables.blocks.headHeight()
-        guard let headHeight, stateHeight <= headHeight else {
+        let headHeight = try tables.blocks.headHeight() ?? 0
+        let view = StoreView(tables: tables, recent: [], flushedHeight: stateHeight, headHeight: headHeight)
+        guard let head = try view.head(at: headHeight), stateHeight <= head.height else {
             throw .corrupted(
                 path: tables.path, what: "meta.state_height", expected: "at most the height of the last block",
                 found: "\(stateHeight)")
         }
-        let view = StoreView(tables: tables, recent: [], flushedHeight: stateHeight, headHeight: headHeight)
-        guard let head = try view.head(at: headHeight) else { throw view.missing("block \(headHeight)") }
         if headHeight > 0, let parent = try view.hash(at: headHeight - 1), parent != head.header.parentHash {
             throw .corrupted(
                 path: tables.path, what: "block \(headHeight - 1)", expected: head.header.parentHash.hex,

@@ -8,6 +8,8 @@ internal import Validation
 /// What one block changed, kept in memory until the state tables have it. Shared with readers on other threads.
 final class RecentBlock: Sendable {
     let height: Height
+    /// The end of its run of empty blocks, which have its state too.
+    let lastHeight: Height
     let stateRoot: Hash32
     let changes: StateChanges
     /// Its `indexEntries`, ascending.
@@ -18,10 +20,15 @@ final class RecentBlock: Sendable {
     convenience init(_ block: ValidatedBlock) {
         self.init(
             block.number, block.block.transactions, block.changes,
-            Settlement(accountTrie: block.accountTrie, storageTries: block.storageTries))
+            Settlement(accountTrie: block.accountTrie, storageTries: block.storageTries),
+            runLength: block.block.extension.runLength)
     }
 
-    init(_ height: Height, _ transactions: [Transaction], _ changes: StateChanges, _ settlement: Settlement) {
+    init(
+        _ height: Height, _ transactions: [Transaction], _ changes: StateChanges, _ settlement: Settlement,
+        runLength: UInt64 = 0
+    ) {
+        lastHeight = height + runLength
         (self.height, stateRoot, self.changes) = (height, settlement.stateRoot, changes)
         self.transactions = transactions.indexEntries.sorted { ($0.prefix, $0.position) < ($1.prefix, $1.position) }
         (accountTrie, storageTries) = (settlement.accountTrie, settlement.storageTries)
@@ -133,7 +140,7 @@ final class RecentBlocks: Sendable {
     func add(_ block: RecentBlock) {
         content.withLock {
             $0.blocks.append(block)
-            $0.stateHeight = block.height
+            $0.stateHeight = block.lastHeight
         }
     }
 

@@ -110,7 +110,7 @@ final class StateStore {
         for trie in block.storageTries {
             for (path, rlp) in trie.update.nodes { nodes.change(TrieKey(trie.owner, path), to: rlp) }
         }
-        (height, root) = (block.height, block.stateRoot)
+        (height, root) = (block.lastHeight, block.stateRoot)
         recent.add(block)
         recentBytes += block.byteCount
         pendingTransactionCount += block.transactions.count

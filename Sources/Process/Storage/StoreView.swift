@@ -50,7 +50,7 @@ public struct StoreView {
         self.tables = tables
         self.recent = Array(recent.drop { $0.height <= flushedHeight })
         self.flushedHeight = flushedHeight
-        stateHeight = self.recent.last?.height ?? flushedHeight
+        stateHeight = self.recent.last?.lastHeight ?? flushedHeight
         self.headHeight = headHeight ?? stateHeight
     }
 
@@ -58,12 +58,12 @@ public struct StoreView {
 
     /// The header of block `height`, or nil if there is none yet.
     public func header(at height: Height) throws(StorageError) -> Header? {
-        guard let row = try row(at: height) else { return nil }
+        guard let row = try row(at: height) else { return try run(containing: height)?.derivedHeader(at: height) }
         return try tables.blocks.header(row, at: height)
     }
 
     func stateRoot(at height: Height) throws(StorageError) -> Hash32? {
-        guard let row = try row(at: height) else { return nil }
+        guard let row = try row(at: height) else { return try run(containing: height)?.header.stateRoot }
         return try tables.blocks.stateRoot(row, at: height)
     }
 
@@ -75,20 +75,22 @@ public struct StoreView {
             hash: row.hash, header: row.header, transactions: body, rest: row.extension, seals: row.certificate)
     }
 
-    /// What block `height` carries beside Ethereum's fields.
+    /// What block `height` carries beside Ethereum's fields. A derived block has that of its sealed block.
     public func `extension`(at height: Height) throws(StorageError) -> BlockExtension? {
-        guard let row = try row(at: height) else { return nil }
+        guard let row = try row(at: height) else { return try run(containing: height)?.extension }
         return try tables.blocks.extension(row, of: try tables.blocks.header(row, at: height))
     }
 
     public func hash(at height: Height) throws(StorageError) -> Hash32? {
-        height <= headHeight ? try tables.blocks.hash(at: height) : nil
+        guard height <= headHeight else { return nil }
+        if let hash = try tables.blocks.hash(at: height) { return hash }
+        return try run(containing: height)?.hash(at: height)
     }
 
     /// The height of the block with this hash, or nil if it is not in the chain.
     public func height(of hash: Hash32) throws(StorageError) -> Height? {
-        guard let height = try tables.blocks.height(of: hash), height <= headHeight else { return nil }
-        return height
+        if let height = try tables.blocks.height(of: hash) { return height <= headHeight ? height : nil }
+        return try height(ofDerivedBlock: hash)
     }
 
     /// Header, extension, hash and certificate of block `height`, without its transactions.
@@ -145,12 +147,16 @@ public struct StoreView {
 
     /// One receipt a transaction of block `height`.
     public func receipts(at height: Height) throws(StorageError) -> [Receipt]? {
-        height <= headHeight ? try tables.blocks.receipts(at: height) : nil
+        guard height <= headHeight else { return nil }
+        if let receipts = try tables.blocks.receipts(at: height) { return receipts }
+        return try run(containing: height).map { _ in [] }
     }
 
     /// Who sent each transaction of block `height`, as was found when it was validated.
     public func senders(at height: Height) throws(StorageError) -> [Address]? {
-        height <= headHeight ? try tables.blocks.senders(at: height) : nil
+        guard height <= headHeight else { return nil }
+        if let senders = try tables.blocks.senders(at: height) { return senders }
+        return try run(containing: height).map { _ in [] }
     }
 
     /// Where the transaction with this hash, or this sender's hash, stands, or nil if it is in no block.
@@ -180,7 +186,7 @@ public struct StoreView {
         return nil
     }
 
-    private func row(at height: Height) throws(StorageError) -> BlockTables.Row? {
+    func row(at height: Height) throws(StorageError) -> BlockTables.Row? {
         height <= headHeight ? try tables.blocks.row(at: height) : nil
     }
 

@@ -4,7 +4,8 @@ public import Primitives
 /// The transactions that clients handed to this node and that are in no block yet, kept over a restart.
 ///
 /// Nobody was promised that they outlive a loss of power, so nothing is synced: what the process has written
-/// survives its end, and a torn or damaged tail is left out. Integers are big-endian.
+/// survives its end, and a torn or damaged tail is left out. Integers are big-endian. Pending overrides have a
+/// file of the same format, whose owner calls `sync`.
 ///
 /// ```
 /// file:    magic 8, then records end to end
@@ -26,10 +27,14 @@ public final class TransactionJournal {
     public let path: String
     public private(set) var byteCount: Int
     private let fileBytesMax: Int
+    private let recordBytesMax: Int
     private var file: File
+    /// Whether the file's name may not be on the medium yet.
+    private var isNew = true
     private var rewriteBytes = TransactionJournal.rewriteBytesMin
 
-    private init(path: String, file: File, byteCount: Int, fileBytesMax: Int) {
+    private init(path: String, file: File, byteCount: Int, fileBytesMax: Int, recordBytesMax: Int) {
+        self.recordBytesMax = recordBytesMax
         (self.path, self.file, self.byteCount, self.fileBytesMax) = (path, file, byteCount, fileBytesMax)
     }
 
@@ -59,13 +64,16 @@ public final class TransactionJournal {
 
     /// Opens or makes the journal. Whatever lies there that is none is overwritten: it was nobody's only copy.
     public static func open(
-        path: String, fileBytesMax: Int = TransactionJournal.fileBytesMax
+        path: String, fileBytesMax: Int = TransactionJournal.fileBytesMax,
+        recordBytesMax: Int = TransactionJournal.envelopeBytesMax
     ) throws(OpenError) -> Opening {
         do throws(FileError) {
             let file = try File(path, .any)
             let found = try file.byteCount()
             let bytes = try file.read(count: min(found, fileBytesMax), at: 0)
-            if !mark.isOutdated(by: bytes) { return try open(file, found: found, bytes, fileBytesMax: fileBytesMax) }
+            if !mark.isOutdated(by: bytes) {
+                return try open(file, found: found, bytes, fileBytesMax: fileBytesMax, recordBytesMax: recordBytesMax)
+            }
         } catch {
             throw .file(error)
         }
@@ -73,10 +81,11 @@ public final class TransactionJournal {
     }
 
     private static func open(
-        _ file: File, found: Int, _ bytes: Bytes, fileBytesMax: Int
+        _ file: File, found: Int, _ bytes: Bytes, fileBytesMax: Int, recordBytesMax: Int
     ) throws(FileError) -> Opening {
-        let (envelopes, end) = records(of: bytes)
-        let journal = TransactionJournal(path: file.path, file: file, byteCount: end, fileBytesMax: fileBytesMax)
+        let (envelopes, end) = records(of: bytes, bytesMax: recordBytesMax)
+        let journal = TransactionJournal(
+            path: file.path, file: file, byteCount: end, fileBytesMax: fileBytesMax, recordBytesMax: recordBytesMax)
         if end == 0 {
             try file.truncate(to: 0)
             try file.write(mark.bytes, at: 0)
@@ -88,14 +97,14 @@ public final class TransactionJournal {
     }
 
     /// The envelopes up to the first damage, and where that is; 0 where not even the magic is whole.
-    private static func records(of bytes: Bytes) -> (envelopes: [Bytes], end: Int) {
+    private static func records(of bytes: Bytes, bytesMax: Int) -> (envelopes: [Bytes], end: Int) {
         guard bytes.starts(with: mark.bytes) else { return ([], 0) }
         var envelopes: [Bytes] = []
         var end = mark.bytes.count
         while bytes.count - end >= recordHeaderBytes {
             let length = Int(word(bytes[end..<end + 4]))
             let start = end + recordHeaderBytes
-            guard length > 0, length <= envelopeBytesMax, bytes.count - start >= length else { break }
+            guard length > 0, length <= bytesMax, bytes.count - start >= length else { break }
             let envelope = Bytes(bytes[start..<start + length])
             guard Checksum.of(envelope) == word(bytes[end + 4..<start]) else { break }
             envelopes.append(envelope)
@@ -115,7 +124,7 @@ public final class TransactionJournal {
     /// As many of the envelopes, from the first on, as the file may hold behind `start` bytes.
     private func encoded(_ envelopes: [Bytes], behind start: Int) -> (bytes: Bytes, left: Int) {
         var bytes = Bytes()
-        for (index, envelope) in envelopes.enumerated() where (1...Self.envelopeBytesMax).contains(envelope.count) {
+        for (index, envelope) in envelopes.enumerated() where (1...recordBytesMax).contains(envelope.count) {
             guard start + bytes.count + Self.recordHeaderBytes + envelope.count <= fileBytesMax else {
                 return (bytes, envelopes.count - index)
             }
@@ -140,6 +149,19 @@ public final class TransactionJournal {
         return left
     }
 
+    /// Returns once all that was noted is on the medium.
+    public func sync() throws(FileError) {
+        try file.sync()
+        if isNew { try File.syncDirectory(of: path) }
+        isNew = false
+    }
+
+    /// Lets go of everything.
+    public func removeAll() throws(FileError) {
+        try file.truncate(to: Self.mark.bytes.count)
+        byteCount = Self.mark.bytes.count
+    }
+
     /// Lets go of everything but `envelopes`. A crash at any moment leaves the old file or the new one.
     ///
     /// - Returns: How many found no room.
@@ -148,7 +170,7 @@ public final class TransactionJournal {
         let next = try File(path + ".new", .empty)
         try next.write(Self.mark.bytes + bytes, at: 0)
         try File.rename(next.path, to: path)
-        file = next
+        (file, isNew) = (next, true)
         byteCount = Self.mark.bytes.count + bytes.count
         // Doubling keeps the bytes that are rewritten in proportion to those that are noted.
         rewriteBytes = max(Self.rewriteBytesMin, 2 * byteCount)

@@ -74,9 +74,10 @@ struct ContinueCommand: AsyncParsableCommand {
     }
 
     private func continuation(from height: Height, on disk: NodeDisk) throws -> Continuation {
-        guard let header = try disk.store.view.header(at: height) else {
+        guard let head = try disk.store.view.head(endingAt: height) else {
             throw ValidationError(
-                "--from: this node has no block \(height); its head is block \(disk.store.head.height)")
+                "--from: this node has no block \(height), or it is inside a run of derived blocks;"
+                    + " its head is block \(disk.store.head.height)")
         }
         let council = disk.memory.councils?.council(at: height + 1) ?? disk.chain.genesis.council
         let staying = council.members.filter { !leaving.contains($0.address) }
@@ -84,7 +85,7 @@ struct ContinueCommand: AsyncParsableCommand {
             throw ValidationError("--without: no validator would be left in the council")
         }
         return disk.chain.eras.next(
-            from: height, header.hash, next, decidedAt: WallClock.milliseconds, keepsTransactions: true)
+            from: height, head.hash, next, decidedAt: WallClock.milliseconds, keepsTransactions: true)
     }
 
     private func take(_ decision: Decision, on disk: NodeDisk, of genesis: Genesis) throws {
@@ -94,7 +95,7 @@ struct ContinueCommand: AsyncParsableCommand {
         guard eras.isOutdated(by: continuation), continuation.previous == eras.identity.genesis else {
             throw ValidationError("--decision: the record does not follow the last one that this node applied")
         }
-        guard try disk.store.view.header(at: continuation.height)?.hash == continuation.block else {
+        guard try disk.store.view.head(endingAt: continuation.height)?.hash == continuation.block else {
             throw ValidationError(
                 "--decision: this node does not have the block that the record names: block \(continuation.height), "
                     + "\(continuation.block)")

@@ -109,6 +109,13 @@ struct Snapshots {
         try files.createDirectory(atPath: "\(target)/data", withIntermediateDirectories: true)
         try files.copyItem(atPath: settings.keyPath, toPath: "\(target)/key")
         try files.copyItem(atPath: folder.configPath(of: node), toPath: "\(target)/config.json")
+        // Before the chain: an override that is no longer in the file is then in one of its blocks.
+        let overrides = "\(settings.dataDirectory)/\(NodeConfiguration.overridesFile)"
+        if files.fileExists(atPath: overrides) {
+            try SettingsFile.write(
+                Bytes(try Data(contentsOf: URL(filePath: overrides))),
+                to: "\(target)/data/\(NodeConfiguration.overridesFile)")
+        }
         let height = try ChainStore.copy(
             "\(settings.dataDirectory)/chain.sqlite", to: "\(target)/data/chain.sqlite")
         // After the chain: it must not know of blocks that these votes do not.

@@ -19,12 +19,16 @@ extension LocalNetwork {
             try await Faucet(self, on: chain).pay([(address, amount)])
             return try await onChain { () throws(ChainError) in try await chain.balance(of: address) }
         }
-        // The node responds only when a block has applied the cheat code.
         let mint = RPCRequest("anvil_addBalance", .string(address.hex), .string(amount.quantity))
         let balance = RPCRequest("eth_getBalance", .string(address.hex), BlockID.latest.json)
         return try await chain.reportingStalls { () throws(TestnetError) in
-            try await onChain { () throws(ChainError) in
-                try await chain.requestOnce(mint, thenRead: [balance])[1].uint256()
+            // Agents and proofs see an override only once a block has it. A block must not take transactions that a
+            // test holds back, though.
+            let needsBlock = try await genesis().rules.hasOverrides ? miningMode() != "byHand" : false
+            return try await onChain { () throws(ChainError) in
+                let minted = try await chain.requestOnce(mint, thenRead: [balance])[1].uint256()
+                if needsBlock { _ = try await chain.requestOnce(RPCRequest("evm_mine")) }
+                return minted
             }
         }
     }

@@ -30,6 +30,8 @@ public struct NodeStatus: Sendable {
     public var banned: [Address] = []
     /// By so many seconds the chain's clock was put ahead of those of the nodes.
     public var secondsAhead: UInt64 = 0
+    /// The same if cheat codes have left the chain's clock behind.
+    var secondsBehind: UInt64 = 0
     /// When the chain last went back to a block of its past, in seconds since 1970.
     public var wentBackAt: UInt64?
     /// What the next block waits for, where none comes by itself: "a transaction", "an order".
@@ -222,6 +224,7 @@ public final class StatusReader: Sendable {
             status.links = watch["peers"]?.items?.compactMap(\.address)
             status.banned = (watch["banned"]?.items ?? []).compactMap(\.address)
             status.secondsAhead = (watch["clock"]?["aheadMilliseconds"]?.unsigned ?? 0) / 1_000
+            status.secondsBehind = (watch["clock"]?["behindMilliseconds"]?.unsigned ?? 0) / 1_000
             status.wentBackAt = watch["clock"]?["wentBackAt"]?.unsigned
             status.awaited = NodeStatus.awaited(watch)
             status.keyClashes = (watch["keyClashes"]?.items ?? []).compactMap { $0["node"]?.text }

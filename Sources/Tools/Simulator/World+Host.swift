@@ -16,12 +16,13 @@ extension World {
         case .send(let message, let numbers):
             if thief != nil, case .fault(let proof) = message { thief?.hear(of: proof.rlp) }
             send(message, to: numbers, from: index)
+        case .sendOnceStored(let message, let number): send(message, to: [number], from: index)
         case .connect(let endpoint): dial(endpoint, from: index)
         case .disconnect(let number, _): disconnect(number)
         case .admit(let envelopes, let number):
             look(envelopes.map { entry(for: $0, at: index) }, from: .peer(number), at: index)
         case .reply(let ticket, let outcome): reply(ticket, outcome, from: index)
-        case .announce: break
+        case .announce, .keepOverrides: break
         case .validate(let request): validate(request, at: index)
         case .build(let request, let round, let executor): build(request, round: round, by: executor, at: index)
         case .persist(let records): persist(records, at: index)

@@ -64,13 +64,19 @@ public struct PendingBlockDraft: ~Copyable {
     /// - Parameters:
     ///   - parent: The block that it follows, on whose state it runs.
     ///   - timestamp: The time now, in seconds since 1970.
+    ///   - overridden: What pending overrides set in its header. `chain` shows what they do to the state.
     ///   - limit: There is no block where it takes longer.
     public init(
         after parent: EthereumBlock, beneficiary: Address, timestamp: UInt64,
-        on chain: any StateHistory, under profile: ChainProfile, within limit: TimeLimit
+        overridden: OverriddenSettings = OverriddenSettings(), on chain: any StateHistory, under profile: ChainProfile,
+        within limit: TimeLimit
     ) {
         self.profile = profile
-        header = profile.pendingHeader(after: parent, beneficiary: beneficiary, timestamp: timestamp)
+        var header = profile.pendingHeader(after: parent, beneficiary: beneficiary, timestamp: timestamp)
+        header.gasLimit = overridden.gasLimit ?? header.gasLimit
+        header.baseFeePerGas = overridden.baseFee ?? header.baseFeePerGas
+        header.prevRandao = overridden.prevRandao ?? header.prevRandao
+        self.header = header
         execution = BlockExecution(
             in: profile.environment(of: header), policy: profile.policy(of: header), natives: profile.natives,
             on: CallState(chain, at: parent.header.number, within: limit))

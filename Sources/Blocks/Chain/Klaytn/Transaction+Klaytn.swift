@@ -16,10 +16,12 @@ public struct KlaytnSigners: Hashable, Sendable {
 
     /// Recovers them.
     ///
+    /// - Parameter skippingClaims: Whether an impersonated party has no signers, instead of a bad signature.
     /// - Throws: `.badSignature`.
-    public init(of transaction: KlaytnTransaction) throws(TransactionError) {
-        sender = try Self.recover(transaction.signatures, of: .sender, transaction.signingHash)
-        let payers = transaction.feePayerSignatures
+    public init(of transaction: KlaytnTransaction, skippingClaims: Bool = false) throws(TransactionError) {
+        let senders = skippingClaims && transaction.claims(.sender) ? [] : transaction.signatures
+        sender = try Self.recover(senders, of: .sender, transaction.signingHash)
+        let payers = skippingClaims && transaction.claims(.feePayer) ? [] : transaction.feePayerSignatures
         feePayer = payers.isEmpty ? [] : try Self.recover(payers, of: .feePayer, transaction.feePayerSigningHash)
     }
 
@@ -55,6 +57,22 @@ public final class KlaytnPart: Sendable {
         recovered.withLock { $0 = signers }
         return signers
     }
+
+    /// The same, but none for an impersonated party.
+    public func signersBesidesClaims() throws(TransactionError) -> KlaytnSigners {
+        try fields.hasClaim ? KlaytnSigners(of: fields, skippingClaims: true) : signers()
+    }
+}
+
+extension KlaytnTransaction {
+    /// Whether `party` is impersonated, which only chains with overrides accept.
+    public func claims(_ party: TransactionParty) -> Bool {
+        let (account, signed) = party == .sender ? (from, signatures) : (feePayer, feePayerSignatures)
+        guard let account, signed.count == 1 else { return false }
+        return signed[0] == .claim(of: account)
+    }
+
+    public var hasClaim: Bool { claims(.sender) || claims(.feePayer) }
 }
 
 extension Transaction {

@@ -90,7 +90,7 @@ extension RPCContext {
             let signed = try await signed(argument, as: parties)
             do throws(TransactionError) {
                 let transaction = try Transaction(signed)
-                return SentTransaction(transaction, from: try transaction.recoverSender())
+                return SentTransaction(transaction, from: try sender(of: transaction))
             } catch {
                 throw .server(error.gethMessage)
             }
@@ -107,6 +107,14 @@ extension RPCContext {
             guard let account = party == .sender ? transaction.from : transaction.feePayer else {
                 throw .invalidArgument(0, "feePayer is required for \(transaction.type)")
             }
+            if impersonation.holds(account), cheatCodes.overrides != nil {
+                if party == .sender {
+                    transaction.signatures = [.claim(of: account)]
+                } else {
+                    transaction.feePayerSignatures = [.claim(of: account)]
+                }
+                continue
+            }
             // The pool counts on the updates of a sender that wait, and on nobody else's.
             let state: RPCContext = party == .sender ? pending : self
             let key = try state.key(of: account, at: state.chain.headHeight)
@@ -122,7 +130,7 @@ extension RPCContext {
         return transaction
     }
 
-    /// The keys that sign for `account`. The chain rules accept no unsigned transaction of Klaytn's types.
+    /// The keys that sign for `account`. A chain without overrides accepts no unsigned transaction of Klaytn's types.
     private func keys(
         of account: Address, _ key: KlaytnKey, besides signed: [AccountSigner]
     ) throws(RPCError) -> [AccountKey] {
@@ -137,7 +145,9 @@ extension RPCContext {
     }
 
     func signers(of transaction: KlaytnTransaction) throws(RPCError) -> KlaytnSigners {
-        do { return try KlaytnSigners(of: transaction) } catch { throw .server(error.gethMessage) }
+        do { return try KlaytnSigners(of: transaction, skippingClaims: cheatCodes.overrides != nil) } catch {
+            throw .server(error.gethMessage)
+        }
     }
 
     private func filled(_ argument: KlaytnArgument, on pending: RPCContext) async throws(RPCError) -> KlaytnTransaction

@@ -14,12 +14,15 @@ func balancesMethod(_ context: RPCContext) -> RPCMethod {
         [.optional("block", .blockOrHash)], result: "object: quantities by address",
         .reading { arguments, writer throws(RPCError) in
             let height = try context.stateHeight(arguments.blockOrHash(0))
+            // The sum must be the supply of that block, which pending cheat codes are not part of yet.
+            let chain = context.chain.withoutOverrides
             let addresses = try reading { () throws(ChainReadError) in
-                try context.chain.addresses(at: height, countMax: listedAccountsMax)
+                try chain.addresses(at: height, countMax: listedAccountsMax)
             }
             writer.beginObject()
             for address in addresses.sorted() {
-                guard let balance = try context.account(address, at: height)?.balance, !balance.isZero else { continue }
+                let account = try reading { () throws(ChainReadError) in try chain.account(address, at: height) }
+                guard let balance = account?.balance, !balance.isZero else { continue }
                 writer.name(hex: address)
                 writer.quantity(balance)
             }

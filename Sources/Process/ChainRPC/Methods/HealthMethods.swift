@@ -49,7 +49,7 @@ extension RPCContext {
                 observation.stall = "block \(head) is missing"
                 return observation
             }
-            let made = header.timestamp - min(header.timestamp, watch.clock.aheadMilliseconds / 1_000)
+            let made = UInt64(clamping: Int64(clamping: header.timestamp) &- watch.clockOffset / 1_000)
             let (since, now) = (max(made, watch.wentBackAt ?? 0), rhythm.clock() / 1_000)
             observation.headAge = now - min(now, since)
             if !watch.clock.rhythm.waits {

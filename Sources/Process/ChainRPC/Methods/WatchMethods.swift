@@ -64,7 +64,9 @@ extension JSONWriter {
     fileprivate mutating func clock(_ report: WatchReport) {
         object { writer in
             writer.name("aheadMilliseconds")
-            writer.quantity(report.clock.aheadMilliseconds)
+            writer.quantity(UInt64(clamping: report.clockOffset))
+            writer.name("behindMilliseconds")
+            writer.quantity(min(report.clockOffset, 0).magnitude)
             writer.name("blocks")
             writer.string(report.clock.rhythm.name)
             writer.name("wentBackAt")

@@ -9,7 +9,7 @@ import Primitives
 import RPCServer
 import Validation
 
-// A cheat code that changes the state is a transaction to the Development contract, signed with a publicly known key.
+// On a chain without overrides, a cheat code is a transaction to the Development contract with a publicly known key.
 extension RPCContext {
     /// A cheat code is mined at once, so after this long the chain has stalled.
     private static var orderPatience: Duration { .seconds(20) }
@@ -42,9 +42,7 @@ extension RPCContext {
     /// Makes `blocks` blocks, and waits until they are there.
     ///
     /// - Returns: Their heights.
-    @discardableResult
-    func mine(_ blocks: UInt64, secondsBetween seconds: UInt64) async throws(RPCError) -> Range<Height> {
-        guard blocks > 0 else { return 0..<0 }
+    func mineByTransaction(_ blocks: UInt64, secondsBetween seconds: UInt64) async throws(RPCError) -> Range<Height> {
         let first = try await carryOut([.mine(blocks: blocks, secondsBetween: seconds)])
         try await waitForBlock(first + blocks - 1)
         return first..<first + blocks
@@ -52,10 +50,8 @@ extension RPCContext {
 
     /// Throws if the chain stops growing before it has that block.
     func waitForBlock(_ last: Height) async throws(RPCError) {
-        var (height, changedAt) = (chain.headHeight, ContinuousClock.now)
-        while chain.headHeight < last {
-            if chain.headHeight != height { (height, changedAt) = (chain.headHeight, .now) }
-            try await pause(since: changedAt, for: "block \(last)")
+        while case let height = chain.headHeight, height < last {
+            guard await waitForHead(height + 1, atMost: Self.orderPatience) else { throw Self.timeout("block \(last)") }
         }
     }
 
@@ -105,12 +101,14 @@ extension RPCContext {
         return .server(RevertReason(call.output).map { "\($0)" } ?? "the chain rejected the cheat code")
     }
 
+    private static func timeout(_ what: String) -> RPCError {
+        .server(
+            "timed out after \(orderPatience.goText) waiting for \(what): check that the chain is live. The "
+                + "cheat code is still pending and takes effect when block production resumes")
+    }
+
     private func pause(since start: ContinuousClock.Instant, for what: String) async throws(RPCError) {
-        guard ContinuousClock.now - start < Self.orderPatience, !Task.isCancelled else {
-            throw .server(
-                "timed out after \(Self.orderPatience.goText) waiting for \(what): check that the chain is live. The "
-                    + "cheat code is still pending and takes effect when block production resumes")
-        }
+        guard ContinuousClock.now - start < Self.orderPatience, !Task.isCancelled else { throw Self.timeout(what) }
         // It fails only where this task is cancelled, which the next turn tells.
         try? await Task.sleep(for: Self.orderInterval)
     }

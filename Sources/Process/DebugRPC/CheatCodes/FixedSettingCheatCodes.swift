@@ -24,15 +24,16 @@ func fixedSettingCheatCodes(_ context: RPCContext) -> [RPCMethod] {
             }
         }
     }
+    var table = confirming(["anvil_setChainId"], "chain id", "chainId", option: "chainId") {
+        () throws(RPCError) in UInt256(context.profile.chainID)
+    }
+    guard context.cheatCodes.overrides == nil else { return table }
     let gasLimit = ["anvil_setBlockGasLimit", "evm_setBlockGasLimit"]
-    var table = confirming(gasLimit, "block gas limit", "gasLimit", option: "gasLimit", trueFor: gasLimit) {
+    table += confirming(gasLimit, "block gas limit", "gasLimit", option: "gasLimit", trueFor: gasLimit) {
         () throws(RPCError) in UInt256(try context.head().header.gasLimit)
     }
     table += confirming(bothTools("setNextBlockBaseFeePerGas"), "next base fee", "baseFee", option: "baseFeePerGas") {
         () throws(RPCError) in try context.nextBaseFee(after: context.head().header)
-    }
-    table += confirming(["anvil_setChainId"], "chain id", "chainId", option: "chainId") {
-        () throws(RPCError) in UInt256(context.profile.chainID)
     }
     return table
 }

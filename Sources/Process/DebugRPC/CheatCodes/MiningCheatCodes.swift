@@ -1,6 +1,5 @@
 import Chain
 import EthRPC
-import Governance
 import JSON
 import Primitives
 import RPCServer
@@ -35,13 +34,23 @@ private func mineMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.endArray()
             })
     }
-    let many = context.cheatCode(
-        bothTools("mine"),
-        "Mines a number of blocks immediately, with the given number of seconds between their timestamps.",
-        [.optional("blocks", .count), .optional("secondsBetween", .count)]
-    ) { arguments throws(RPCError) in
-        let blocks = try arguments.readOptional(0, looseQuantity) ?? 1
-        try await context.mine(blocks, secondsBetween: try arguments.readOptional(1, looseQuantity) ?? 0)
+    let many = bothTools("mine").flatMap { name in
+        context.cheatCode(
+            [name], "Mines a number of blocks immediately, with the given number of seconds between their timestamps.",
+            [.optional("blocks", .count), .optional("secondsBetween", .count)]
+        ) { arguments throws(RPCError) in
+            let blocks = try arguments.readOptional(0, looseQuantity) ?? 1
+            var (step, first) = (try arguments.readOptional(1, looseQuantity), [Override.Change]())
+            if context.cheatCodes.overrides != nil {
+                // Hardhat's interval is one second by default. anvil's comes before the first block too.
+                if context.dialect(of: name) == .hardhat {
+                    step = step ?? 1
+                } else if let step {
+                    first = [.timeIncrease(seconds: step)]
+                }
+            }
+            try await context.mine(blocks, secondsBetween: step, after: first)
+        }
     }
     return [one] + detailed + many
 }
@@ -57,7 +66,7 @@ private func automineMethods(_ context: RPCContext) -> [RPCMethod] {
         let isOn = try arguments.read(0, booleanArgument)
         // In both tools, turning automine off leaves an interval running.
         if isEmulating, try context.isAutomining() == isOn { return }
-        try await context.carryOut([.setRhythm(isOn ? .onDemand : .byHand)])
+        try await context.apply(.miningMode(isOn ? .onDemand : .byHand))
     }
     return setters
         + bothTools("getAutomine").map { name in
@@ -80,7 +89,7 @@ private func intervalMethods(_ context: RPCContext) -> [RPCMethod] {
             }
             // In Hardhat, turning the interval off leaves automine running.
             if dialect == .hardhat, milliseconds == 0, try context.isAutomining() { return }
-            try await context.carryOut([.setRhythm(milliseconds == 0 ? .byHand : .every(milliseconds))])
+            try await context.apply(.miningMode(milliseconds == 0 ? .byHand : .every(milliseconds)))
         }
     }
     let getter = RPCMethod(
@@ -108,7 +117,7 @@ extension RPCContext {
     fileprivate func mine(_ arguments: Arguments, blocksMax: UInt64) async throws(RPCError) -> Range<Height> {
         let (timestamp, blocks) = try arguments.readOptional(0, miningOptions) ?? (nil, 1)
         guard blocks <= blocksMax else { throw .invalidArgument(0, "expected at most \(blocksMax) blocks") }
-        if let timestamp { try await carryOut([.setNextTimestamp(seconds: timestamp)]) }
-        return try await mine(blocks, secondsBetween: 0)
+        guard let timestamp else { return try await mine(blocks) }
+        return try await mine(blocks, after: [nextTimestamp(timestamp, in: cheatCodes.dialect)])
     }
 }

@@ -6,7 +6,7 @@ import RPCServer
 /// The cheat codes that drop pending transactions.
 func poolCheatCodes(_ context: RPCContext, _ pool: any PoolService) -> [RPCMethod] {
     @Sendable func drop(_ selection: PoolSelection) async throws(RPCError) -> Bool {
-        try await pool.dropEverywhere(selection).mapError { RPCError.server($0.message) }.get()
+        try await pool.dropEverywhere(selection).orRPCError()
     }
     var table = bothTools("dropTransaction").map { name in
         let isHardhat = context.dialect(of: name) == .hardhat

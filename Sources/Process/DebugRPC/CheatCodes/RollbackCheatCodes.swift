@@ -1,3 +1,5 @@
+import Calls
+import Chain
 import EthRPC
 import Governance
 import JSON
@@ -15,7 +17,11 @@ func rollbackCheatCodes(_ context: RPCContext, _ eras: any EraService) -> [RPCMe
                 throw ArgumentError("a network cannot fork another chain")
             }
         }
+        let mode = try context.miningMode(at: context.chain.headHeight)
         try await context.rollBack(to: 0, by: eras)
+        if context.cheatCodes.overrides != nil, try context.miningMode(at: 0) != mode {
+            try await context.apply(.miningMode(mode))
+        }
     }
     table += context.cheatCode(
         ["anvil_rollback"], "Rolls the whole network back by a number of blocks, by default one.",
@@ -28,7 +34,7 @@ func rollbackCheatCodes(_ context: RPCContext, _ eras: any EraService) -> [RPCMe
                 "block \(height) is one of several that a single call has mined, so the others would be mined again: "
                     + "roll back to before that call, or use evm_snapshot")
         }
-        try await context.rollBack(to: height, by: eras)
+        try await context.returnToState(at: height, by: eras)
     }
     table += context.cheatCode(
         ["anvil_reorg"], "Replaces the latest blocks with as many new ones. The list of transactions must be empty.",
@@ -41,9 +47,13 @@ func rollbackCheatCodes(_ context: RPCContext, _ eras: any EraService) -> [RPCMe
         let height = try await context.height(atDepth: depth)
         // The rest of an earlier mining call is mined again by itself.
         let due = min(depth, try context.clockWord(DevelopmentOrder.blocksDueSlot, at: height))
-        try await context.rollBack(to: height, by: eras)
+        try await context.returnToState(at: height, by: eras)
         try await context.waitForBlock(height + due)
-        for _ in due..<depth { try await context.mine(1, secondsBetween: 0) }
+        guard context.cheatCodes.overrides != nil else {
+            for _ in due..<depth { try await context.mine(1) }
+            return
+        }
+        try await context.mine(depth - due)
     }
     return table
 }
@@ -54,6 +64,13 @@ extension RPCContext {
         let head = chain.headHeight
         guard depth <= head else { throw .invalidArgument(0, "the depth exceeds the chain's height, \(head)") }
         return head - depth
+    }
+
+    /// Rolls back, and restores the cheat codes that were used while that block was the head.
+    fileprivate func returnToState(at height: Height, by eras: any EraService) async throws(RPCError) {
+        let kept = try reading { () throws(ChainReadError) in try chain.overrides(above: height) }.filter(\.isLasting)
+        try await rollBack(to: height, by: eras)
+        if !kept.isEmpty { try await apply(kept.map(\.change)) }
     }
 
     /// Discards the later blocks and the pending transactions.

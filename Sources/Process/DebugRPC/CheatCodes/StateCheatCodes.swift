@@ -1,5 +1,6 @@
+import Chain
+import EVM
 import EthRPC
-import Governance
 import Primitives
 import RPCServer
 
@@ -7,34 +8,38 @@ import RPCServer
 func stateCheatCodes(_ context: RPCContext) -> [RPCMethod] {
     func setter(
         _ field: String, _ summary: String, _ parameters: [Parameter], trueFor: [String] = [],
-        _ order: @escaping @Sendable (Address, Arguments) throws(RPCError) -> DevelopmentOrder
+        _ change: @escaping @Sendable (Address, Arguments) throws(RPCError) -> Override.Change
     ) -> [RPCMethod] {
         let ganache = "evm_setAccount\(field)"
         return context.cheatCode(
             bothTools("set\(field)") + [ganache], summary, [.required("address", .address)] + parameters,
             trueFor: trueFor + (context.cheatCodes.dialect == .anvil ? [] : [ganache])
-        ) { arguments throws(RPCError) in try await context.carryOut([try order(arguments.address(0), arguments)]) }
+        ) { arguments throws(RPCError) in try await context.apply(change(arguments.address(0), arguments)) }
     }
     var table = setter("Balance", "Sets the balance of an account, in peb.", [.required("balance", .wideQuantity)]) {
-        address, arguments throws(RPCError) in .setBalance(address, try arguments.read(1, looseWideQuantity))
+        address, arguments throws(RPCError) in .balance(address, try arguments.read(1, looseWideQuantity))
     }
     table += setter("Nonce", "Sets the nonce of an account.", [.required("nonce", .count)]) {
-        address, arguments throws(RPCError) in .setNonce(address, try arguments.read(1, looseQuantity))
+        address, arguments throws(RPCError) in .nonce(address, try arguments.read(1, looseQuantity))
     }
     table += setter("Code", "Sets the code of an account.", [.required("code", .data)]) {
-        address, arguments throws(RPCError) in .setCode(address, try arguments.data(1))
+        address, arguments throws(RPCError) in .code(address, try arguments.data(1))
     }
     table += setter(
         "StorageAt", "Sets the value of a storage slot of a contract.",
         [.required("slot", .storageKey), .required("value", .storageKey)], trueFor: ["anvil_setStorageAt"]
     ) { address, arguments throws(RPCError) in
-        .setStorage(address, slot: try arguments.read(1, looseWord), value: try arguments.read(2, looseWord))
+        .storage(address, slot: try arguments.read(1, looseWord), value: try arguments.read(2, looseWord))
     }
     table += context.cheatCode(
         bothTools("addBalance"), "Adds to the balance of an account, in peb.",
         [.required("address", .address), .required("amount", .wideQuantity)]
     ) { arguments throws(RPCError) in
-        try await context.carryOut([.addBalance(try arguments.address(0), try arguments.read(1, looseWideQuantity))])
+        let (address, amount) = (try arguments.address(0), try arguments.read(1, looseWideQuantity))
+        guard try context.account(address, at: context.chain.headHeight)?.balance ?? 0 <= .max - amount else {
+            throw .server("that is more than an account can have")
+        }
+        try await context.apply(.addedBalance(address, amount))
     }
     return table
 }

@@ -1,3 +1,4 @@
+import Chain
 import EthRPC
 import EthereumChain
 import Governance
@@ -9,7 +10,8 @@ import RPCServer
 func timeCheatCodes(_ context: RPCContext) -> [RPCMethod] {
     ["anvil", "evm"].flatMap { prefix -> [RPCMethod] in
         // Hardhat returns these numbers as decimal strings.
-        let isHardhat = context.dialect(of: "\(prefix)_") == .hardhat
+        let dialect = context.dialect(of: "\(prefix)_")
+        let isHardhat = dialect == .hardhat
         return [
             RPCMethod(
                 "\(prefix)_increaseTime",
@@ -17,7 +19,7 @@ func timeCheatCodes(_ context: RPCContext) -> [RPCMethod] {
                 [.required("seconds", .count)], result: isHardhat ? "text" : "number",
                 .asking { arguments, writer throws(RPCError) in
                     let offset = try await context.increaseTime(by: arguments.read(0, looseQuantity))
-                    if isHardhat { writer.string(String(offset)) } else { writer.number(offset) }
+                    if isHardhat { writer.string(String(offset)) } else { writer.number(Int(clamping: offset)) }
                 }),
             RPCMethod(
                 "\(prefix)_setNextBlockTimestamp",
@@ -25,13 +27,12 @@ func timeCheatCodes(_ context: RPCContext) -> [RPCMethod] {
                 [.required("timestamp", .count)], result: isHardhat ? "text" : "null",
                 .asking { arguments, writer throws(RPCError) in
                     let timestamp = try arguments.read(0, looseQuantity)
-                    try await context.carryOut([.setNextTimestamp(seconds: timestamp)])
+                    try await context.apply(context.nextTimestamp(timestamp, in: dialect))
                     if isHardhat { writer.string(String(timestamp)) } else { writer.null() }
                 }),
             RPCMethod(
                 "\(prefix)_setTime",
-                "Advances the chain's clock to a Unix time, in seconds or milliseconds, and returns the seconds "
-                    + "skipped.",
+                "Sets the chain's clock to a Unix time, in seconds or milliseconds, and returns the seconds skipped.",
                 [.required("timestamp", .count)], result: "number",
                 .asking { arguments, writer throws(RPCError) in
                     writer.number(try await context.setTime(arguments.read(0, looseQuantity)))
@@ -41,28 +42,55 @@ func timeCheatCodes(_ context: RPCContext) -> [RPCMethod] {
 }
 
 extension RPCContext {
-    /// A larger time is in milliseconds, as Ganache takes it: in seconds it would be after the year 33000.
-    private static var secondsMax: UInt64 { 1_000_000_000_000 }
+    /// The change that gives the next block this timestamp.
+    func nextTimestamp(_ seconds: UInt64, in dialect: CheatCodeSettings.Dialect) throws(RPCError) -> Override.Change {
+        let latest = try head().header.timestamp
+        // Only anvil lets two blocks have the same one.
+        guard seconds > latest || (seconds == latest && dialect == .anvil) else {
+            throw .server("timestamp \(seconds) is not after the last block's, \(latest)")
+        }
+        guard seconds - latest <= Override.secondsMax else { throw .server("that is too far ahead") }
+        return .timestamp(seconds: seconds)
+    }
+
+    /// The chain's clock in Unix seconds, or the latest block's timestamp if that is later.
+    func currentTime() async throws(RPCError) -> UInt64 {
+        let clock = Int64(clamping: rhythm?.clock() ?? 0) &+ (try await clockOffset())
+        return max(UInt64(clamping: clock / 1_000), try head().header.timestamp)
+    }
+
+    /// Milliseconds by which the chain's clock is ahead of the nodes' clocks.
+    private func clockOffset() async throws(RPCError) -> Int64 {
+        if let service = cheatCodes.overrides { return await service.clock().offset }
+        return Int64(clamping: try clockWord(DevelopmentOrder.aheadSlot, at: chain.headHeight))
+    }
 
     /// Returns the total offset from the nodes' clocks, in seconds.
-    fileprivate func increaseTime(by seconds: UInt64) async throws(RPCError) -> UInt64 {
-        let (sum, overflow) = seconds.addingReportingOverflow(try secondsAhead())
-        guard !overflow else { throw .server("the time offset is too large") }
-        let height = try await carryOut([.increaseTime(seconds: sum)])
-        return try clockWord(DevelopmentOrder.aheadSlot, at: height) / 1_000
+    fileprivate func increaseTime(by seconds: UInt64) async throws(RPCError) -> Int64 {
+        let (sum, overflow) = seconds.addingReportingOverflow(cheatCodes.overrides == nil ? try secondsAhead() : 0)
+        guard !overflow, try await sum <= Override.timestampMax - min(currentTime(), Override.timestampMax) else {
+            throw .server("the time offset is too large")
+        }
+        // Frameworks pass 0 to read the offset.
+        if sum > 0 || cheatCodes.overrides == nil { try await apply(.timeIncrease(seconds: sum)) }
+        return try await clockOffset() / 1_000
     }
 
     /// Returns by how many seconds the clock has advanced.
     fileprivate func setTime(_ time: UInt64) async throws(RPCError) -> UInt64 {
-        let wanted = time > Self.secondsMax ? time / 1_000 : time
-        let ahead = try clockWord(DevelopmentOrder.aheadSlot, at: chain.headHeight)
-        let now = max(((rhythm?.clock() ?? 0) + ahead) / 1_000, try head().header.timestamp)
+        // A larger time is in milliseconds, as Ganache takes it.
+        let (wanted, now) = (time > Override.timestampMax ? time / 1_000 : time, try await currentTime())
+        guard wanted <= now else {
+            _ = try await increaseTime(by: wanted - now)
+            return wanted - now
+        }
         // A client that passes the current time may have read it in the previous second.
-        guard wanted + 1 >= now else {
+        guard wanted + 1 < now else { return 0 }
+        guard cheatCodes.overrides != nil, try wanted >= head().header.timestamp else {
             throw .server("the clock cannot be set back from \(now) to \(wanted): revert to a snapshot instead")
         }
-        guard wanted > now else { return 0 }
-        _ = try await increaseTime(by: wanted - now)
-        return wanted - now
+        let base = (rhythm?.clock() ?? 0) &+ (try clockWord(DevelopmentOrder.aheadSlot, at: chain.headHeight))
+        try await apply(.clockOffset(milliseconds: Int64(bitPattern: (wanted * 1_000) &- base)))
+        return 0
     }
 }

@@ -1,7 +1,6 @@
 import Calls
 import Chain
 import EthRPC
-import Governance
 import Primitives
 import RPCServer
 
@@ -48,7 +47,7 @@ extension RPCContext {
     fileprivate func set(_ getter: TokenGetter, to amount: UInt256) async throws(RPCError) {
         if try answer(of: getter, supposing: .none) == amount.bigEndianBytes { return }
         let (address, slot) = try slot(making: getter, return: amount)
-        try await carryOut([.setStorage(address, slot: slot, value: amount)])
+        try await apply(.storage(address, slot: slot, value: amount))
     }
 
     /// Tries each slot that the getter reads, in a simulation.

@@ -3,17 +3,10 @@ package import RPCServer
 /// The methods of anvil and Hardhat that a network does not have, and why.
 private let reasons: [(names: [String], reason: String)] = [
     (
-        bothTools("dumpState") + bothTools("loadState"),
-        "the state cannot be exported or imported in anvil's format; use `firetower snapshot`, or alloc in the manifest"
-    ),
-    (bothTools("setCoinbase"), "the coinbase of a block is the reward address of the validator that proposes it"),
-    (
-        ["anvil_setNextBlockPrevRandao", "hardhat_setPrevRandao"],
-        "the chain's rules derive prevRandao from the parent block"
-    ),
-    (
-        ["anvil_setBlockTimestampInterval", "anvil_removeBlockTimestampInterval"],
-        "the chain's rules have no fixed timestamp step; use evm_setNextBlockTimestamp, or anvil_mine with an interval"
+        bothTools("dumpState") + bothTools("loadState") + bothTools("setCoinbase") + [
+            "anvil_setNextBlockPrevRandao", "hardhat_setPrevRandao", "anvil_setBlockTimestampInterval",
+            "anvil_removeBlockTimestampInterval",
+        ], "this chain was created without overrides; create a new network"
     ),
     (bothTools("setMinGasPrice"), "EIP-1559 is active; the minimum tip is the limit poolTipMin in the manifest"),
     (bothTools("setLoggingEnabled"), "each node writes its own log file; set logLevel in the manifest"),

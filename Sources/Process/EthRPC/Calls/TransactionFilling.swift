@@ -59,6 +59,7 @@ extension RPCContext {
     private func fees(
         for request: CallRequest, after header: EthereumHeader
     ) throws(RPCError) -> (cap: UInt256, tip: UInt256) {
+        let baseFee = try overridden(above: header.number).baseFee ?? header.baseFee
         var allowsZero = false
         if case .own = profile.rules { allowsZero = try nextBaseFee(after: header).isZero }
         if let price = request.gasPrice {
@@ -69,9 +70,9 @@ extension RPCContext {
         guard let tip = request.maxPriorityFeePerGas else {
             let usual = try tips.suggestion(self)
             // A tip that nobody named does not make a request wrong.
-            return request.maxFeePerGas.map { ($0, min($0, usual)) } ?? (header.baseFee &* 2 &+ usual, usual)
+            return request.maxFeePerGas.map { ($0, min($0, usual)) } ?? (baseFee &* 2 &+ usual, usual)
         }
-        let (sum, overflow) = (header.baseFee &* 2).addingReportingOverflow(tip)
+        let (sum, overflow) = (baseFee &* 2).addingReportingOverflow(tip)
         guard !overflow else { throw .server("max priority fee per gas is too high") }
         let cap = request.maxFeePerGas ?? sum
         guard cap >= tip else {

@@ -9,6 +9,7 @@ struct LatestAccounts: Sendable {
         let address: Address
         let height: Height
         let rewindCount: Int
+        let overrideVersion: Int
     }
 
     private let chain: any ChainReader
@@ -29,7 +30,7 @@ struct LatestAccounts: Sendable {
 
     /// The count comes first: what is read while the chain goes back stands under one that nobody asks for again.
     private func question(about address: Address) -> Question {
-        let rewindCount = chain.rewinds.count
-        return Question(address: address, height: chain.headHeight, rewindCount: rewindCount)
+        let (rewindCount, version) = (chain.rewinds.count, chain.overrideVersion)
+        return Question(address: address, height: chain.headHeight, rewindCount: rewindCount, overrideVersion: version)
     }
 }

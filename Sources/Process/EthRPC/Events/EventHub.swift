@@ -23,6 +23,7 @@ public final class EventHub: Sendable {
     }
 
     private let state = Mutex(State())
+    package let heads = HeadSignal()
 
     public init() {}
 
@@ -31,6 +32,7 @@ public final class EventHub: Sendable {
 
     /// Tells every reader. Quick, from any thread; the events of one thread stay in order.
     public func publish(_ event: NodeEvent) {
+        if case .head = event { heads.headMoved() }
         let readers = state.withLock { state in
             if case .pending(let transactions) = event {
                 for sent in transactions { state.remember(sent.transaction.hash) }

@@ -63,8 +63,8 @@ final class Filters: Sendable {
                 let last = min(head, next + UInt64(limits.filterChangesMax) - 1)
                 book.move(id, to: .blocks(next: last + 1))
                 return .blocks(next...last)
-            case .logs(_, let next):
-                return .logs(try book.beginPoll(id), through: min(head, next.height + limits.logBlocksMax - 1))
+            case .logs:
+                return .logs(try book.beginPoll(id), through: head)
             case .pending(let next, let hydrated):
                 let entered = events.transactions(from: next)
                 guard !entered.areMissing else {

@@ -9,10 +9,9 @@ import Synchronization
 final class BlocksOnDemand: Sendable {
     /// One that waits for an earlier nonce gets no block.
     private static let patience = Duration.seconds(1)
-    private static let interval = Duration.milliseconds(2)
 
-    /// What was found last, at which height, and how often the chain had gone back then.
-    private let known = Mutex<(height: Height, rewindCount: Int, isOnDemand: Bool)?>(nil)
+    /// What was found last, at which height, and how often the chain had gone back and the overrides had changed.
+    private let known = Mutex<(moment: (Height, Int, Int), isOnDemand: Bool)?>(nil)
 
     /// Returns once `transactions` are in blocks, at once where blocks come by another rule.
     func settle(_ transactions: [Hash32], in context: RPCContext) async {
@@ -21,22 +20,21 @@ final class BlocksOnDemand: Sendable {
         let end = ContinuousClock.now + Self.patience
         for hash in transactions {
             while ContinuousClock.now < end, !Task.isCancelled {
+                let moves = context.events.heads.moves
                 let place = try? chain.location(ofTransaction: hash)
                 if let place, place.height <= chain.headHeight { break }
-                // It fails only where this task is cancelled, which ends the loop.
-                try? await Task.sleep(for: Self.interval)
+                await context.events.heads.wait(beyond: moves, atMost: end - ContinuousClock.now)
             }
         }
     }
 
     /// A state that cannot be read is an error of the next question that needs it.
     func isOnDemand(_ context: RPCContext) -> Bool {
-        let (height, rewindCount) = (context.chain.headHeight, context.chain.rewinds.count)
-        if let known = known.withLock({ $0 }), known.height == height, known.rewindCount == rewindCount {
-            return known.isOnDemand
-        }
+        let height = context.chain.headHeight
+        let moment = (height, context.chain.rewinds.count, context.chain.overrideVersion)
+        if let known = known.withLock({ $0 }), known.moment == moment { return known.isOnDemand }
         let isOnDemand = (try? context.miningMode(at: height)) == .onDemand
-        known.withLock { $0 = (height, rewindCount, isOnDemand) }
+        known.withLock { $0 = (moment, isOnDemand) }
         return isOnDemand
     }
 }

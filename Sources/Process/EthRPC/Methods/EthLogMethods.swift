@@ -1,6 +1,6 @@
 import Calls
 import Chain
-import EthereumChain
+package import EthereumChain
 package import JSON
 package import Primitives
 package import RPCServer
@@ -35,6 +35,7 @@ extension RPCContext {
             try writer.checkSize()
             return true
         }
+        if let rest, rest.height - first >= limits.logBlocksMax { throw rangeTooWide }
         if let rest {
             // In words that indexers look for to ask again for less.
             let range = "[\(UInt256(first).quantity), \(UInt256(max(first, rest.height - 1)).quantity)]"
@@ -43,7 +44,10 @@ extension RPCContext {
         writer.endArray()
     }
 
-    /// Writes the logs that match, from `start` through the block at `last`, at most `max` of them.
+    private var rangeTooWide: RPCError { .invalidParameters("exceed maximum block range: \(limits.logBlocksMax)") }
+
+    /// Writes the logs that match, from `start` through the block at `last`, at most `max` of them. It looks
+    /// at no more than `RPCLimits.logBlocksMax` blocks, where a run of derived blocks counts as one.
     ///
     /// - Parameter admits: Asked before each log whether the response may take it.
     /// - Returns: The first log for which there was no room; nil where all were written.
@@ -51,12 +55,15 @@ extension RPCContext {
         of filter: LogFilter, from start: LogPlace, through last: Height, max: Int, to writer: inout JSONWriter,
         admits: (PlacedLog, inout JSONWriter) throws(RPCError) -> Bool
     ) throws(RPCError) -> LogPlace? {
-        var room = max
-        for height in start.height...last {
+        var (room, next, blocksLeft) = (max, start.height, limits.logBlocksMax)
+        while case let height = next, height <= last {
+            guard blocksLeft > 0 else { return LogPlace(height: height) }
+            blocksLeft -= 1
             // Whoever waited for the answer has been told that it does not come.
             guard !Task.isCancelled else { throw .timeout }
             let header = try reading { () throws(ChainReadError) in try chain.header(at: height) }
             guard let header else { throw .internalError("block \(height) is missing") }
+            next = try height + 1 + derivedBlocks(after: header)
             guard filter.mayMatch(header.logsBloom), header.logsBloom != .empty else { continue }
             guard let block = try blocks.block(at: height) else { throw .internalError("block \(height) is missing") }
             for log in try block.logs(where: filter.matches) where log.place >= start {
@@ -66,6 +73,13 @@ extension RPCContext {
             }
         }
         return nil
+    }
+
+    /// If `header` is in a run of derived blocks, how many of them follow it.
+    package func derivedBlocks(after header: EthereumHeader) throws(RPCError) -> UInt64 {
+        guard header.extraData.isEmpty else { return 0 }
+        let run = try reading { () throws(ChainReadError) in try chain.emptyRun(at: header.number) }
+        return run.map { $0.upperBound - header.number } ?? 0
     }
 
     /// Nil where somebody asks from a block on that has yet to come.
@@ -81,9 +95,7 @@ extension RPCContext {
             let (from, to) = (asked(from, head), asked(to, head))
             guard from <= to else { throw .invalidBlockRange }
             guard to <= head else { throw .invalidParameters("block range extends beyond current head block") }
-            guard to - from < limits.logBlocksMax else {
-                throw .invalidParameters("exceed maximum block range: \(limits.logBlocksMax)")
-            }
+            guard to - from < limits.logBlocksMax || cheatCodes.overrides != nil else { throw rangeTooWide }
             return from...to
         }
     }

@@ -173,7 +173,7 @@ extension RPCContext {
 
 extension RPCContext {
     /// Who signed it, or is said to have sent it where that is enough.
-    private func sender(of transaction: Transaction) throws(TransactionError) -> Address {
+    package func sender(of transaction: Transaction) throws(TransactionError) -> Address {
         guard case .own(let chain) = profile.rules else { return try transaction.recoverSender() }
         return try transaction.sender(under: chain.rules, knowing: signers)
     }

@@ -96,8 +96,29 @@ extension RPCContext {
 
     /// The base fee of the block after `parent` (EIP-1559).
     package func nextBaseFee(after parent: EthereumHeader) throws(RPCError) -> UInt256 {
-        try profile(above: parent.number).baseFee(after: parent)
+        if let fee = try overridden(above: parent.number).baseFee { return fee }
+        return try profile(above: parent.number).baseFee(after: parent)
     }
+
+    /// What overrides set in the block above `height`.
+    package func overridden(above height: Height) throws(RPCError) -> OverriddenSettings {
+        OverriddenSettings(try reading { () throws(ChainReadError) in try chain.overrides(above: height) })
+    }
+
+    /// Returns whether the head has reached `height` in time.
+    @discardableResult
+    package func waitForHead(_ height: Height, atMost timeout: Duration) async -> Bool {
+        let end = ContinuousClock.now + timeout
+        while true {
+            let moves = events.heads.moves
+            if chain.headHeight >= height { return true }
+            guard ContinuousClock.now < end, !Task.isCancelled else { return false }
+            await events.heads.wait(beyond: moves, atMost: min(end - ContinuousClock.now, Self.cancellationPeriod))
+        }
+    }
+
+    /// How soon a waiting request notices that it was cancelled.
+    private static var cancellationPeriod: Duration { .milliseconds(250) }
 
     /// What the block above `height` means, or would: the council may have taken up later rules by then.
     package func profile(above height: Height) throws(RPCError) -> ChainProfile {

@@ -1,4 +1,5 @@
 import Calls
+import Chain
 import EthereumChain
 import Primitives
 package import RPCServer
@@ -11,6 +12,7 @@ final class PendingBlocks: Sendable {
     private struct View {
         let context: RPCContext
         let head: Hash32
+        let overrideVersion, rewindCount: Int
         let poolVersion: UInt64
         let madeAt: ContinuousClock.Instant
         /// What it took to make.
@@ -23,10 +25,13 @@ final class PendingBlocks: Sendable {
 
     /// `context` over a chain whose head is the pending block; nil where the node has no pool.
     func view(over context: RPCContext) async throws(RPCError) -> RPCContext? {
+        let moment = (overrides: context.chain.overrideVersion, rewinds: context.chain.rewinds.count)
         let head = try context.head()
         let start = ContinuousClock.now
         let (known, mayMake) = latest.withLock { latest in
-            guard let known = latest, known.head == head.hash else { return (View?.none, true) }
+            guard let known = latest, known.head == head.hash, known.overrideVersion == moment.overrides,
+                known.rewindCount == moment.rewinds
+            else { return (View?.none, true) }
             guard start >= known.restsUntil else { return (known, false) }
             // Others go on with the last one while this caller makes the next.
             if known.time > context.limits.pendingBlockShortTime { latest?.restsUntil = start + known.time }
@@ -46,12 +51,13 @@ final class PendingBlocks: Sendable {
             // The node may have sealed a block since.
             let parent = try next.parent == head.header.number ? head : context.block(.height(next.parent))
             guard let parent else { throw .internalError("block \(next.parent) is missing") }
-            return try make(next, after: parent, in: context)
+            return try make(next, after: parent, at: moment, in: context)
         }
     }
 
-    private func make(_ next: NextBlock, after head: LoadedBlock, in context: RPCContext) throws(RPCError) -> RPCContext
-    {
+    private func make(
+        _ next: NextBlock, after head: LoadedBlock, at moment: (overrides: Int, rewinds: Int), in context: RPCContext
+    ) throws(RPCError) -> RPCContext {
         let start = ContinuousClock.now
         let pending = try build(next, after: head, in: context)
         let view = context.over(PendingChain(base: context.chain, pending: pending))
@@ -60,7 +66,8 @@ final class PendingBlocks: Sendable {
         let rest = time > context.limits.pendingBlockShortTime ? time * context.limits.pendingBlockRestFactor : .zero
         latest.withLock {
             $0 = View(
-                context: view, head: head.hash, poolVersion: next.poolVersion, madeAt: end, time: time,
+                context: view, head: head.hash, overrideVersion: moment.overrides, rewindCount: moment.rewinds,
+                poolVersion: next.poolVersion, madeAt: end, time: time,
                 restsUntil: end + rest)
         }
         return view
@@ -72,7 +79,8 @@ extension PendingBlocks {
         _ next: NextBlock, after head: LoadedBlock, in context: RPCContext
     ) throws(RPCError) -> PendingBlock {
         let draft = try PendingBlockDraft(
-            after: head.block, beneficiary: next.beneficiary, timestamp: next.timestamp, on: context.chain,
+            after: head.block, beneficiary: next.beneficiary, timestamp: next.timestamp,
+            overridden: context.overridden(above: head.header.number), on: context.chain,
             under: context.profile(above: head.header.number), within: .after(context.limits.pendingBlockTimeout))
         let end = ContinuousClock.now + context.limits.pendingBlockTime
         do {

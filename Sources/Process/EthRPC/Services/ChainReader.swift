@@ -51,6 +51,18 @@ public protocol ChainReader: StateHistory {
     /// How often the chain has gone back since this node started. From memory, as `headHeight`.
     var rewinds: Rewinds { get }
 
+    /// Changes whenever the pending overrides do. From memory, as `headHeight`.
+    var overrideVersion: Int { get }
+
+    /// The same chain with the state exactly as its blocks have sealed it.
+    var withoutOverrides: any ChainReader { get }
+
+    /// The overrides that the state at `height` includes: those of the next block, or the pending ones at the head.
+    func overrides(above height: Height) throws(ChainReadError) -> [Override]
+
+    /// The heights of the run of derived blocks that `height` is in; nil for a sealed block.
+    func emptyRun(at height: Height) throws(ChainReadError) -> ClosedRange<Height>?
+
     /// The block at that height as Ethereum has it, or nil above the head.
     func block(at height: Height) throws(ChainReadError) -> EthereumBlock?
 
@@ -105,6 +117,11 @@ extension ChainReader {
 
     /// What a reader of a chain says that never goes back.
     public var rewinds: Rewinds { Rewinds() }
+
+    public var overrideVersion: Int { 0 }
+    public var withoutOverrides: any ChainReader { self }
+    public func overrides(above height: Height) throws(ChainReadError) -> [Override] { [] }
+    public func emptyRun(at height: Height) throws(ChainReadError) -> ClosedRange<Height>? { nil }
 
     /// The state after every block is known.
     public var oldestState: Height { 0 }

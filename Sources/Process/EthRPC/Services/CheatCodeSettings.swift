@@ -16,5 +16,8 @@ public struct CheatCodeSettings: Sendable {
     /// Nil for a node without a pool.
     public var pool: (any PoolService)?
 
+    /// Nil on a chain without overrides.
+    public var overrides: (any OverrideService)?
+
     public init() {}
 }

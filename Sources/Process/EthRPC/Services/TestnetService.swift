@@ -1,4 +1,5 @@
 public import Primitives
+package import RPCServer
 
 /// Where an injected fault strikes.
 public enum FaultLevel: String, Sendable, CaseIterable {
@@ -87,6 +88,11 @@ public struct FaultRefusal: Error, Equatable, Sendable {
     public init(_ message: String) {
         self.message = message
     }
+}
+
+extension Result where Failure == FaultRefusal {
+    /// The value, or the refusal as a server error.
+    package func orRPCError() throws(RPCError) -> Success { try mapError { RPCError.server($0.message) }.get() }
 }
 
 /// How the link to one node shall be disturbed.

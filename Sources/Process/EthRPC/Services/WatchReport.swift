@@ -30,6 +30,8 @@ public struct WatchReport: Sendable {
     package var wentBackAt: UInt64? { eras?.latest.map { $0.decidedAt / 1_000 } }
     /// How time passes, and when blocks come: on a chain for development.
     public var clock = ChainClock()
+    /// Milliseconds by which the chain's clock was ahead of the wall clock at the head. Negative if it was behind.
+    public var clockOffset: Int64 = 0
 
     public init(
         headHeight: Height, stopped: Standstill?, haltedBecause: String?, archivedVotes: Int,

@@ -11,6 +11,7 @@ final class BlockTables {
     private let insertBlock, insertBody, insertReceipts: Statement
     private let forgetTables: [Statement]
     private let lastHeight, heightByHash, readBlock, readHash, readBody, readReceipts: Statement
+    private let heightThrough, heightByHashRange: Statement
 
     init(_ database: Database) throws(StorageError) {
         path = database.path
@@ -27,6 +28,9 @@ final class BlockTables {
         }
         lastHeight = try database.prepare("SELECT height FROM blocks ORDER BY height DESC LIMIT 1")
         heightByHash = try database.prepare("SELECT height FROM blocks WHERE hash = ?1")
+        heightThrough = try database.prepare(
+            "SELECT height FROM blocks WHERE height <= ?1 ORDER BY height DESC LIMIT 1")
+        heightByHashRange = try database.prepare("SELECT height FROM blocks WHERE hash BETWEEN ?1 AND ?2")
         readBlock = try database.prepare(
             "SELECT hash, header, extension, certificate, crc FROM blocks WHERE height = ?1")
         readHash = try database.prepare("SELECT hash FROM blocks WHERE height = ?1")
@@ -127,6 +131,19 @@ final class BlockTables {
     func height(of hash: Hash32) throws(StorageError) -> Height? {
         heightByHash.bind(1, hash)
         return try heightByHash.first { (row) throws(StorageError) in row.uint64(0) }
+    }
+
+    /// The highest block with a row that is not above `height`.
+    func height(through height: Height) throws(StorageError) -> Height? {
+        heightThrough.bind(1, height)
+        return try heightThrough.first { (row) throws(StorageError) in row.uint64(0) }
+    }
+
+    /// The block whose hash differs from this one only in its last eight bytes.
+    func height(ofHashNear hash: Hash32) throws(StorageError) -> Height? {
+        heightByHashRange.bind(1, Hash32(hash.word0, hash.word1, hash.word2, 0))
+        heightByHashRange.bind(2, Hash32(hash.word0, hash.word1, hash.word2, .max))
+        return try heightByHashRange.first { (row) throws(StorageError) in row.uint64(0) }
     }
 
     func hash(at height: Height) throws(StorageError) -> Hash32? {

@@ -38,10 +38,11 @@ extension TestnetManifest {
 
     /// The amendments of a new chain: all that the manifest does not turn off, and that its parent has too.
     func amendments(recoveryKey: NodePublicKey?) -> [FeatureEntry] {
-        // None of them concerns a chain that stands alone and has no economy.
-        guard children || parent != nil || economy != nil else { return [] }
+        // Only the overrides concern a chain that stands alone and has no economy.
+        let needsAll = children || parent != nil || economy != nil
         let tree = ChainTreeRules(recoveryKey: recoveryKey, root: treeRoot).entry
         return ChainFeature.amendments.map(\.name)
+            .filter { $0 == FeatureEntry.overrides.name ? isForDevelopment : needsAll }
             .filter { name in parent == nil || parentFeatures.contains { $0.name == name } }
             .filter { document["features"]?[$0] != false }
             .map { $0 == tree.name ? tree : FeatureEntry(name: $0) }

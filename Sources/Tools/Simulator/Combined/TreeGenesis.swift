@@ -73,7 +73,8 @@ extension SimulatedNetwork {
         (rules.canHaveChildren, rules.hasCouncilVotes, rules.hasParameterVotes) = (true, true, true)
         rules.hasKlaytnTransactions = features.contains(.klaytnTransactions)
         let tree = ChainTreeRules(recoveryKey: World.decider, root: root).entry
-        rules.features = ChainFeature.amendments.map { $0.name == tree.name ? tree : FeatureEntry(name: $0.name) }
+        rules.features = ChainFeature.amendments.filter { $0.name != FeatureEntry.overrides.name }
+            .map { $0.name == tree.name ? tree : FeatureEntry(name: $0.name) }
         return rules
     }
 

@@ -1,0 +1,53 @@
+public import Primitives
+
+/// Empty blocks that follow a sealed block and are derived from it, so that a million of them take one round.
+///
+/// They are neither executed nor stored, and have the state of the sealed block. The hash of each is the sealed
+/// block's hash plus its position, so the chain stays linked by parent hashes without computing them.
+public struct EmptyRun: Hashable, Sendable {
+    public let count: UInt64
+    /// Seconds from each block to the next.
+    public let step: UInt64
+
+    public static let countMax: UInt64 = 1 << 31
+
+    /// The hash of the block `distance` heights after the one with `hash`. A negative distance goes back.
+    public static func hash(_ hash: Hash32, movedBy distance: Int64) -> Hash32 {
+        Hash32(hash.word0, hash.word1, hash.word2, hash.word3 &+ UInt64(bitPattern: distance))
+    }
+}
+
+extension BlockExtension {
+    /// How many empty blocks follow this one.
+    public var runLength: UInt64 { cheats.run?.count ?? 0 }
+
+    /// The time of the last height that the block covers.
+    public var lastMilliseconds: UInt64 {
+        timestampMilliseconds &+ (cheats.run.map { $0.count &* $0.step &* 1_000 } ?? 0)
+    }
+
+    /// The hash that the next sealed block names as its parent, if this is the extension of the block with `hash`.
+    public func lastHash(ofBlock hash: Hash32) -> Hash32 { EmptyRun.hash(hash, movedBy: Int64(clamping: runLength)) }
+}
+
+extension Block {
+    /// The height of the last block of its run, or its own.
+    public var lastHeight: Height { number &+ `extension`.runLength }
+}
+
+extension ChainHead {
+    /// The hash of the block at `height`, which is this one or one of its run.
+    public func hash(at height: Height) -> Hash32 {
+        EmptyRun.hash(hash, movedBy: Int64(bitPattern: height &- self.height))
+    }
+
+    /// The header of the block of its run at `height`. Unlike that of a sealed block, its extra data is empty.
+    public func derivedHeader(at height: Height) -> Header {
+        precondition(header.number < height && height <= self.height, "the height is in the run")
+        return Header(
+            parentHash: hash(at: height - 1), beneficiary: header.beneficiary, stateRoot: header.stateRoot,
+            number: height, gasLimit: header.gasLimit,
+            timestamp: header.timestamp &+ (height - header.number) &* (`extension`.cheats.run?.step ?? 0),
+            extraData: [], prevRandao: header.prevRandao, baseFeePerGas: header.baseFeePerGas)
+    }
+}

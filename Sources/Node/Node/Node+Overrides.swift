@@ -1,0 +1,157 @@
+public import Chain
+import Consensus
+public import Primitives
+import Validation
+
+// Cheat codes that wait for the next block: how they reach all nodes (docs/cheat-codes.md).
+extension Node {
+    /// How long a peer is waited for until it confirms overrides.
+    public static var overrideTimeout: Duration { OverrideGossip.timeout }
+
+    /// In the order in which blocks will apply them.
+    public var pendingOverrides: [Override] { overrides.all }
+
+    /// Grows with every override that is added.
+    public var overrideSerial: UInt64 { overrides.serial }
+
+    /// The height of the recent block that applied the override with this id.
+    public func height(ofOverride id: UInt64) -> Height? { overrides.height(of: id) }
+
+    /// `changes` with their ids, for `Event.overridden`. Nil if too many overrides are pending.
+    public func numbered(_ changes: [Override.Change]) -> [Override]? {
+        let numbered = overrides.numbered(changes, by: address, at: time.unixMilliseconds)
+        return overrides.hasRoom(for: numbered) ? numbered : nil
+    }
+
+    /// Whether a rollback is in progress, which discards whatever clients send meanwhile.
+    public var isRollingBack: Bool { runState.isRollingBack }
+
+    /// Whether every responsive peer has the overrides up to `serial`, and the blocks that this node had then.
+    public func havePeersConfirmed(_ serial: UInt64, at now: Duration) -> Bool {
+        overridePeers.allSatisfy {
+            let link = overrideGossip[$0.number]
+            return link.confirmed >= serial || link.isOverdue(at: now)
+        }
+    }
+
+    /// The highest block that this node or a peer had, or had begun to agree on, at its latest confirmation.
+    public var heightUnderWay: Height {
+        overridePeers.reduce(expectedHeight) { max($0, overrideGossip[$1.number].expectedHeight) }
+    }
+
+    private var expectedHeight: Height {
+        takesPart && consensus.height == tail.height + 1 && consensus.isUnderWay ? consensus.height : tail.height
+    }
+
+    private var overridePeers: [Peer] { table.peers.filter { $0.hello != nil && isOfOurEra($0) } }
+
+    /// The overrides of the next block, if it is built now.
+    var nextOverrides: (overrides: [Override], isFull: Bool) {
+        overrides.all.isEmpty
+            ? ([], false) : overrides.next(within: rules.overrideLimits, mayMine: overrideGossip.mayMine)
+    }
+
+    // MARK: Taking them
+
+    /// Takes overrides from a client or from the disk, and asks all peers to confirm.
+    mutating func overridden(by new: [Override]) {
+        guard genesis.rules.hasOverrides else { return }
+        // Transactions that were sent before a request to mine belong in its block.
+        if mempool.hasGossip { flushGossip() }
+        take(overrides: new)
+        overrides.advanceSerial()
+        for peer in overridePeers where !overrideGossip[peer.number].isOverdue(at: now) {
+            sendOverrides(to: peer.number)
+        }
+    }
+
+    mutating func receive(_ batch: OverrideBatch, from number: PeerNumber) {
+        let problem = batch.overrides.lazy.compactMap { [rules] in rules.problem(with: $0.change) }.first
+        guard genesis.rules.hasOverrides, problem == nil else {
+            return penalise(number, because: "sent an invalid override: \(problem ?? "the chain has no overrides")")
+        }
+        // A forgotten block may have applied them. The peer sends the rest again when it has caught up.
+        guard batch.head >= overrides.knownSince else { return }
+        if take(overrides: batch.overrides) {
+            for peer in overridePeers where peer.number != number && !batch.informed.contains(peer.address) {
+                sendOverrides(to: peer.number)
+            }
+        }
+        overrideGossip[number].owed = (batch.serial, batch.head)
+        confirmOverrides()
+    }
+
+    /// Returns whether any is new.
+    @discardableResult
+    private mutating func take(overrides new: [Override]) -> Bool {
+        let mode = clock.rhythm
+        let added = overrides.add(new)
+        guard !added.isEmpty else { return false }
+        emit(.keepOverrides(added))
+        if added.contains(where: \.isMining) {
+            endPrecedence()
+            overrideGossip.miningRequested()
+        }
+        announce(mempool.update(after: OverriddenState(added)))
+        if clock.rhythm != mode || OverriddenSettings(added).timestamp != nil { restartBlockPeriod() }
+        endIdleness()
+        return true
+    }
+
+    /// A new mining mode counts from now. After a new timestamp, the client has a whole period for its transaction.
+    private mutating func restartBlockPeriod() {
+        guard takesPart, consensus.height == tail.height + 1, !consensus.isUnderWay, !isAwaitingWork else { return }
+        time.restartPeriod(blockTime)
+        let wait = timeUntilDue()
+        perform(consensus.postpone(by: wait))
+        emit(.setTimer(.blockDue, after: wait))
+    }
+
+    // MARK: Telling others
+
+    /// Confirms each batch whose sender's blocks are here, or will not come.
+    mutating func confirmOverrides() {
+        for number in table.numbers {
+            guard let owed = overrideGossip[number].owed, owed.head <= tail.height || isFrozen || runState.isHalted
+            else { continue }
+            overrideGossip[number].owed = nil
+            emit(.sendOnceStored(.overridesReceived(serial: owed.serial, height: expectedHeight), to: number))
+        }
+    }
+
+    mutating func confirmed(overridesThrough serial: UInt64, height: Height, by number: PeerNumber) {
+        var link = overrideGossip[number]
+        guard serial <= link.sent else { return }
+        (link.confirmed, link.expectedHeight) = (max(link.confirmed, serial), height)
+        link.waitingSince = link.confirmed < link.sent ? now : nil
+        overrideGossip[number] = link
+        if link.confirmed == link.sent { sendNewOverrides(to: number) }
+    }
+
+    /// Sends what the peer has not been sent yet. Transactions may depend on overrides, so this goes before them.
+    mutating func sendNewOverrides(to number: PeerNumber) {
+        guard overrideGossip[number].sent < overrides.serial, let peer = table[number], isOfOurEra(peer) else { return }
+        sendOverrides(to: number)
+    }
+
+    /// Repeats what was not confirmed, and offers what other nodes have sent, in case that their origin is gone.
+    mutating func maintainOverrides() {
+        guard genesis.rules.hasOverrides, !runState.isRollingBack else { return }
+        overrideGossip.keep(only: table.numbers)
+        for peer in overridePeers {
+            let link = overrideGossip[peer.number]
+            let isDue = link.waitingSince == nil ? !overrides.all.isEmpty : now - link.sentAt >= OverrideGossip.timeout
+            if isDue, link.confirmed < overrides.serial { sendOverrides(to: peer.number) }
+        }
+    }
+
+    private mutating func sendOverrides(to number: PeerNumber) {
+        var link = overrideGossip[number]
+        let (unconfirmed, serial) = overrides.batch(after: link.confirmed)
+        (link.sent, link.sentAt, link.waitingSince) = (serial, now, link.waitingSince ?? now)
+        overrideGossip[number] = link
+        let informed = overridePeers.prefix(OverrideBatch.informedMax).map(\.address)
+        let batch = OverrideBatch(head: tail.height, serial: serial, informed: informed, overrides: unconfirmed)
+        send(.overrides(batch), to: [number])
+    }
+}

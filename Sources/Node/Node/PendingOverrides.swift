@@ -1,0 +1,115 @@
+import Chain
+import Primitives
+import Validation
+
+/// The overrides that wait for a block, and those that recent blocks have applied, so that each is applied once.
+struct PendingOverrides: Sendable {
+    /// The total `Override.weight` of the pending ones.
+    static let weightMax: Int = 16 << 20
+    /// Applied overrides that are remembered. Beyond that, the older half is forgotten.
+    static let appliedMax: Int = 4 * BlockCheats.overridesMax
+    /// An id ends in this many bits of its origin's address.
+    private static let originBits: UInt64 = 16
+
+    /// In ascending order of id.
+    private(set) var all: [Override] = []
+    /// What all of them together set.
+    private(set) var settings = OverriddenSettings()
+    private(set) var state = OverriddenState()
+    private(set) var hasMining = false
+    /// Grows with each override that is added, and with each request that peers must confirm.
+    private(set) var serial: UInt64 = 0
+    /// `applied` is complete for the blocks above this height.
+    private(set) var knownSince: Height
+    private var serials: [UInt64: UInt64] = [:]
+    private var weight = 0
+    private var applied: [UInt64: Height] = [:]
+    private var highestID: UInt64 = 0
+
+    init(head: Height) { knownSince = head }
+
+    func hasRoom(for overrides: [Override]) -> Bool { overrides.reduce(weight) { $0 + $1.weight } <= Self.weightMax }
+
+    /// The height of the block that applied it. Nil if it is pending or forgotten.
+    func height(of id: UInt64) -> Height? { applied[id] }
+
+    /// Gives `changes` ids above all that this node has seen.
+    func numbered(_ changes: [Override.Change], by origin: Address, at unixMilliseconds: UInt64) -> [Override] {
+        let first = max(unixMilliseconds, (highestID >> Self.originBits) + 1)
+        let suffix = UInt64(origin.word2) & (1 << Self.originBits - 1)
+        return changes.enumerated().map { Override(id: (first + UInt64($0)) << Self.originBits | suffix, $1) }
+    }
+
+    /// Returns those that are new.
+    mutating func add(_ overrides: [Override]) -> [Override] {
+        var (added, isOrdered) = ([Override](), true)
+        for entry in overrides where serials[entry.id] == nil && applied[entry.id] == nil {
+            guard weight + entry.weight <= Self.weightMax else { break }
+            if let last = all.last, last.id > entry.id { isOrdered = false }
+            serial += 1
+            (serials[entry.id], highestID) = (serial, max(highestID, entry.id))
+            all.append(entry)
+            added.append(entry)
+            summarize(entry)
+        }
+        guard !isOrdered else { return added }
+        all.sort { $0.id < $1.id }
+        summarizeAll()
+        return added
+    }
+
+    /// Starts a request that peers must confirm although it adds nothing.
+    mutating func advanceSerial() { serial += 1 }
+
+    /// Removes the overrides of a sealed block.
+    mutating func sealed(_ overrides: [Override], at height: Height) {
+        guard !overrides.isEmpty else { return }
+        if applied.count >= Self.appliedMax {
+            knownSince = applied.values.sorted()[applied.count / 2]
+            applied = applied.filter { [knownSince] in $0.value > knownSince }
+        }
+        for entry in overrides {
+            (applied[entry.id], serials[entry.id], highestID) = (height, nil, max(highestID, entry.id))
+        }
+        all.removeAll { [serials] in serials[$0.id] == nil }
+        summarizeAll()
+    }
+
+    /// The overrides of the next block: all up to the first request to mine, as far as they fit.
+    ///
+    /// - Returns: Also whether some did not fit. Transactions must then wait, because they may depend on those.
+    func next(within limits: (count: Int, weight: Int), mayMine: Bool) -> (overrides: [Override], isFull: Bool) {
+        var (taken, weight) = ([Override](), 0)
+        for entry in all where taken.last?.isMining != true {
+            if entry.isMining, !mayMine { break }
+            weight += entry.weight
+            guard taken.count < limits.count, weight <= limits.weight else { return (taken, true) }
+            taken.append(entry)
+        }
+        return (taken, false)
+    }
+
+    /// The overrides that were added after `confirmed`, as many as one batch takes, and the serial that they reach.
+    func batch(after confirmed: UInt64) -> (overrides: [Override], serial: UInt64) {
+        let newer = all.map { (serial: serials[$0.id] ?? 0, entry: $0) }.filter { $0.serial > confirmed }
+        var (taken, weight) = ([Override](), 0)
+        for (serial, entry) in newer.sorted(by: { $0.serial < $1.serial }) {
+            weight += entry.weight
+            guard weight <= OverrideBatch.weightMax else { return (taken, serial - 1) }
+            taken.append(entry)
+        }
+        return (taken, serial)
+    }
+
+    private mutating func summarize(_ entry: Override) {
+        weight += entry.weight
+        settings.add(entry.change)
+        state.add(entry.change)
+        if entry.isMining { hasMining = true }
+    }
+
+    private mutating func summarizeAll() {
+        (weight, settings, state, hasMining) = (0, OverriddenSettings(), OverriddenState(), false)
+        for entry in all { summarize(entry) }
+    }
+}

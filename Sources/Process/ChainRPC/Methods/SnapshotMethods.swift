@@ -1,0 +1,132 @@
+import Calls
+import Chain
+import Crypto
+import DebugRPC
+import EthRPC
+import EthereumChain
+import JSON
+import Primitives
+import RPCServer
+import Synchronization
+
+/// evm_snapshot and evm_revert: back to a moment of the past, with the whole network.
+func snapshotMethods(_ context: RPCContext, _ eras: any EraService) -> [RPCMethod] {
+    let serial = Serial()
+    // Another node may have confirmed a transaction in a block that this one is about to get.
+    let snapshot = RPCMethod.Body.asking { _, writer throws(RPCError) in
+        await context.node.catchUp()
+        writer.quantity(try await context.takeSnapshot(serial: serial.next()).id)
+    }
+    let revert = RPCMethod.Body.asking { arguments, writer throws(RPCError) in
+        guard let snapshot = try ChainMoment(id: arguments.read(0, looseWideQuantity)) else {
+            return writer.bool(false)
+        }
+        writer.bool(try await context.revert(to: snapshot, by: eras))
+    }
+    let (taking, going) = (
+        "Takes a snapshot of the whole network and returns its id for evm_revert.",
+        "Rolls the whole network back to a snapshot, with the cheat codes and transactions that were pending then. A "
+            + "snapshot can be reused. Returns false if its block is no longer in the chain."
+    )
+    let id: [Parameter] = [.required("snapshot", .wideQuantity)]
+    let table = [
+        RPCMethod("evm_snapshot", taking, result: "snapshot id", snapshot),
+        RPCMethod("anvil_snapshot", taking, result: "snapshot id", snapshot),
+        RPCMethod("evm_revert", going, id, result: "true or false", revert),
+        RPCMethod("anvil_revert", going, id, result: "true or false", revert),
+    ]
+    guard let service = context.cheatCodes.overrides else { return table }
+    let content = RPCMethod(
+        "testnet_snapshotContent",
+        "Returns the RLP of what was pending at a snapshot that this node has taken. Nodes call it on each other.",
+        [.required("key", .quantity)], result: "data or null",
+        .asking { arguments, writer throws(RPCError) in
+            let work = try await service.savedWork(arguments.quantity(0), askingOthers: false).orRPCError()
+            if let work { writer.hex(work.rlp) } else { writer.null() }
+        })
+    return table + [content]
+}
+
+/// A moment of the chain. If nothing was pending, its id alone tells it, so no node has to keep anything.
+private struct ChainMoment {
+    let height: Height
+    /// The first bytes of the block's hash, or of the hash of the pending work.
+    let prefix: UInt64
+    /// Tells two snapshots of one block apart: clients keep lists of them.
+    let serial: UInt64
+
+    private static let (prefixBits, serialBits) = (UInt64(24), UInt64(16))
+    /// The bit of the serial that marks pending work, on a chain with overrides.
+    static let workFlag: UInt64 = 1 << (serialBits - 1)
+
+    init(height: Height, hash: Hash32, serial: UInt64) {
+        (self.height, prefix) = (height, hash.word0 >> (64 - Self.prefixBits))
+        self.serial = serial & (1 << Self.serialBits - 1)
+    }
+
+    init?(id: UInt256) {
+        guard let key = (id >> Int(Self.serialBits)).asUInt64 else { return nil }
+        serial = (id & UInt256(1 << Self.serialBits - 1 as UInt64)).asUInt64 ?? 0
+        (height, prefix) = (key >> Self.prefixBits, key & (1 << Self.prefixBits - 1))
+    }
+
+    /// The same for all snapshots of equal content.
+    var key: UInt64 { height << Self.prefixBits | prefix }
+
+    var id: UInt256 { UInt256(key) << Int(Self.serialBits) | UInt256(serial) }
+}
+
+private final class Serial: Sendable {
+    /// Where it begins is left to chance: another node's snapshots are others.
+    private let last = Atomic<UInt64>(.random(in: 0..<1 << 16))
+
+    func next() -> UInt64 { last.add(1, ordering: .relaxed).newValue }
+}
+
+extension RPCContext {
+    /// Keys that are tried if other work has the first.
+    private static var snapshotKeysMax: Int { 4 }
+
+    fileprivate func takeSnapshot(serial: UInt64) async throws(RPCError) -> ChainMoment {
+        guard let service = cheatCodes.overrides else {
+            let head = try head()
+            return ChainMoment(height: head.header.number, hash: head.hash, serial: serial)
+        }
+        let work = await service.pendingWork()
+        guard !work.isEmpty, work.height <= chain.headHeight else {
+            // After a fork, a node shows fewer blocks than it has.
+            let height = min(work.height, chain.headHeight)
+            guard let hash = try hash(at: height) else { throw .headerNotFound }
+            return ChainMoment(height: height, hash: hash, serial: serial & ~ChainMoment.workFlag)
+        }
+        var hash = keccak256(work.rlp)
+        for _ in 0..<Self.snapshotKeysMax {
+            let moment = ChainMoment(height: work.height, hash: hash, serial: serial | ChainMoment.workFlag)
+            if try service.save(work, as: moment.key).orRPCError() { return moment }
+            hash = keccak256(hash)
+        }
+        throw .internalError("no snapshot id is free")
+    }
+
+    /// Returns false if the chain no longer has the snapshot's block, or no running node its pending work.
+    fileprivate func revert(to snapshot: ChainMoment, by eras: any EraService) async throws(RPCError) -> Bool {
+        await node.catchUp()
+        guard let block = try hash(at: snapshot.height) else { return false }
+        var work: PendingWork?
+        if let service = cheatCodes.overrides, snapshot.serial & ChainMoment.workFlag != 0 {
+            work = try await service.savedWork(snapshot.key, askingOthers: true).orRPCError()
+            guard work?.block == block else { return false }
+        } else if ChainMoment(height: snapshot.height, hash: block, serial: 0).key != snapshot.key {
+            return false
+        }
+        let order = ContinuationOrder(height: snapshot.height, block: block, keepsTransactions: false)
+        _ = try await eras.goOn(by: order).orRPCError()
+        if let work { try await restore(work) }
+        return true
+    }
+
+    private func hash(at height: Height) throws(RPCError) -> Hash32? {
+        guard height <= chain.headHeight else { return nil }
+        return try reading { () throws(ChainReadError) in try chain.hash(ofBlockAt: height) }
+    }
+}

@@ -1,0 +1,56 @@
+import Calls
+import Chain
+import EthRPC
+import EthereumChain
+import JSON
+import Primitives
+import RPCServer
+import Validation
+
+/// The cheat codes that set fields of the next blocks, on a chain with overrides.
+func blockCheatCodes(_ context: RPCContext) -> [RPCMethod] {
+    let gasLimit = ["anvil_setBlockGasLimit", "evm_setBlockGasLimit"]
+    var table = context.cheatCode(
+        gasLimit, "Sets the gas limit of the next block and later ones.", [.required("gasLimit", .count)],
+        trueFor: gasLimit
+    ) { arguments throws(RPCError) in try await context.setGasLimit(arguments.read(0, looseQuantity)) }
+    table += context.cheatCode(
+        bothTools("setNextBlockBaseFeePerGas"), "Sets the base fee of the next block, in peb per gas.",
+        [.required("baseFee", .count)]
+    ) { arguments throws(RPCError) in try await context.apply(.baseFee(arguments.read(0, looseWideQuantity))) }
+    table += context.cheatCode(
+        bothTools("setCoinbase"), "Sets the beneficiary of the next block and later ones.",
+        [.required("address", .address)]
+    ) { arguments throws(RPCError) in try await context.apply(.coinbase(arguments.address(0))) }
+    table += context.cheatCode(
+        ["anvil_setNextBlockPrevRandao", "hardhat_setPrevRandao"], "Sets the prevRandao of the next block.",
+        [.required("value", .hash)]
+    ) { arguments throws(RPCError) in try await context.apply(.prevRandao(arguments.hash(0))) }
+    table += context.cheatCode(
+        ["anvil_setBlockTimestampInterval"], "Makes each block's timestamp this many seconds later than its parent's.",
+        [.required("seconds", .count)]
+    ) { arguments throws(RPCError) in
+        try await context.apply(.timestampInterval(seconds: arguments.read(0, looseQuantity)))
+    }
+    let remove = RPCMethod(
+        "anvil_removeBlockTimestampInterval",
+        "Lets timestamps follow the clock again, and returns whether an interval was set.", result: "true or false",
+        .asking { _, writer throws(RPCError) in
+            let wasSet = await context.cheatCodes.overrides?.clock().timestampInterval != nil
+            if wasSet { try await context.apply(.timestampInterval(seconds: nil)) }
+            writer.bool(wasSet)
+        })
+    return table + [remove]
+}
+
+extension RPCContext {
+    fileprivate func setGasLimit(_ gas: Gas) async throws(RPCError) {
+        let head = try head().header
+        // Frameworks set the current value when they connect, which must work on every chain.
+        guard try gas != overridden(above: head.number).gasLimit ?? head.gasLimit else { return }
+        if case .own(let spec) = try profile(above: head.number).rules, spec.gas.gasLimit != nil {
+            throw .server("the council has voted on the gas limit, so only another vote changes it")
+        }
+        try await apply(.gasLimit(gas))
+    }
+}

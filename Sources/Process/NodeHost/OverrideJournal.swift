@@ -1,0 +1,112 @@
+import Chain
+import ChainClient
+import Configuration
+import Logging
+import NIOCore
+import Primitives
+import Storage
+
+/// The pending overrides of a node on disk, on the journal's thread.
+actor OverrideJournal {
+    /// An override that no block up to `head` of this era contains.
+    struct Record: Sendable {
+        let era: Hash32
+        let head: Height
+        let entry: Override
+    }
+
+    nonisolated let loop: any EventLoop
+    nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe loop.executor.asUnownedSerialExecutor() }
+
+    private let file: TransactionJournal
+    private let log: Logger
+    /// Why the file lacks overrides. A successful `replace` clears it.
+    private var failure: String?
+
+    init(file: sending TransactionJournal, log: Logger, loop: any EventLoop) {
+        (self.file, self.log, self.loop) = (file, log, loop)
+    }
+
+    nonisolated func append(_ records: [Record]) {
+        loop.execute { self.assumeIsolated { $0.attempt { file in try file.append(records.map(\.rlp)) } } }
+    }
+
+    nonisolated func replace(with records: [Record]) {
+        loop.execute {
+            self.assumeIsolated { journal in
+                journal.failure = nil
+                journal.attempt { file in try file.replace(withOverrides: records) }
+            }
+        }
+    }
+
+    /// Returns once all that was appended is on the medium, or the reason why it is not.
+    func sync() -> String? {
+        attempt { file in
+            try file.sync()
+            return 0
+        }
+        return failure
+    }
+
+    /// - Parameter work: Returns how many records found no room.
+    private func attempt(_ work: (TransactionJournal) throws -> Int) {
+        guard failure == nil else { return }
+        do {
+            if try work(file) > 0 { failure = "\(file.path) is full" }
+        } catch {
+            failure = error.readableDescription
+        }
+        if let failure { log.warning("pending overrides will not survive a restart: \(failure)") }
+    }
+}
+
+extension TransactionJournal {
+    /// Opens the file of pending overrides.
+    ///
+    /// - Returns: Also those of this era that no stored block contains.
+    static func openOverrides(
+        in directory: String, era: Hash32, besides store: ChainStore
+    ) throws -> (file: TransactionJournal, pending: [Override]) {
+        let opening = try open(
+            path: "\(directory)/\(NodeConfiguration.overridesFile)", recordBytesMax: 2 * Override.codeBytesMax)
+        let records = try opening.envelopes.map { try OverrideJournal.Record(rlp: $0) }.filter { $0.era == era }
+        var (applied, height) = (Set<UInt64>(), (records.map(\.head).min() ?? store.head.height) + 1)
+        let ids = Set(records.map(\.entry.id))
+        while height <= store.head.height, applied.count < ids.count {
+            guard let block = try store.view.head(at: height) else { break }
+            applied.formUnion(block.extension.cheats.overrides.map(\.id).filter(ids.contains))
+            height = block.height + 1
+        }
+        return (opening.journal, records.map(\.entry).filter { !applied.contains($0.id) })
+    }
+
+    /// - Returns: How many found no room.
+    func replace(withOverrides records: [OverrideJournal.Record]) throws(FileError) -> Int {
+        guard !records.isEmpty else {
+            try removeAll()
+            return 0
+        }
+        let left = try replace(with: records.map(\.rlp))
+        try sync()
+        return left
+    }
+}
+
+extension OverrideJournal.Record: RLPEncodable, RLPDecodable {
+    func encode(into encoder: inout RLPEncoder) {
+        encoder.list { list in
+            list.append(era)
+            list.append(head)
+            list.append(entry)
+        }
+    }
+
+    init(from decoder: inout RLPDecoder) throws(RLPError) {
+        var list = try decoder.list()
+        era = try list.hash()
+        head = try list.uint64()
+        entry = try Override(from: &list)
+        try list.finish()
+    }
+}

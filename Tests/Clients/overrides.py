@@ -1,0 +1,301 @@
+#!/usr/bin/env python3
+"""Tests cheat codes as overrides on real networks, together with restarts, rollbacks, faults and an economy.
+
+    overrides.py --program PATH [TEST ...]
+"""
+
+import argparse
+import concurrent.futures
+import gzip
+import json
+import pathlib
+import subprocess
+import sys
+import unittest
+
+from anvil import CONTRACT, DEADLINE, DEV0, DEV1, STRANGER, Client, temporary_folder, wait_until
+
+PROGRAM = None
+# Returns slot 0.
+READER = "0x5f545f5260205ff3"
+# Stores the hash of the block that the calldata names in slot 0, and logs.
+HASH_KEEPER = "0x5f35405f555f5fa0"
+REWARDS, DEVELOPMENT = "0x" + "0" * 37 + "401", "0x" + "0" * 37 + "402"
+
+
+def word(number):
+    return f"0x{number:064x}"
+
+
+class Network:
+    def __init__(self, add_cleanup, *options):
+        self.folder = temporary_folder(add_cleanup) / "net"
+        add_cleanup(self.command, "reset", "--force")
+        self.succeed("up", "--base-port", "0", *options)
+
+    def command(self, *words):
+        return subprocess.run([PROGRAM, *words, "--dir", self.folder], capture_output=True, text=True, timeout=2 * DEADLINE)
+
+    def succeed(self, *words):
+        done = self.command(*words)
+        if done.returncode != 0:
+            raise AssertionError(f"{words}: {done.stdout}{done.stderr}")
+
+    @property
+    def nodes(self):
+        return [Client(node["rpcUrl"]) for node in json.loads((self.folder / "network.json").read_text("utf-8"))["nodes"]]
+
+    def everywhere(self, method, *parameters):
+        """The distinct answers of all nodes."""
+        return {json.dumps(node(method, *parameters)) for node in self.nodes}
+
+    def faults(self):
+        return [fault for node in self.nodes for fault in node("ranger_getFaults")]
+
+
+def block(rpc, number="latest"):
+    return rpc("eth_getBlockByNumber", number if isinstance(number, str) else hex(number), False)
+
+
+def balance(rpc, account=STRANGER, at="latest"):
+    return int(rpc("eth_getBalance", account, at), 16)
+
+
+def receipt(rpc, sent):
+    wait_until("a receipt", lambda: rpc("eth_getTransactionReceipt", sent))
+    return rpc("eth_getTransactionReceipt", sent)
+
+
+class Automine(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.network = Network(cls.addClassCleanup, "--like", "anvil", "--rangers", "1")
+        cls.nodes = cls.network.nodes
+        cls.rpc, cls.ranger = cls.nodes[0], cls.nodes[-1]
+
+    def tearDown(self):
+        self.assertEqual(self.network.faults(), [])
+        self.rpc("evm_setAutomine", True)
+        self.rpc("anvil_reset")
+
+    def test_every_node_shows_a_cheat_code_at_once_and_the_next_block_applies_it(self):
+        for number, node in enumerate(self.nodes, 1):
+            node("anvil_addBalance", STRANGER, 10)
+            node("anvil_setStorageAt", CONTRACT, 0, word(number))
+            node("anvil_setCode", CONTRACT, READER)
+            self.assertEqual([balance(other) for other in self.nodes], [10 * number] * len(self.nodes))
+            self.assertEqual(self.network.everywhere("eth_call", {"to": CONTRACT}), {json.dumps(word(number))})
+        self.assertEqual(self.network.everywhere("eth_blockNumber"), {'"0x0"'})
+        [simulated] = self.rpc("eth_simulateV1", {"blockStateCalls": [{"calls": [{"to": CONTRACT}]}]})
+        self.assertEqual(simulated["calls"][0]["returnData"], word(5))
+        sent = self.ranger("eth_sendUnsignedTransaction", {"from": STRANGER, "to": CONTRACT, "value": "0x32"})
+        self.assertEqual(receipt(self.ranger, sent)["status"], "0x1")
+        self.assertEqual(block(self.ranger, 1)["transactions"], [sent])
+        self.assertEqual([balance(self.ranger), balance(self.ranger, at="0x0")], [0, 50])
+        self.assertEqual(self.ranger("debug_traceTransaction", sent, {"tracer": "callTracer"})["output"], word(5))
+
+    def test_concurrent_cheat_codes_are_applied_once_each(self):
+        def add(node):
+            for number in range(20):
+                node("anvil_addBalance", STRANGER, 1)
+                if number % 5 == 0:
+                    node("evm_mine")
+
+        with concurrent.futures.ThreadPoolExecutor(len(self.nodes)) as pool:
+            list(pool.map(add, self.nodes))
+        self.rpc("evm_mine")
+        self.assertEqual(self.network.everywhere("eth_getBalance", STRANGER), {json.dumps(hex(100))})
+        self.assertEqual(self.network.everywhere("eth_blockNumber"), {json.dumps(hex(21))})
+
+    def test_the_fields_of_the_next_blocks_are_set(self):
+        rpc, start = self.rpc, self.rpc.head("timestamp") + 5_000
+        for method, value in [
+            ("anvil_setCoinbase", STRANGER), ("anvil_setBlockGasLimit", 9_000_000), ("hardhat_setPrevRandao", word(7)),
+            ("anvil_setNextBlockBaseFeePerGas", 10**12), ("evm_setNextBlockTimestamp", start),
+            ("anvil_setBlockTimestampInterval", 12),
+        ]:
+            rpc(method, value)
+        fields = ["miner", "gasLimit", "baseFeePerGas", "mixHash", "timestamp"]
+        expected = [STRANGER, hex(9_000_000), hex(10**12), word(7), hex(start)]
+        self.assertEqual([block(self.ranger, "pending")[field] for field in fields[1:]], expected[1:])
+        receipt(rpc, rpc.pay())
+        rpc("evm_mine")
+        first, second = block(self.ranger, 1), block(self.ranger, 2)
+        self.assertEqual([first[field] for field in fields], expected)
+        self.assertEqual([second["miner"], second["gasLimit"], second["timestamp"]], [*expected[:2], hex(start + 12)])
+        self.assertNotEqual(second["mixHash"], word(7))
+        self.assertEqual([rpc("anvil_removeBlockTimestampInterval") for _ in range(2)], [True, False])
+
+    def test_a_million_blocks_are_a_linked_chain_with_logs_hashes_and_rewards(self):
+        rpc = self.rpc
+        rpc("anvil_setCode", CONTRACT, HASH_KEEPER)
+        logs = self.ranger("eth_newFilter", {"address": CONTRACT})
+        receipt(rpc, rpc.pay(to=CONTRACT))
+        before, supply = rpc.head("timestamp"), sum(int(peb, 16) for peb in rpc("debug_getBalances", "0x0").values())
+        rpc("hardhat_mine", 1_000_000, 12)
+        self.assertEqual(self.network.everywhere("eth_blockNumber"), {json.dumps(hex(1_000_001))})
+        self.assertIn(rpc.head("timestamp") - before - 12 * 999_999, range(1, DEADLINE))
+        for height in [2, 3, 4, 500_000, 1_000_000, 1_000_001]:
+            child, parent = block(self.ranger, height), block(self.ranger, height - 1)
+            self.assertEqual(child["parentHash"], parent["hash"], height)
+            self.assertEqual(self.ranger("eth_getBlockByHash", child["hash"], False), child)
+        receipt(rpc, rpc.pay(to=CONTRACT, data=word(999_900)))
+        self.assertEqual(rpc("eth_getStorageAt", CONTRACT, "0x0"), block(rpc, 999_900)["hash"])
+        rpc("evm_mine")
+        for found in [rpc("eth_getLogs", {"fromBlock": "0x0", "address": CONTRACT}), self.ranger("eth_getFilterChanges", logs)]:
+            self.assertEqual([int(log["blockNumber"], 16) for log in found], [1, 1_000_002])
+        selector = rpc("web3_sha3", "0x" + b"minted(uint64)".hex())[:10]
+        minted = int(rpc("eth_call", {"to": REWARDS, "data": selector + word(1_000_003)[2:]}), 16)
+        self.assertEqual(sum(int(peb, 16) for peb in rpc("debug_getBalances").values()) - supply, minted)
+        self.assertEqual(rpc.error_code("anvil_rollback", 1_000), -32000)
+        rpc("anvil_rollback", 3)
+        rpc("evm_mine")
+        self.assertEqual(self.network.everywhere("eth_blockNumber"), {json.dumps(hex(1_000_001))})
+
+    def test_a_snapshot_has_what_was_pending_and_any_node_reverts_to_it(self):
+        rpc = self.rpc
+        rpc("evm_setAutomine", False)
+        rpc("anvil_setBalance", CONTRACT, 5)
+        sent = rpc.pay()
+        snapshot = rpc("evm_snapshot")
+        for node in [rpc, self.ranger]:
+            rpc("anvil_setBalance", CONTRACT, 6)
+            later = rpc.pay(DEV1)
+            rpc("evm_mine")
+            self.assertEqual(sorted(block(rpc)["transactions"]), sorted([sent, later]))
+            inner = rpc("evm_snapshot")
+            self.assertIs(node("evm_revert", snapshot), True)
+            self.assertEqual(self.network.everywhere("eth_getBalance", CONTRACT), {'"0x5"'})
+            self.assertEqual([rpc.head("number"), rpc("anvil_getAutomine"), rpc("evm_revert", inner)], [0, False, False])
+        rpc("evm_mine")
+        self.assertEqual(block(rpc)["transactions"], [sent])
+
+    def test_a_revert_takes_the_clock_back(self):
+        rpc = self.rpc
+        rpc("evm_mine")
+        start, snapshot = rpc.head("timestamp"), rpc("evm_snapshot")
+        rpc("evm_increaseTime", 1_000)
+        ahead = rpc("evm_snapshot")
+        for target, seconds in [(ahead, 1_000), (snapshot, 0), (ahead, 1_000)]:
+            rpc("evm_increaseTime", 50_000)
+            rpc("evm_mine")
+            self.assertIs(rpc("evm_revert", target), True)
+            rpc("evm_mine")
+            self.assertIn(rpc.head("timestamp") - start - seconds, range(DEADLINE))
+
+    def test_a_dump_is_loaded_with_its_height_and_time(self):
+        rpc = self.rpc
+        rpc("anvil_setCode", CONTRACT, READER)
+        rpc("evm_increaseTime", 100_000)
+        rpc("anvil_mine", 100)
+        rpc("anvil_setStorageAt", CONTRACT, 0, 9)
+        dump, time = rpc("anvil_dumpState"), rpc.head("timestamp")
+        state = json.loads(gzip.decompress(bytes.fromhex(dump[2:])))
+        self.assertEqual(state["accounts"][CONTRACT], {"nonce": 0, "balance": "0x0", "code": READER, "storage": {word(0): word(9)}})
+        self.assertNotIn(DEVELOPMENT, state["accounts"])
+        rpc("anvil_reset")
+        self.assertIs(self.ranger("anvil_loadState", dump), True)
+        self.assertEqual([rpc("eth_call", {"to": CONTRACT}), rpc.head("number")], [word(9), 100])
+        rpc("evm_mine")
+        self.assertGreaterEqual(rpc.head("timestamp"), time)
+        for damaged in [dump[:-20], "0x" + b'{"accounts": {"0x1": {}}}'.hex()]:
+            self.assertEqual(rpc.error_code("anvil_loadState", damaged), -32602)
+
+    def test_a_transaction_waits_for_more_overrides_than_one_block_takes(self):
+        account = {"nonce": 1, "balance": "0x0", "code": READER, "storage": {hex(slot): "0x7" for slot in range(9_000, -1, -1)}}
+        self.rpc("anvil_loadState", "0x" + json.dumps({"accounts": {CONTRACT: account}}).encode().hex())
+        sent = self.rpc.pay(to=CONTRACT)
+        self.assertEqual(receipt(self.ranger, sent)["blockNumber"], "0x2")
+        self.assertEqual(self.ranger("debug_traceTransaction", sent, {"tracer": "callTracer"})["output"], word(7))
+
+    def test_sender_and_fee_payer_of_a_klaytn_transaction_are_impersonated(self):
+        rpc = self.rpc
+        transfer = {"typeInt": 9, "from": STRANGER, "to": DEV0, "value": "0x3", "feePayer": CONTRACT, "gasPrice": "0x1"}
+        rpc("anvil_setBalance", STRANGER, 3)
+        rpc("anvil_setBalance", CONTRACT, 10**6)
+        rpc("anvil_impersonateAccount", STRANGER)
+        self.assertEqual(rpc.error_code("kaia_sendTransaction", transfer), -32000)
+        rpc("anvil_impersonateAccount", CONTRACT)
+        done = receipt(self.ranger, rpc("kaia_sendTransaction", transfer))
+        self.assertEqual([done["status"], balance(self.ranger)], ["0x1", 0])
+        self.assertEqual(balance(self.ranger, CONTRACT), 10**6 - int(done["gasUsed"], 16))
+
+
+class Together(unittest.TestCase):
+    def test_overrides_and_runs_survive_crashes_snapshots_and_a_resync(self):
+        network = Network(self.addCleanup, "--like", "anvil", "--rangers", "1")
+        rpc = network.nodes[0]
+        rpc("anvil_addBalance", STRANGER, 1)
+        rpc("anvil_mine", 1_000)
+        network.succeed("kill", "cn2")
+        rpc("anvil_addBalance", STRANGER, 2)
+        snapshot = rpc("evm_snapshot")
+        network.succeed("snapshot", "save", "pending")
+        for name in ["cn1", "cn3", "cn4", "rn1"]:
+            network.succeed("kill", name)
+        network.succeed("up")
+        network.succeed("resync", "rn1")
+        wait_until("every node has both", lambda: network.everywhere("eth_getBalance", STRANGER) == {'"0x3"'})
+        rpc("anvil_addBalance", STRANGER, 4)
+        rpc("anvil_mine", 4)
+        self.assertEqual(network.everywhere("eth_getBalance", STRANGER), {'"0x7"'})
+        self.assertIs(rpc("evm_revert", snapshot), True)
+        self.assertEqual(balance(rpc), 3)
+        rpc("anvil_addBalance", STRANGER, 8)
+        network.succeed("snapshot", "restore", "pending")
+        network.succeed("up")
+        rpc = network.nodes[0]
+        rpc("anvil_mine", 4)
+        self.assertEqual([balance(rpc), rpc.head("number"), network.faults()], [3, 1_004, []])
+
+    def test_a_forged_block_after_a_run_is_proven_and_recovery_keeps_the_overrides(self):
+        network = Network(self.addCleanup, "--like", "anvil", "--rangers", "1")
+        rpc = network.nodes[0]
+        rpc("anvil_setCoinbase", CONTRACT)
+        rpc("anvil_mine", 100_000)
+        rpc("anvil_addBalance", STRANGER, 5)
+        network.succeed("inject", "hidden-mint", "--level", "sealed", "--wait", "60s")
+        self.assertEqual(network.nodes[-1].error_code("anvil_setBalance", STRANGER, 1), -32000)
+        network.succeed("recover", "--keep")
+        rpc("evm_mine")
+        self.assertEqual(network.everywhere("eth_getBalance", STRANGER), {'"0x5"'})
+
+    def test_an_economy_accounts_for_new_money_and_seals_every_block(self):
+        network = Network(self.addCleanup, "--economy", "--council", "1", "--rangers", "1", "--block-time", "200ms")
+        rpc, ranger = network.nodes
+        rpc("evm_setAutomine", True)
+        rpc("anvil_setBalance", STRANGER, 10**30)
+        self.assertEqual(rpc.error_code("anvil_setCoinbase", STRANGER), -32000)
+        start = rpc.head("number")
+        rpc("hardhat_mine", 70)
+        self.assertIsNotNone(ranger("council_certificate", hex(start + 35)))
+        height, supply = hex(start + 70), rpc("web3_sha3", "0x" + b"supply()".hex())[:10]
+        total = int(ranger("eth_call", {"to": REWARDS, "data": supply}, height)[:66], 16)
+        self.assertEqual(sum(int(peb, 16) for peb in ranger("debug_getBalances", height).values()), total)
+        self.assertEqual(network.faults(), [])
+
+    def test_a_timed_chain_stays_healthy_while_its_timestamps_stand_still(self):
+        network = Network(self.addCleanup, "--council", "1", "--rangers", "0", "--block-time", "50ms")
+        [rpc] = network.nodes
+        rpc("anvil_setBlockTimestampInterval", 0)
+        wait_until("the chain is far behind", lambda: int(rpc("council_status")["clock"]["behindMilliseconds"], 16) > 12_000)
+        self.assertEqual(rpc("council_health")["status"], "healthy")
+        network.succeed("status")
+
+    def test_a_chain_without_overrides_keeps_its_transactions(self):
+        manifest = temporary_folder(self.addCleanup) / "manifest.json"
+        manifest.write_text('{"council": 1, "rangers": 0, "like": "anvil", "features": {"overrides": false}}', "utf-8")
+        [rpc] = Network(self.addCleanup, "--manifest", manifest).nodes
+        rpc("anvil_setBalance", STRANGER, 5)
+        rpc("evm_increaseTime", 1_000)
+        rpc("anvil_mine", 3)
+        self.assertEqual([balance(rpc), rpc.head("number"), len(block(rpc, 1)["transactions"])], [5, 5, 1])
+        self.assertEqual([rpc.error_code("anvil_setCoinbase", DEV0), rpc.error_code("evm_setBlockGasLimit", 10**7)], [-32601, -32000])
+
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--program", required=True, type=pathlib.Path)
+    arguments, tests = parser.parse_known_args()
+    PROGRAM = arguments.program.resolve()
+    unittest.main(argv=[sys.argv[0], *tests])

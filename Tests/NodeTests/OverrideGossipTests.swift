@@ -1,0 +1,110 @@
+import Chain
+import Consensus
+import Crypto
+import EVM
+import Primitives
+import Testing
+import Validation
+
+@testable import Node
+
+/// How pending overrides reach other nodes, and that each is applied once.
+@Suite struct OverrideGossipTests {
+    private typealias TestNode = Node<NodeLimitTests.AnySignature>
+    private var gossip: PoolGossipTests
+    private var node: TestNode
+    private let gift = Override(id: 5, .addedBalance(.zero, 1))
+
+    /// Its peers 1 and 2 are validators.
+    init() throws {
+        gossip = try PoolGossipTests()
+        (gossip.rules.isForDevelopment, gossip.rules.features) = (true, [.overrides])
+        node = try gossip.node()
+        _ = node.handle(.started, at: .zero)
+        for number in 1...2 { _ = gossip.greet(&node, PeerNumber(number), gossip.council.members[number].publicKey) }
+    }
+
+    private func batches(_ actions: [Action]) -> [PeerNumber: OverrideBatch] {
+        var sent: [PeerNumber: OverrideBatch] = [:]
+        for case .send(.overrides(let batch), let numbers) in actions { sent[numbers[0]] = batch }
+        return sent
+    }
+
+    private mutating func hear(_ overrides: [Override], head: Height = 0, informed: [Address] = []) -> [Action] {
+        let batch = OverrideBatch(head: head, serial: 1, informed: informed, overrides: overrides)
+        return node.handle(.received(Message.overrides(batch).encoded, from: 1), at: node.now)
+    }
+
+    private func confirms(_ actions: [Action]) -> Bool {
+        actions.contains { if case .sendOnceStored(.overridesReceived, 1) = $0 { true } else { false } }
+    }
+
+    @Test mutating func `a silent peer is waited for once, and gets everything again`() throws {
+        let serial = try #require(batches(node.handle(.overridden([gift]), at: .zero))[1]?.serial)
+        _ = node.handle(.heard(.overridesReceived(serial: serial, height: 0), from: 1), at: .zero)
+        #expect(!node.havePeersConfirmed(serial, at: .zero))
+        let (later, second) = (OverrideGossip.timeout, Override(id: 6, .nonce(.zero, 1)))
+        #expect(node.havePeersConfirmed(serial, at: later))
+        #expect(batches(node.handle(.overridden([second]), at: later)).mapValues(\.overrides) == [1: [second]])
+        #expect(batches(node.handle(.timer(.maintenance), at: later)).mapValues(\.overrides) == [2: [gift, second]])
+    }
+
+    @Test(arguments: [true, false])
+    mutating func `a batch is relayed to the peers that its sender lacks`(isInformed: Bool) {
+        let actions = hear([gift], informed: isInformed ? [gossip.council.members[2].address] : [])
+        #expect(Array(batches(actions).keys) == (isInformed ? [] : [2]))
+        #expect(confirms(actions) && node.pendingOverrides == [gift])
+    }
+
+    @Test mutating func `a batch is not confirmed before this node has the sender's blocks`() {
+        #expect(!confirms(hear([gift], head: 1)))
+        #expect(node.pendingOverrides == [gift])
+    }
+
+    @Test mutating func `a lagging peer cannot bring back an applied override`() {
+        node.overrides.sealed([gift], at: 1)
+        _ = hear([gift])
+        #expect(node.pendingOverrides.isEmpty)
+        // Nor after so many others that it is forgotten.
+        let others = (100..<100 + UInt64(PendingOverrides.appliedMax)).map { Override(id: $0, .baseFee(0)) }
+        node.overrides.sealed(others, at: 2)
+        node.overrides.sealed([Override(id: 6, .baseFee(0))], at: 3)
+        #expect(node.height(ofOverride: gift.id) == nil)
+        #expect(!confirms(hear([gift])) && node.pendingOverrides.isEmpty)
+    }
+
+    @Test mutating func `an invalid override costs the connection`() {
+        _ = hear([Override(id: 1, .gasLimit(1))])
+        #expect(node.pendingOverrides.isEmpty && node.peers.map(\.number) == [2])
+    }
+
+    @Test mutating func `a request to mine waits for the transactions that came before it`() {
+        _ = node.handle(.heard(.transactions([[1]]), from: 1), at: .zero)
+        _ = hear([Override(id: 1, .mine(step: nil, run: 0))])
+        #expect(!node.consensus.isDue)
+        _ = node.handle(.admitted([gossip.entry(0)], from: .peer(1)), at: .zero)
+        #expect(node.consensus.isDue && node.buildRequest.candidates.count == 1)
+    }
+
+    @Test mutating func `the pool sees pending overrides`() {
+        let sender = gossip.key.address
+        var poor = gossip.entry(3)
+        poor.account = nil
+        _ = hear([Override(id: 1, .balance(sender, UInt256(1) << 100))])
+        _ = node.handle(.admitted([poor], from: .peer(1)), at: .zero)
+        #expect(node.pool.queuedCount == 1)
+        _ = hear([Override(id: 2, .nonce(sender, 3))])
+        #expect(node.pool.pendingCount == 1)
+        _ = hear([Override(id: 3, .balance(sender, 0))])
+        #expect(node.pool.isEmpty)
+    }
+
+    @Test func `overrides are ordered by id, and a block ends at a request to mine or at its limit`() {
+        var pending = PendingOverrides(head: 0)
+        let all = [gift, Override(id: 7, .mine(step: nil, run: 0)), Override(id: 9, .baseFee(1))]
+        #expect(pending.add(all.reversed() + all).count == 3)
+        #expect(pending.next(within: (9, 1 << 20), mayMine: true) == (Array(all[...1]), false))
+        #expect(pending.next(within: (1, 1 << 20), mayMine: true) == ([gift], true))
+        #expect(pending.numbered([.baseFee(2)], by: .zero, at: 0)[0].id > 9)
+    }
+}
