@@ -221,12 +221,12 @@ extension Processes {
                         try await parent.call(node, "txpool_status")["pending"]?.unsigned ?? 0 > 0
                     }
                     try #require(try await client.fees().baseFee < fee / 2, "the checkpoint has the old price")
-                    // A cheat code takes a block of its own, which leaves the checkpoint in the pool.
-                    try await until("the next block but one has the new base fee") {
-                        _ = try await parent.call(node, "evm_increaseTime", 0)
-                        return try await client.height() >= from - 2
+                    // Until the vote takes effect, a cheat code keeps the checkpoint out of the blocks.
+                    try await until("the next block has the new base fee") {
+                        _ = try await parent.call(node, "anvil_setNextBlockBaseFeePerGas", .string("\(fee)"))
+                        _ = try await parent.call(node, "evm_mine")
+                        return try await client.height() >= from - 1
                     }
-                    // The command itself takes the last block with the old fee.
                     _ = try await parent.call(node, "evm_setIntervalMining", 100)
                     let before = try await balance(parent, account)
                     try await send(5 * Self.klay, of: 9, from: child, to: parent)

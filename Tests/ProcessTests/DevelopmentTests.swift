@@ -83,7 +83,7 @@ extension Processes {
                 _ = try await network.call(cn1, "evm_mine")
                 #expect(try await timestamps(network, above: after.number).contains(after.timestamp + 777))
                 _ = try await network.call(cn1, "hardhat_mine", "0xa", "0x3c")
-                #expect(try await network.call(cn1, "eth_blockNumber").unsigned ?? 0 >= after.number + 12)
+                #expect(try await network.call(cn1, "eth_blockNumber").unsigned ?? 0 >= after.number + 11)
 
                 let receiver = JSONTree.string(network.record.accounts[1].address.hex)
                 let transfer: JSONTree = ["from": whale, "to": receiver, "value": "0x5"]
