@@ -115,7 +115,7 @@ final class EventFeed: NotificationSource {
                 try logs(of: block, filters, &piece)
                 next =
                     height >= first
-                    ? height + 1 : min(first, try height + 1 + context.derivedBlocks(after: block.header))
+                    ? height + 1 : min(first, try context.heightWorthReading(after: block.header))
             } catch {
                 let latest = context.chain.rewinds
                 // A rollback is taking the block away. It announces its head, and the feed continues from there.

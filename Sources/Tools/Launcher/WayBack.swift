@@ -135,10 +135,12 @@ public struct WayBack: Sendable {
             defer { client.close() }
             let head = (try? await client.height()) ?? 0
             var hashes: [JSONTree] = []
-            for number in stride(from: height + 1, through: head, by: 1) where hashes.count < Self.transactionsMax {
+            var number = height + 1
+            while number <= head, hashes.count < Self.transactionsMax {
                 let block = try? await client.call(
                     "eth_getBlockByNumber", .string("0x" + String(number, radix: 16)), false)
                 hashes += block?["transactions"]?.items ?? []
+                number = max(number, block?["runEnd"]?.unsigned ?? 0) + 1
             }
             if hashes.count > found.count { found = hashes }
         }

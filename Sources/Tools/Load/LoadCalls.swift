@@ -30,11 +30,15 @@ extension LoadWallet {
     func failures(of call: LoadOptions.Call, since head: Height) async throws(ChainError) -> Int {
         var count = 0
         // One block after the other: the receipts of many are more than one answer has room for.
-        for height in stride(from: head + 1, through: try await chain.height(), by: 1) {
+        var height = head + 1
+        let last = try await chain.height()
+        while height <= last {
+            let block = try await chain.request(RPCRequest("eth_getBlockByNumber", BlockID.height(height).json, false))
             let receipts = try await chain.request(RPCRequest("eth_getBlockReceipts", BlockID.height(height).json))
             for receipt in try receipts.elements() where try receipt["to"]?.nonNull?.accountAddress() == call.contract {
                 if try receipt.field("status").uint64() == 0 { count += 1 }
             }
+            height = max(height, block["runEnd"]?.unsigned ?? 0) + 1
         }
         return count
     }

@@ -25,13 +25,13 @@ package struct LoadObserver: Sendable {
                 // The chain has gone back: some blocks are read twice, which counts once.
                 if head < seen { seen = max(height, head - min(head, Self.blocksReadAgain)) }
                 while seen < head, !Task.isCancelled {
-                    let hashes = try await transactions(of: seen + 1)
+                    let (hashes, end) = try await transactions(of: seen + 1)
                     if let last = hashes.last {
                         // The block can be read; what the user waits for is a receipt.
                         _ = try await client.call("eth_getTransactionReceipt", .string(last.hex))
                         ledger.included(hashes, at: ContinuousClock().now, counts: counts)
                     }
-                    seen += 1
+                    seen = end
                 }
             } catch {
                 ledger.failed(error.description)
@@ -43,7 +43,8 @@ package struct LoadObserver: Sendable {
 
     private static let blocksReadAgain: Height = 16
 
-    private func transactions(of height: Height) async throws(RPCClientError) -> [Hash32] {
+    /// - Returns: Also the last height of the run of derived blocks that it is in, or its own.
+    private func transactions(of height: Height) async throws(RPCClientError) -> (hashes: [Hash32], end: Height) {
         let block = try await client.answer(to: RPCRequest("eth_getBlockByNumber", .string(height.quantity), false))
         guard let hashes = block["transactions"]?.array else {
             throw .malformed(client.endpoint, reason: "block \(height) has no list of transactions")
@@ -51,6 +52,7 @@ package struct LoadObserver: Sendable {
         for (field, height) in [("parentHash", height - 1), ("hash", height)] {
             if let hash = try? Hash32(hex: block[field]?.string ?? "") { ledger.saw(hash, at: height) }
         }
-        return hashes.compactMap { try? Hash32(hex: $0.string ?? "") }
+        let end = block["runEnd"]?.string.flatMap { Height($0.dropFirst(2), radix: 16) } ?? height
+        return (hashes.compactMap { try? Hash32(hex: $0.string ?? "") }, max(height, end))
     }
 }

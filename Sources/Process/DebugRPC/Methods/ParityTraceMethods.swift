@@ -159,15 +159,21 @@ extension RPCContext {
         guard let first = try height(of: filter.fromBlock) else { throw .blockNotFound(filter.fromBlock) }
         guard let last = try height(of: filter.toBlock) else { throw .blockNotFound(filter.toBlock) }
         guard first <= last else { throw .invalidArgument(0, "fromBlock \(first) is after toBlock \(last)") }
-        guard last - first < limits.logBlocksMax else {
-            throw .invalidArgument(0, "the range has more than \(limits.logBlocksMax.grouped) blocks (logBlocksMax)")
-        }
+        let tooWide = RPCError.invalidArgument(
+            0, "the range has more than \(limits.logBlocksMax.grouped) blocks (logBlocksMax)")
+        // A run of derived blocks counts as one, which only reading the range can tell.
+        guard last - first < limits.logBlocksMax || cheatCodes.overrides != nil else { throw tooWide }
         let limit = TimeLimit.after(limits.traceReadTimeout)
+        var (next, blocksLeft) = (first, limits.logBlocksMax)
         writer.beginArray()
-        for height in first...last where !filter.isFull {
+        while case let height = next, height <= last, !filter.isFull {
+            guard blocksLeft > 0 else { throw tooWide }
             guard !limit.isOver else { throw .server("execution timeout at block \(height): request fewer blocks") }
-            let header = try reading { () throws(ChainReadError) in try chain.header(at: height) }
-            guard header?.transactionsRoot != Header.emptyTrieRoot else { continue }
+            guard let header = try reading({ () throws(ChainReadError) in try chain.header(at: height) }) else {
+                throw .blockNotFound(.height(height))
+            }
+            (next, blocksLeft) = (try heightWorthReading(after: header), blocksLeft - 1)
+            guard header.transactionsRoot != Header.emptyTrieRoot else { continue }
             try writeCalls(in: tracedBlock(.height(height)), &filter, to: &writer)
         }
         writer.endArray()

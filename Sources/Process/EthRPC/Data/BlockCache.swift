@@ -25,6 +25,9 @@ package final class LoadedBlock: Sendable {
     package var header: EthereumHeader { block.header }
     package var hash: Hash32 { block.hash }
 
+    /// For a derived block, the last height of its run.
+    func runEnd() throws(RPCError) -> Height? { try reading { () throws(ChainReadError) in try chain.runEnd(header) } }
+
     package func senders() throws(RPCError) -> [Address] {
         if let known = loaded.withLock({ $0.senders }) { return known }
         let senders = try reading { () throws(ChainReadError) in try chain.senders(of: block) }

@@ -27,6 +27,10 @@ extension JSONWriter {
         for ommer in loaded.block.ommers { hex(ommer.hash) }
         endArray()
         if let withdrawals = loaded.block.withdrawals { self.withdrawals(withdrawals) }
+        if let end = try loaded.runEnd() {
+            name("runEnd")
+            quantity(end)
+        }
         further(&self)
         endObject()
     }

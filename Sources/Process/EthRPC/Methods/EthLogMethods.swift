@@ -63,7 +63,7 @@ extension RPCContext {
             guard !Task.isCancelled else { throw .timeout }
             let header = try reading { () throws(ChainReadError) in try chain.header(at: height) }
             guard let header else { throw .internalError("block \(height) is missing") }
-            next = try height + 1 + derivedBlocks(after: header)
+            next = try heightWorthReading(after: header)
             guard filter.mayMatch(header.logsBloom), header.logsBloom != .empty else { continue }
             guard let block = try blocks.block(at: height) else { throw .internalError("block \(height) is missing") }
             for log in try block.logs(where: filter.matches) where log.place >= start {
@@ -75,11 +75,9 @@ extension RPCContext {
         return nil
     }
 
-    /// If `header` is in a run of derived blocks, how many of them follow it.
-    package func derivedBlocks(after header: EthereumHeader) throws(RPCError) -> UInt64 {
-        guard header.extraData.isEmpty else { return 0 }
-        let run = try reading { () throws(ChainReadError) in try chain.emptyRun(at: header.number) }
-        return run.map { $0.upperBound - header.number } ?? 0
+    /// The first height above `header` that is not in the same run of derived blocks.
+    package func heightWorthReading(after header: EthereumHeader) throws(RPCError) -> Height {
+        (try reading { () throws(ChainReadError) in try chain.runEnd(header) } ?? header.number) + 1
     }
 
     /// Nil where somebody asks from a block on that has yet to come.

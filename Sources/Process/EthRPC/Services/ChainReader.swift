@@ -123,6 +123,11 @@ extension ChainReader {
     public func overrides(above height: Height) throws(ChainReadError) -> [Override] { [] }
     public func emptyRun(at height: Height) throws(ChainReadError) -> ClosedRange<Height>? { nil }
 
+    /// If `header` is that of a derived block, the last height of its run.
+    package func runEnd(_ header: EthereumHeader) throws(ChainReadError) -> Height? {
+        header.extraData.isEmpty ? try emptyRun(at: header.number)?.upperBound : nil
+    }
+
     /// The state after every block is known.
     public var oldestState: Height { 0 }
 
