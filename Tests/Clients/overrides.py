@@ -20,7 +20,7 @@ PROGRAM = None
 READER = "0x5f545f5260205ff3"
 # Stores the hash of the block that the calldata names in slot 0, and logs.
 HASH_KEEPER = "0x5f35405f555f5fa0"
-REWARDS, DEVELOPMENT = "0x" + "0" * 37 + "401", "0x" + "0" * 37 + "402"
+REWARDS, DEVELOPMENT, STAKING = (f"0x{number:040x}" for number in range(0x401, 0x404))
 
 
 def word(number):
@@ -59,6 +59,20 @@ def block(rpc, number="latest"):
 
 def balance(rpc, account=STRANGER, at="latest"):
     return int(rpc("eth_getBalance", account, at), 16)
+
+
+def supply(rpc, at="latest"):
+    return sum(int(peb, 16) for peb in rpc("debug_getBalances", at).values())
+
+
+def ask_rewards(rpc, signature, arguments="", at="latest"):
+    """The first word of the Rewards contract's answer."""
+    selector = rpc("web3_sha3", "0x" + signature.encode().hex())[:10]
+    return int(rpc("eth_call", {"to": REWARDS, "data": selector + arguments}, at)[:66], 16)
+
+
+def minted(rpc):
+    return ask_rewards(rpc, "minted(uint64)", word(rpc.head("number"))[2:])
 
 
 def receipt(rpc, sent):
@@ -131,7 +145,7 @@ class Automine(unittest.TestCase):
         rpc("anvil_setCode", CONTRACT, HASH_KEEPER)
         logs = self.ranger("eth_newFilter", {"address": CONTRACT})
         receipt(rpc, rpc.pay(to=CONTRACT))
-        before, supply = rpc.head("timestamp"), sum(int(peb, 16) for peb in rpc("debug_getBalances", "0x0").values())
+        before = rpc.head("timestamp")
         rpc("hardhat_mine", 1_000_000, 12)
         self.assertEqual(self.network.everywhere("eth_blockNumber"), {json.dumps(hex(1_000_001))})
         self.assertIn(rpc.head("timestamp") - before - 12 * 999_999, range(1, DEADLINE))
@@ -144,13 +158,19 @@ class Automine(unittest.TestCase):
         rpc("evm_mine")
         for found in [rpc("eth_getLogs", {"fromBlock": "0x0", "address": CONTRACT}), self.ranger("eth_getFilterChanges", logs)]:
             self.assertEqual([int(log["blockNumber"], 16) for log in found], [1, 1_000_002])
-        selector = rpc("web3_sha3", "0x" + b"minted(uint64)".hex())[:10]
-        minted = int(rpc("eth_call", {"to": REWARDS, "data": selector + word(1_000_003)[2:]}), 16)
-        self.assertEqual(sum(int(peb, 16) for peb in rpc("debug_getBalances").values()) - supply, minted)
+        self.assertEqual(len(rpc("trace_filter", {"fromBlock": "0x0", "toBlock": "latest"})), 2)
+        self.assertEqual(supply(rpc) - supply(rpc, "0x0"), minted(rpc))
         self.assertEqual(rpc.error_code("anvil_rollback", 1_000), -32000)
         rpc("anvil_rollback", 3)
         rpc("evm_mine")
         self.assertEqual(self.network.everywhere("eth_blockNumber"), {json.dumps(hex(1_000_001))})
+
+    def test_pending_transactions_are_mined_before_a_run(self):
+        self.rpc("evm_setAutomine", False)
+        sent = [self.rpc("eth_sendTransaction", {"from": DEV0, "data": "0xfe", "gas": hex(20_000_000)}) for _ in range(3)]
+        self.rpc("hardhat_mine", 1_000)
+        self.assertEqual([receipt(self.rpc, one)["blockNumber"] for one in sent], ["0x1", "0x2", "0x3"])
+        self.assertEqual([self.rpc.head("number"), block(self.rpc, 500)["runEnd"]], [1_000, hex(999)])
 
     def test_a_snapshot_has_what_was_pending_and_any_node_reverts_to_it(self):
         rpc = self.rpc
@@ -187,17 +207,21 @@ class Automine(unittest.TestCase):
         rpc = self.rpc
         rpc("anvil_setCode", CONTRACT, READER)
         rpc("evm_increaseTime", 100_000)
+        receipt(rpc, rpc("klay_sendTransaction", {"typeInt": 32, "from": DEV1, "key": "0x03c0"}))
         rpc("anvil_mine", 100)
         rpc("anvil_setStorageAt", CONTRACT, 0, 9)
-        dump, time = rpc("anvil_dumpState"), rpc.head("timestamp")
+        dump, height, time = rpc("anvil_dumpState"), rpc.head("number"), rpc.head("timestamp")
         state = json.loads(gzip.decompress(bytes.fromhex(dump[2:])))
         self.assertEqual(state["accounts"][CONTRACT], {"nonce": 0, "balance": "0x0", "code": READER, "storage": {word(0): word(9)}})
         self.assertNotIn(DEVELOPMENT, state["accounts"])
         rpc("anvil_reset")
         self.assertIs(self.ranger("anvil_loadState", dump), True)
-        self.assertEqual([rpc("eth_call", {"to": CONTRACT}), rpc.head("number")], [word(9), 100])
-        rpc("evm_mine")
-        self.assertGreaterEqual(rpc.head("timestamp"), time)
+        self.assertEqual([rpc("eth_call", {"to": CONTRACT}), rpc.head("number"), rpc.head("timestamp")], [word(9), height, time])
+        loaded = json.loads(gzip.decompress(bytes.fromhex(rpc("anvil_dumpState")[2:])))["accounts"]
+        self.assertEqual({address: loaded[address] for address in state["accounts"]}, state["accounts"])
+        self.assertEqual(rpc("klay_getAccountKey", DEV1)["keyType"], 3)
+        too_high = {"accounts": {STRANGER: {"nonce": 0, "balance": "0x1", "code": "0x", "storage": {}}}, "best_block_number": 2**39}
+        self.assertEqual([rpc.error_code("anvil_loadState", "0x" + json.dumps(too_high).encode().hex()), balance(rpc)], [-32000, 0])
         for damaged in [dump[:-20], "0x" + b'{"accounts": {"0x1": {}}}'.hex()]:
             self.assertEqual(rpc.error_code("anvil_loadState", damaged), -32602)
 
@@ -260,6 +284,22 @@ class Together(unittest.TestCase):
         rpc("evm_mine")
         self.assertEqual(network.everywhere("eth_getBalance", STRANGER), {'"0x5"'})
 
+    def test_votes_and_commands_cope_with_runs(self):
+        network = Network(self.addCleanup, "--like", "anvil", "--council", "1", "--rangers", "0")
+        [rpc] = network.nodes
+        network.succeed("vote", "reward.mintingamount", "1000000000000000000", "--height", "5000")
+        network.succeed("vote", "block.gaslimit", "20000000", "--height", "9000")
+        start, unminted = rpc.head("number"), supply(rpc) - minted(rpc)
+        rpc("anvil_mine", 10_000_000)
+        self.assertEqual([rpc.head("number"), supply(rpc) - minted(rpc)], [start + 10_000_000, unminted])
+        self.assertEqual([int(block(rpc, height)["gasLimit"], 16) for height in (8_999, 9_000)], [30_000_000, 20_000_000])
+        follow = [PROGRAM, "follow", rpc.url, "--genesis", network.folder / "genesis.json", "--until", "6000", "--rpc", "none"]
+        done = subprocess.run([*follow, "--dir", network.folder.parent / "audit"], capture_output=True, timeout=2 * DEADLINE)
+        self.assertEqual(done.returncode, 2, done.stdout + done.stderr)
+        sent = rpc.pay()
+        network.succeed("rollback", str(start), "--keep-transactions")
+        self.assertEqual(receipt(rpc, sent)["blockNumber"], hex(start + 1))
+
     def test_an_economy_accounts_for_new_money_and_seals_every_block(self):
         network = Network(self.addCleanup, "--economy", "--council", "1", "--rangers", "1", "--block-time", "200ms")
         rpc, ranger = network.nodes
@@ -269,9 +309,8 @@ class Together(unittest.TestCase):
         start = rpc.head("number")
         rpc("hardhat_mine", 70)
         self.assertIsNotNone(ranger("council_certificate", hex(start + 35)))
-        height, supply = hex(start + 70), rpc("web3_sha3", "0x" + b"supply()".hex())[:10]
-        total = int(ranger("eth_call", {"to": REWARDS, "data": supply}, height)[:66], 16)
-        self.assertEqual(sum(int(peb, 16) for peb in ranger("debug_getBalances", height).values()), total)
+        self.assertEqual(supply(ranger, hex(start + 70)), ask_rewards(ranger, "supply()", at=hex(start + 70)))
+        self.assertEqual(rpc.error_code("anvil_setBalance", STAKING, 0), -32000)
         self.assertEqual(network.faults(), [])
 
     def test_a_timed_chain_stays_healthy_while_its_timestamps_stand_still(self):

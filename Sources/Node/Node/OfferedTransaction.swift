@@ -49,6 +49,12 @@ public struct OfferedTransaction: Sendable, Hashable {
         for (address, other) in others {
             entry.others[address]?.account = state.poolAccount(address, before: other.account)
         }
+        for slot in state.slots(of: SystemAddress.accountKeys) {
+            guard let owner = StoredKey.owner(of: slot), let word = state.storage(SystemAddress.accountKeys, slot)
+            else { continue }
+            if owner == sent.sender { entry.key.note(word, in: slot) }
+            entry.others[owner]?.key.note(word, in: slot)
+        }
         return entry
     }
 

@@ -9,12 +9,6 @@ import Validation
 
 // A cheat code is a pending override. Chains that were created without overrides get a transaction instead.
 extension RPCContext {
-    /// More blocks than this are mined as a run of derived blocks, if the chain allows it.
-    static var sealedBlocksMax: UInt64 { 64 }
-    /// The most blocks of one call if each has to be sealed.
-    private static var slowBlocksMax: UInt64 { 1 << 20 }
-    /// Snapshot ids have room for heights below this.
-    private static var heightMax: Height { 1 << 40 }
     /// How long a change of the mining mode waits for a block that was already proposed.
     private static var underWayTimeout: Duration { .seconds(2) }
 
@@ -34,73 +28,16 @@ extension RPCContext {
         if reschedules { await waitForHead(await service.heightUnderWay(), atMost: Self.underWayTimeout) }
     }
 
-    /// Mines `blocks` blocks, and returns their heights once every running node has them.
-    ///
-    /// - Parameters:
-    ///   - step: Seconds between the blocks. Nil for the usual timestamps.
-    ///   - first: What applies to the first block.
+    /// Throws unless a block of this chain may carry each of the changes.
+    func check(_ changes: [Override.Change]) throws(RPCError) {
+        guard case .own(let spec) = profile.rules else { return }
+        if let problem = changes.lazy.compactMap(spec.rules.problem).first { throw .server(problem) }
+    }
+
+    /// - Returns: The ids of the overrides.
     @discardableResult
-    func mine(
-        _ blocks: UInt64, secondsBetween step: UInt64? = nil, after first: [Override.Change] = []
-    ) async throws(RPCError) -> Range<Height> {
-        guard blocks > 0 else { return 0..<0 }
-        guard let service = cheatCodes.overrides else {
-            if !first.isEmpty { try await apply(first) }
-            return try await mineByTransaction(blocks, secondsBetween: step ?? 0)
-        }
-        let isRun = try blocks > Self.sealedBlocksMax ? mayDeriveBlocks() : false
-        let blocksMax = isRun ? min(EmptyRun.countMax, Self.heightMax - chain.headHeight) : Self.slowBlocksMax
-        guard blocks <= blocksMax else { throw .server("one call can mine at most \(blocksMax.grouped) blocks") }
-        guard step ?? 0 <= Override.secondsMax / blocks else { throw .server("that is too far ahead") }
-        // With automine, the call that sent a transaction has waited for its block.
-        if try miningMode(at: chain.headHeight) != .onDemand { await node.awaitGossip() }
-        var (changes, left) = (first + [.mine(step: nil, run: 0)], blocks - 1)
-        if isRun {
-            let usual: UInt64 = try miningMode(at: chain.headHeight).waits ? 1 : 0
-            let interval = await service.clock().timestampInterval
-            changes.append(.mine(step: step ?? interval ?? usual, run: left - 2))
-            left = 1
-        }
-        var last: Height
-        repeat {
-            let count = min(left, Self.sealedBlocksMax)
-            changes += [Override.Change](repeating: .mine(step: step, run: 0), count: Int(count))
-            last = try await mine(by: changes, service)
-            (changes, left) = ([], left - count)
-        } while left > 0
-        try await submit([], to: service)
-        return last + 1 - min(blocks, last)..<last + 1
-    }
-
-    /// Deadlines of the court and of child chains count blocks. If they all passed at once, honest agents would lose.
-    private func mayDeriveBlocks() throws(RPCError) -> Bool {
-        guard case .own(let spec) = profile.rules, spec.rules.allowsEmptyRuns else { return false }
-        for contract in [SystemAddress.chainRegistry, SystemAddress.court]
-        where try reading({ () throws(ChainReadError) in try chain.hasStorage(contract, at: chain.headHeight) }) {
-            return false
-        }
-        return true
-    }
-
-    /// - Returns: The height of the block that applies the last change.
-    private func mine(by changes: [Override.Change], _ service: any OverrideService) async throws(RPCError) -> Height {
-        let rewindCount = chain.rewinds.count
-        guard let id = try await submit(changes, to: service).last else { throw .internalError("nothing to mine") }
-        while true {
-            let head = chain.headHeight
-            if let height = await service.height(ofOverride: id), height <= head { return height }
-            guard chain.rewinds.count == rewindCount else { throw .server("the chain was rolled back while mining") }
-            try await waitForBlock(head + 1)
-        }
-    }
-
-    @discardableResult
-    private func submit(_ changes: [Override.Change], to service: any OverrideService) async throws(RPCError)
-        -> [UInt64]
-    {
-        if case .own(let spec) = profile.rules, let problem = changes.lazy.compactMap(spec.rules.problem).first {
-            throw .server(problem)
-        }
+    func submit(_ changes: [Override.Change], to service: any OverrideService) async throws(RPCError) -> [UInt64] {
+        try check(changes)
         return try await service.submit(changes).orRPCError()
     }
 
@@ -120,6 +57,8 @@ extension RPCContext {
         for (entry, fate) in zip(sent, await node.submit(sent)) {
             let hash = entry.transaction.hash
             guard case .failure(let refusal) = fate, try await envelope(of: hash) == nil else { continue }
+            // Another client may have used the nonce since the rollback.
+            guard try await nextNonce(of: entry.sender) <= entry.transaction.nonce else { continue }
             throw .server("reverted, but the pending transaction \(hash) was not restored: \(refusal.message)")
         }
         try await apply([])

@@ -38,9 +38,10 @@ private struct AnvilDump {
     let height: Height?
     let timestamp: UInt64?
 
-    /// Accounts that belong to one chain's consensus, and so are neither dumped nor loaded.
+    /// Accounts that belong to one chain's consensus, and so are neither dumped nor loaded. Account keys are users'.
     static func isChains(_ address: Address) -> Bool {
-        SystemAddress.nativeRange.contains(address) || Operators.addresses.contains(address)
+        guard address != SystemAddress.accountKeys else { return false }
+        return SystemAddress.nativeRange.contains(address) || Operators.addresses.contains(address)
             || [SystemAddress.history, SystemAddress.beaconRoots].contains(address)
     }
 
@@ -85,6 +86,9 @@ extension RPCContext {
         let head = try head().header
         var changes: [Override.Change] = []
         for change in dump.changes {
+            if case .storage(SystemAddress.accountKeys, _, _) = change, !profile.hasKlaytnTransactions {
+                throw .server("the dump has Klaytn account keys, which this chain does not support")
+            }
             // Like anvil, it never lowers a nonce, so that old transactions cannot be replayed.
             if case .nonce(let address, let nonce) = change, try account(address, at: head.number)?.nonce ?? 0 >= nonce
             {
@@ -92,8 +96,16 @@ extension RPCContext {
             }
             changes.append(change)
         }
+        let blocks = dump.height.map { $0 - min($0, head.number) } ?? 0
+        let time = dump.timestamp.flatMap { $0 > head.timestamp ? Override.Change.timestamp(seconds: $0) : nil }
+        try check(changes + (time.map { [$0] } ?? []))
+        try checkMining(blocks, secondsBetween: 0)
+        // The blocks come first, so that their rewards do not add to the dump's balances.
+        if blocks > 0 {
+            try await mine(blocks - 1, secondsBetween: 0)
+            try await mine(1, after: time.map { [$0] } ?? [])
+        }
         try await apply(changes)
-        if let height = dump.height, height > head.number { try await mine(height - head.number, secondsBetween: 0) }
         if let timestamp = dump.timestamp, case let now = try await currentTime(), timestamp > now {
             try await apply(.timeIncrease(seconds: timestamp - now))
         }

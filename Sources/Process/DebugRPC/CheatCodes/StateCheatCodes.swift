@@ -17,7 +17,15 @@ func stateCheatCodes(_ context: RPCContext) -> [RPCMethod] {
         ) { arguments throws(RPCError) in try await context.apply(change(arguments.address(0), arguments)) }
     }
     var table = setter("Balance", "Sets the balance of an account, in peb.", [.required("balance", .wideQuantity)]) {
-        address, arguments throws(RPCError) in .balance(address, try arguments.read(1, looseWideQuantity))
+        address, arguments throws(RPCError) in
+        let balance = try arguments.read(1, looseWideQuantity)
+        if context.cheatCodes.overrides != nil, SystemAddress.nativeRange.contains(address),
+            try context.account(address, at: context.chain.headHeight)?.balance ?? 0 > balance
+        {
+            throw .server(
+                "the balance of a system contract cannot be lowered, because it owes those stakes and deposits")
+        }
+        return .balance(address, balance)
     }
     table += setter("Nonce", "Sets the nonce of an account.", [.required("nonce", .count)]) {
         address, arguments throws(RPCError) in .nonce(address, try arguments.read(1, looseQuantity))

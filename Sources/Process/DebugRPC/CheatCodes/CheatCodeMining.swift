@@ -1,0 +1,119 @@
+import Calls
+import Chain
+import EthRPC
+import EthereumChain
+import Primitives
+import RPCServer
+import Validation
+
+// How a request for blocks becomes sealed blocks and runs of derived ones.
+extension RPCContext {
+    /// More blocks than this are mined as a run, if the chain allows it.
+    private static var sealedBlocksMax: UInt64 { 64 }
+    /// The most blocks of one call if each has to be sealed.
+    private static var slowBlocksMax: UInt64 { 1 << 20 }
+    /// Snapshot ids have room for heights below this.
+    private static var heightMax: Height { 1 << 40 }
+
+    /// Throws if one call cannot mine that many.
+    func checkMining(_ blocks: UInt64, secondsBetween step: UInt64?) throws(RPCError) {
+        let mayDerive = try blocks > Self.slowBlocksMax ? mayDeriveBlocks() : false
+        let most = min(mayDerive ? EmptyRun.countMax : Self.slowBlocksMax, Self.heightMax - chain.headHeight)
+        guard blocks <= most else { throw .server("one call can mine at most \(most.grouped) blocks") }
+        guard step ?? 0 <= Override.secondsMax / max(blocks, 1) else { throw .server("that is too far ahead") }
+    }
+
+    /// Mines `blocks` blocks, and returns their heights once every running node has them.
+    ///
+    /// - Parameters:
+    ///   - step: Seconds between the blocks. Nil for the usual timestamps.
+    ///   - first: What applies to the first block.
+    @discardableResult
+    func mine(
+        _ blocks: UInt64, secondsBetween step: UInt64? = nil, after first: [Override.Change] = []
+    ) async throws(RPCError) -> Range<Height> {
+        guard blocks > 0 else { return 0..<0 }
+        guard let service = cheatCodes.overrides else {
+            if !first.isEmpty { try await apply(first) }
+            return try await mineByTransaction(blocks, secondsBetween: step ?? 0)
+        }
+        try checkMining(blocks, secondsBetween: step)
+        let mode = try miningMode(at: chain.headHeight)
+        // With automine, the call that sent a transaction has waited for its block.
+        if mode != .onDemand { await node.awaitGossip() }
+        // Whether a run may follow depends on what the first block contains.
+        var count = blocks > Self.sealedBlocksMax ? 1 : blocks
+        let one = Override.Change.mine(step: step, run: 0)
+        var changes = first + [.mine(step: nil, run: 0)] + repeatElement(one, count: Int(count) - 1)
+        var last = try await mine(by: changes, service)
+        var left = blocks - count
+        while left > 0 {
+            count = min(left, try await runLengthMax(after: last))
+            if count > Self.sealedBlocksMax {
+                let interval = await service.clock().timestampInterval
+                changes = [.mine(step: step ?? interval ?? (mode.waits ? 1 : 0), run: count - 2), one]
+            } else {
+                changes = Array(repeatElement(one, count: Int(count)))
+            }
+            last = try await mine(by: changes, service)
+            left -= count
+        }
+        try await submit([], to: service)
+        return last + 1 - min(blocks, last)..<last + 1
+    }
+
+    /// How many blocks may be mined at once after block `last`. Only more than `sealedBlocksMax` become a run.
+    private func runLengthMax(after last: Height) async throws(RPCError) -> UInt64 {
+        // As in Hardhat, blocks are sealed for as long as they find transactions.
+        if try blocks.block(at: last)?.block.transactions.isEmpty == false, await node.poolCount().pending > 0 {
+            return 1
+        }
+        guard try mayDeriveBlocks() else { return Self.sealedBlocksMax }
+        // The margin is for blocks that others cause meanwhile.
+        let head = chain.headHeight
+        let room = try nextVotedChange(after: head).map { $0 - head - min($0 - head, Self.sealedBlocksMax) }
+        return max(room ?? .max, Self.sealedBlocksMax)
+    }
+
+    /// The first height above `head` from which a vote changes a parameter. A run has the same ones throughout.
+    private func nextVotedChange(after head: Height) throws(RPCError) -> Height? {
+        func read(_ slot: UInt256) throws(RPCError) -> UInt256 { try word(slot, of: SystemAddress.council, at: head) }
+        var heights: [Height] = []
+        for parameter in ChainParameter.allCases {
+            let terms = ParameterTerms(of: parameter)
+            for index in (0..<(try terms.count(reading: read))).reversed() {
+                let first = try terms.term(index, reading: read).first
+                guard first > head else { break }
+                heights.append(first)
+            }
+        }
+        return heights.min()
+    }
+
+    /// Deadlines of the court and of child chains count blocks. If they all passed at once, honest agents would lose.
+    private func mayDeriveBlocks() throws(RPCError) -> Bool {
+        guard case .own(let spec) = profile.rules, spec.rules.allowsEmptyRuns else { return false }
+        for contract in [SystemAddress.chainRegistry, SystemAddress.court] {
+            // Not `hasStorage`: it reads the tries, which a node lacks that has sealed a wrong state root.
+            do throws(ChainReadError) {
+                guard try chain.slots(of: contract, at: chain.headHeight, countMax: 1).isEmpty else { return false }
+            } catch {
+                guard case .notRetained = error else { throw error.inRPCTerms }
+                return false
+            }
+        }
+        return true
+    }
+
+    /// - Returns: The height of the block that applies the last change.
+    private func mine(by changes: [Override.Change], _ service: any OverrideService) async throws(RPCError) -> Height {
+        let rewindCount = chain.rewinds.count
+        guard let id = try await submit(changes, to: service).last else { throw .internalError("nothing to mine") }
+        while true {
+            let head = chain.headHeight
+            if let height = await service.height(ofOverride: id), height <= head { return height }
+            guard chain.rewinds.count == rewindCount else { throw .server("the chain was rolled back while mining") }
+            try await waitForBlock(head + 1)
+        }
+    }
+}
