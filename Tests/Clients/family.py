@@ -5,7 +5,7 @@
 """
 
 from bridge import KLAY, main
-from browser import Browser
+from dashboard import PICTURES, Dashboard
 from nodes import expect, rangers
 
 
@@ -21,19 +21,32 @@ def anchor(family):
     expect(above.eth.get_transaction_count(operator) > 0, "its operator has sent nothing")
 
 
-def watch_letters(family):
-    """The page shows letters on their way for as long as nobody carries them."""
+def watch_messages(family):
+    """The dashboard shows messages in flight while no relayer runs, and then links each to its delivery or refund."""
     above, below = family.above, family.below
-    with Browser() as browser:
-        browser.open(above.node.url)
-        browser.wait("all letters have come", lambda: "none in transit" in browser.text("#family"))
+    with Dashboard() as page:
+        def wait_in_flight(counts):
+            page.find(f".edge[data-child='{below.id}'][data-in-flight='{counts}']")
+
+        page.open(f"{above.node.url}/#/chains")
+        wait_in_flight("0 0")
         below.nodes[0].ask("testnet_command", ["stop", "rn1"])
-        for source, target in ((above, below), (above, below), (below, above)):
-            source.send(source.owner, source.mailbox.functions.send(target.id, source.friend.address, 0, b""), value=KLAY)
-        browser.wait("letters wait", lambda: "in transit: 2 to the child, 1 to the parent" in browser.text("#family"))
+        # A mailbox accepts no messages, so the second one is refunded.
+        for source, target, to in (
+                (above, below, above.friend), (above, below, below.mailbox), (below, above, below.friend)):
+            source.send(source.owner, source.mailbox.functions.send(target.id, to.address, 0, b""), value=KLAY)
+        wait_in_flight("2 1")
+        page.picture(PICTURES / "messages.png")
         below.nodes[0].ask("testnet_command", ["start", "rn1"])
-        browser.wait("they have come", lambda: "none in transit" in browser.text("#family"))
+        wait_in_flight("0 0")
+        last = above.mailbox.functions.lane(below.id).call()[0]
+        for number, chain, event in ((last - 1, below, "Delivered"), (last, above, "Returned")):
+            log = chain.node.wait(event, lambda: [
+                log for log in chain.mailbox.events[event].get_logs(from_block=0) if log.args.number == number])[0]
+            page.go(f"chains/{above.id}/{below.id}/{number}")
+            page.find(f"#message h2 a[href$='#/tx/{log.transactionHash.to_0x_hex()}']")
+        page.expect_clean_console()
 
 
 if __name__ == "__main__":
-    main(__doc__, (anchor, watch_letters))
+    main(__doc__, (anchor, watch_messages))

@@ -1,42 +1,47 @@
 #!/usr/bin/env python3
-"""Opens the page of a node in a headless Chromium and uses it as a person would.
+"""Uses the dashboard in a headless Chromium as a person would: the explorer, the node actions, faults and recovery.
 
     page.py --network .testnet/network.json
 
-A block appears, a transaction is found by its hash and in the list of the latest, what users wrote stays text, a view
-keeps up with the chain, the page outlives its own node, a network that is cut in half says so and is mended by a button,
-and a fault that is injected from the page names exactly whom the rangers accuse; whoever follows the network from
-outside shows it too. Buttons repair the chain, and then it says who has lost a seat: this comes last. Where the chain has
-an economy, a drill accuses nobody. Pictures go to .build/page. Exits with 1 where the page does not say what it should,
-or its console has an error.
+It breaks the chain on purpose and removes validators, so it must be the last script on its network. incidents.py checks
+the first screen against `status`, and controls.py the other actions. Screenshots go to .build/page.
 """
 
 import json
 import os
-import re
 import socket
 import subprocess
 import tempfile
-from functools import partial
 from pathlib import Path
 
 from eth_account import Account
 from vyper import compile_code
 
-from browser import Browser
-from nodes import Node, expect, fees, main
+from dashboard import PHONE, PICTURES, PROJECTOR, Dashboard
+from nodes import Node, expect, fees, main, rangers
 
-BUILD = Path(__file__).resolve().parents[2] / ".build"
-PICTURES = BUILD / "page"
+REPOSITORY = Path(__file__).resolve().parents[2]
 # $FIRETOWER_NODE names another build of the program.
-PROGRAM = os.environ.get("FIRETOWER_NODE", BUILD / "debug" / "node")
+PROGRAM = os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/debug/node")
 HOSTILE = "<img src=x onerror=\"window.owned=1\"><script>window.owned=1</script>"
 MALICIOUS = """
+event Transfer:
+    sender: indexed(address)
+    receiver: indexed(address)
+    amount: uint256
+
+event Noted:
+    text: String[200]
+    numbers: int128[2]
+
 name: public(String[200])
+balanceOf: public(HashMap[address, uint256])
 
 @deploy
 def __init__(name: String[200]):
     self.name = name
+    self.balanceOf[msg.sender] = 1234
+    log Transfer(sender=empty(address), receiver=msg.sender, amount=1234)
 
 @view
 @external
@@ -46,6 +51,11 @@ def symbol() -> String[200]:
 @external
 def refuse():
     raise self.name
+
+@external
+def relay(target: address, data: Bytes[100]):
+    raw_call(target, data)
+    log Noted(text=self.name, numbers=[-7, 8])
 """
 
 
@@ -63,130 +73,211 @@ def deploy(node, account, source, *arguments):
     return node.eth.contract(address=receipt["contractAddress"], abi=compiled["abi"])
 
 
-def search(page, text, expected):
-    """Types into the field for searching, and waits for a view that says what is expected."""
-    page.run(f"document.querySelector('#query').value = {json.dumps(text)}; document.querySelector('#search').requestSubmit()")
-    return page.wait(f"{expected} in the view of {text}", lambda: (view := page.text("#view")).count(expected) and view)
+def search(page, text, selector):
+    """Submits the search box, and returns the text of the element that the view must have."""
+    page.fill("#query", text)
+    page.run("document.querySelector('#search').requestSubmit()")
+    return page.find(selector)
+
+
+def show_transaction(page, transaction, state):
+    page.go("explorer")
+    search(page, transaction.to_0x_hex(), f"[data-hash='{transaction.to_0x_hex()}'][data-state={state}]")
+    return page.text("#view")
+
+
+def wait_until_healthy(page):
+    page.find("#health[data-status=healthy]")
+    page.wait("no active incident", lambda: not page.count("[data-state=active]"))
 
 
 def blocks_appear(page):
-    def height():
-        found = re.match(r"block (\d+),", page.text("#pulse"))
-        return int(found[1]) if found else 0
-    first = page.wait("a block", height)
-    page.wait("the next block", lambda: height() > first)
-    page.wait("a vote in the ring", lambda: page.run("document.querySelectorAll('.member.committed').length >= 3"))
+    page.find("#health")
+    first = int(page.attribute("#health", "data-height"))
+    page.wait("the next block", lambda: int(page.attribute("#health", "data-height")) > first)
+    page.find(".node[data-proposer]")
 
 
-def stakes_are_told(page, node):
-    """Of each member where the chain has an economy; elsewhere the part stays hidden."""
-    if "economy" in node.ask("rpc_modules"):
-        count = len(node.ask("economy_status")["members"])
-        rows = "document.querySelector('#books tbody')?.rows.length"
-        page.wait("the stake of each member", lambda: page.run(rows) == count)
-    else:
-        expect(page.run("document.querySelector('#economy').hidden"), "stakes are shown, and there are none")
+def every_view_has_a_url(page, node):
+    page.find("#views a[href='#/court']")
+    paths = [href.removeprefix("#/") for href in page.attributes("#views a", "href")]
+    expect(paths == ["", "consensus", "faults", "explorer", "court", "controls"], f"the views are {paths}")
+    parts = ["#network", ".phase.commit", "#findings", "#latest table", "#tasks", "#fault"]
+    for path, part in zip(paths, parts):
+        page.open(f"{node.url}/#/{path}")
+        page.find(part)
+        page.picture(PICTURES / f"view-{path or 'overview'}.png")
+        page.resize(*PHONE)
+        page.wait("the phone's width", lambda: page.run("screen.width") == PHONE[0])
+        page.expect_fit(PHONE[0])
+        page.resize(*PROJECTOR)
+    for path in ["economy", "block/x", "block/999999999", "tx/0x1", "address/%zz", "consensus/-1", "faults/0xno"]:
+        page.go("faults")
+        page.find("#findings")
+        page.go(path)
+        page.find("#not-found")
 
 
-def drills_accuse_nobody(page, node):
-    """Once whoever held one has said so."""
-    if "economy" not in node.ask("rpc_modules"):
-        return
-    node.ask("testnet_drill")
-    said = page.wait("a drill", lambda: page.text(".card.drill"))
-    expect("No validator is at fault" in said and "Signed by" not in said, said)
-    page.wait("nobody is red", lambda: not page.text(".member.bad .name"))
+def keyboard_selects_a_node(page):
+    page.go("")
+    page.find(".node")
+    page.run("document.querySelector('.node[data-name=cn1]').focus()")
+    for key, code in [("Tab", 9), ("Enter", 13)]:
+        for kind in ["keyDown", "keyUp"]:
+            page.command("Input.dispatchKeyEvent", type=kind, key=key, windowsVirtualKeyCode=code)
+    page.find("#node-panel[data-key=cn2]:focus")
+    page.picture(PICTURES / "node.png")
 
 
-def views_hold_text_only(page, node, account):
+def chain_data_stays_text(page, node, account):
     receipt = send(node, account, {"to": account.address, "value": 999_999_998_765_257_135})
-    view = search(page, receipt["transactionHash"].to_0x_hex(), "Succeeded and final.")
-    expect("0.9999 KLAY (999,999,998,765,257,135 peb)" in view, f"the amount is not exact: {view}")
+    view = show_transaction(page, receipt["transactionHash"], "succeeded")
+    expect("0.9999 KLAY (999,999,998,765,257,135 peb)" in view and "account 8" in view, f"inexact or unnamed: {view}")
+
+    def expect_text(text):
+        page.wait(f"{text} as text", lambda: text in page.text("#view"))
+        expect(not page.run("'owned' in window") and not page.count("#view :is(img, script, b)"), "it became markup")
+
     token = deploy(node, account, MALICIOUS, HOSTILE)
-    search(page, token.address, HOSTILE[:100])
-    refused = send(node, account, token.functions.refuse())
-    view = search(page, refused["transactionHash"].to_0x_hex(), "Failed:")
-    expect(HOSTILE in view, f"the reason is missing: {view}")
-    search(page, str(receipt["blockNumber"]), "Signed by")
-    search(page, "<b>nothing</b>", "“<b>nothing</b>”")
-    expect(not page.run("'owned' in window"), "what a user wrote was run")
-    expect(page.run("document.querySelectorAll('#view img, #view script, #view b').length") == 0, "it became markup")
+    search(page, token.address, "#account")
+    expect_text(HOSTILE)
+    show_transaction(page, send(node, account, token.functions.refuse())["transactionHash"], "failed")
+    expect_text(HOSTILE)
+    search(page, str(receipt["blockNumber"]), "#signers a")
+    search(page, "<b>nothing</b>", "#not-found")
+    expect_text("<b>nothing</b>")
+    return token
+
+
+def tokens_are_listed(page, node, account, token):
+    source = (REPOSITORY / "contracts/TwinCollectible.vy").read_text(encoding="utf-8")
+    collectible = deploy(node, account, source, "Animals", "ANIMAL")
+    minted = send(node, account, collectible.functions.mint(account.address, 77, ""))
+    search(page, "account 8", f"[data-token='{token.address.lower()}'][data-balance='1234']")
+    expect("#77" in page.find(f"[data-token='{collectible.address.lower()}'][data-balance='1']"), "NFT 77 is missing")
+    page.find(f"#history a[href='#/tx/{minted['transactionHash'].to_0x_hex()}']")
+    page.picture(PICTURES / "account.png")
+
+
+def drop(page, name, text):
+    page.run(f"""{{
+        const dataTransfer = new DataTransfer();
+        dataTransfer.items.add(new File([{json.dumps(text)}], {json.dumps(name)}));
+        document.body.dispatchEvent(new DragEvent('drop', {{dataTransfer, bubbles: true, cancelable: true}}));
+    }}""")
+
+
+def calls_are_decoded(page, node, account, token):
+    """A call to a system contract is decoded at once, and one to the user's contract once its ABI is dropped."""
+    council = next(contract for contract in node.ask("council_contracts") if contract["name"] == "Council")
+    inner = node.eth.contract(abi=council["abi"]).encode_abi("isMember", [account.address])
+    receipt = send(node, account, token.functions.relay(council["address"], inner))
+    show_transaction(page, receipt["transactionHash"], "succeeded")
+    page.find(f".calls ul li[data-to='{council['address']}'] [data-name=isMember]")
+    expect(not page.count("[data-name=relay]"), "the call was decoded without its ABI")
+    drop(page, "Token.json", json.dumps({"abi": token.abi}))
+    page.find(".calls [data-name=relay]")
+    event = page.find("#events [data-name=Noted]")
+    expect(HOSTILE in event and "[-7, 8]" in event, event)
+    page.picture(PICTURES / "transaction.png")
+    drop(page, "broken.json", '[{"type": "function"}]')
+    expect("broken.json" in page.find("#abis .error") and page.count("#abis tbody tr") == 1, "only one ABI is valid")
+
+
+def fee_payer_is_named(page, node):
+    payer, sender = node.eth.accounts[7:9]
+    signed = node.ask("klay_signTransaction", {
+        "typeInt": 9, "from": sender, "to": payer, "value": "0x1", "gas": hex(100_000),
+        "nonce": hex(node.eth.get_transaction_count(sender)), "gasPrice": hex(fees(node)["maxFeePerGas"])})
+    sent = node.ask("klay_sendTransactionAsFeePayer", {"feePayer": payer, "senderRawTransaction": signed["raw"]})
+    page.go(f"tx/{sent}")
+    page.find(f"#fee-payer a[href='#/address/{payer.lower()}']")
 
 
 def views_keep_up(page, node, account):
-    """A transaction waits for an earlier one. Once that is there, an open view says so, and the list still has both."""
+    """A transaction waits for an earlier one. An open view shows when it is sealed, and the list keeps both."""
     nonce = node.eth.get_transaction_count(account.address)
     fields = {"to": account.address, "value": 1, "gas": 21000, "chainId": node.eth.chain_id} | fees(node)
     earlier, later = (account.sign_transaction(fields | {"nonce": nonce + step}) for step in range(2))
     node.eth.send_raw_transaction(later.raw_transaction)
-    search(page, later.hash.to_0x_hex(), "Pending:")
+    show_transaction(page, later.hash, "pending")
     node.eth.send_raw_transaction(earlier.raw_transaction)
-    page.wait("the view is told", lambda: "Succeeded and final." in page.text("#view"))
-    node.reach(node.receipt(later.hash)["blockNumber"] + 12)  # More than the list of blocks has.
-    page.run("location.hash = '#/'")
+    page.find("[data-hash][data-state=succeeded]")
+    node.reach(node.receipt(later.hash)["blockNumber"] + 15)  # More than the strip of blocks has.
+    page.go("explorer")
     for transaction in (earlier, later):
-        link = f"#blocks a[href='#/tx/{transaction.hash.to_0x_hex()}']"
-        page.wait("the latest transactions", partial(page.text, link))
+        page.find(f"#latest a[href='#/tx/{transaction.hash.to_0x_hex()}']")
 
 
-def press(page, text):
-    page.run(f"[...document.querySelectorAll('button')].find((button) => button.textContent === {json.dumps(text)}).click()")
+def act_on(page, name, action):
+    page.go("")
+    page.press(f".node[data-name={name}]")
+    page.press(f"#node-panel button[data-action^='{action} {name}']")
+    page.wait_for_success(page.wait("the result", lambda: page.attribute(".outcome", "data-action")))
 
 
-def own_node_is_missed(page):
-    """The page goes on with another node once the one that served it is killed, and says where to find it."""
-    own = page.run("document.querySelector('#node').value")
-    press(page, "Kill")
-    said = page.wait("where to go on", lambda: (words := page.text("#incidents")).count("was loaded from") and words)
-    expect(f"loaded from {own}" in said and page.run("document.querySelector('.card.absent a').href"), said)
-    expect("killed" in page.text("output.done"), page.text("output"))
-    press(page, f"Start {own}")
-    page.wait("no trouble any more", lambda: page.text(".calm"))
+def dashboard_outlives_its_node(page, nodes):
+    act_on(page, "cn1", "kill")
+    page.find("#headline[data-kind=outage][data-subjects=cn1]")
+    page.find("#moved a")
+    other = page.attribute("#moved a", "href").rstrip("/")
+    expect(other in [node.url for node in nodes[1:]], f"the dashboard cannot be reloaded from {other}")
+    page.act("start cn1")
+    wait_until_healthy(page)
+    act_on(page, "rn2", "restart")
+    wait_until_healthy(page)
 
 
-def halves_are_mended(page):
-    page.run("document.querySelector('#node').value = 'rn1'")
-    press(page, "Isolate")
-    page.wait("who checks no more", lambda: "rn1 is isolated" in page.text(".card.absent"))
-    press(page, "Heal the partition")
-    page.wait("no trouble any more", lambda: page.text(".calm"))
-    press(page, "Partition the council")
-    said = page.wait("a standstill", lambda: page.text(".card.stands"))
-    expect("partitioned into 2 groups" in said, said)
-    page.picture(PICTURES / "partition.png")
-    press(page, "Heal the partition")
-    page.wait("no trouble any more", lambda: page.text(".calm"))
+def links_are_cut_and_healed(page):
+    act_on(page, "rn1", "partition")
+    page.find("#headline.warning[data-kind=partition][data-subjects=rn1]")
+    page.act("heal")
+    wait_until_healthy(page)
+    page.go("controls")
+    page.act("partition cn1,cn2 / cn3,cn4")
+    page.go("")
+    page.find("#headline.critical[data-kind=partition]")
+    page.act("heal")
+    wait_until_healthy(page)
 
 
-def guilty_are_named(page, ranger, network):
-    names = {found["address"]: found["name"] for found in network["nodes"]}
+def inject(page, nodes, fault, level="", culprit=""):
+    for node in nodes:  # A node whose links are still down would miss its part in the fault.
+        node.wait("its links", lambda: node.web3.net.peer_count == len(nodes) - 1)
+    page.go("controls")
+    for selector, value in [("#fault", fault), ("#level", level), ("#culprit", culprit)]:
+        page.fill(selector, value)
+    action = f"inject {fault}" + (f" --level {level}" if level else "") + (f" --node {culprit}" if culprit else "")
+    command = page.find(f"button[data-action='{action}'] + code")
+    expect(command == f"firetower {action}", command)
+    page.act(action)
+    page.go("")
 
-    def accused():
-        faults = [fault for fault in ranger.ask("ranger_getFaults") if not fault.get("drill")]
-        return {names[address] for fault in faults for address in fault["guilty"]}
 
-    def red():
-        return set(page.run("[...document.querySelectorAll('.member.bad .name')].map((name) => name.textContent)"))
+def level_and_culprit_are_chosen(page, nodes):
+    inject(page, nodes, "nonce-replay", "P", "cn3")
+    page.find("#headline[data-kind=invalid-block][data-state=harmless][data-subjects=cn3]")
+    wait_until_healthy(page)
 
-    page.run("document.querySelector('#fault').value = 'wrong-reward'")
-    page.click("#inject")
-    page.wait("the fault is ordered", lambda: page.text("output.done"))
-    said = page.wait("what the fault was", lambda: (words := page.text(".card.fault h3")).count("its reward") and words)
-    page.wait("in red exactly whom the rangers accuse", lambda: red() == accused())
-    expect(all(name in said for name in accused()), f"{accused()} in: {said}")
-    for width, height, scheme in [(1920, 1080, "light"), (1280, 720, "dark"), (390, 844, "light")]:
-        page.resize(width, height, scheme)
+
+def guilty_are_named(page, nodes, ranger, names):
+    inject(page, nodes, "wrong-reward")
+    halt = ranger.wait("it halts", lambda: ranger.ask("council_status")["stopped"])
+    signers = {names[address] for address in halt["signers"]}
+    page.wait("exactly the signers are marked", lambda: page.nodes_in("faulty") == signers)
+    page.wait("the reward that was due and paid", lambda: page.text(".figure .wrong p") == "0 KLAY")
+    expect(all(name in page.text("#headline h1") for name in signers), page.text("#headline h1"))
+    for width, height in [(1920, 1080), (1280, 720)]:
+        page.resize(width, height)
         page.picture(PICTURES / f"fault-{width}.png")
-        expect(page.run("document.querySelector('.card.fault h3').getBoundingClientRect().bottom < innerHeight"),
-               f"{width} x {height}: one has to scroll to see what went wrong")
-        cut = page.run("""[...document.querySelectorAll('#home :is(button, select)')].filter((control) =>
-            control.getBoundingClientRect().right > control.closest('section').getBoundingClientRect().right
-        ).map((control) => control.id || control.textContent)""")
-        expect(not cut, f"{width} x {height}: these do not fit: {cut}")
+        expect(page.run("headline.getBoundingClientRect().bottom < innerHeight"), f"{width}: the headline is cut off")
+        page.expect_fit(width)
+    page.resize(*PROJECTOR)
+    return signers
 
 
-def seen_from_outside(page, nodes, network_file):
-    """The page of a node that only follows the network from outside says the same of it."""
+def follower_shows_the_fault(page, nodes, network_file):
+    """The dashboard of a node that audits the network from outside reports the same block."""
     with socket.socket() as probe, tempfile.TemporaryDirectory() as folder:
         probe.bind(("127.0.0.1", 0))
         port = probe.getsockname()[1]
@@ -198,95 +289,78 @@ def seen_from_outside(page, nodes, network_file):
             outside = Node(f"http://127.0.0.1:{port}")
             outside.wait("JSON-RPC", outside.web3.is_connected)
             page.open(outside.url)
-            said = page.wait("what the fault was", lambda: page.text(".card.fault h3"))
-            expect("though 3 validators sealed it" in said, said)
+            title = page.find("#headline[data-kind=finding] h1")
+            expect(title and any(title in finding["sentence"] for finding in outside.ask("ranger_findings")), title)
+            page.find(".timeline [data-kind=finding]")
             page.picture(PICTURES / "outside.png")
+            page.press("#headline a")
+            page.find("#evidence")
         finally:
             follower.terminate()
             follower.wait()
-        page.open(nodes[0].url)
-        page.wait("the network's own page", lambda: page.text(".card.fault"))
+    page.open(nodes[0].url)
 
 
-def standstill_keeps_its_age(page, honest):
-    """Who opens the page late sees how long no block has come, also where only others have the newest one."""
-    def newest():
-        return page.run("""import("./nodes.js").then(({ network: { latest } }) =>
-            [latest.number, Date.now() / 1000 - latest.seen])""")
+def stall_keeps_its_age(page, honest, faulty):
+    """A dashboard that is opened late shows how long ago the last block came, even if only other nodes have it."""
+    def latest():
+        return page.run("""import("./network.js").then(({ network: { latest } }) =>
+            [latest.height, Date.now() / 1000 - latest.seenAt])""")
 
-    liar = page.wait("who signed falsely", lambda: page.text(".member.bad .name"))
-    page.run(f"document.querySelector('#node').value = {json.dumps(liar)}")
-    press(page, "Pause")
-    page.wait("a standstill", lambda: page.text(".card.stands"))
-    height = page.wait("six seconds without a block", lambda: (found := newest())[1] > 6 and found[0])
-    page.open("about:blank")
+    page.find(".node")
+    act_on(page, faulty, "pause")
+    page.find("#health[data-findings*='chain.stalled']")
+    height = page.wait("six seconds without a block", lambda: (found := latest())[1] > 6 and found[0])
     page.open(honest.url)
-    page.wait("the page anew", lambda: page.text(".card.fault"))
-    age = page.wait("the newest block", lambda: (found := newest())[0] == height and found[1])
-    expect(age > 5, f"after a reload block {height} seems to be {age:.1f} s old")
+    page.find("#headline[data-kind=invalid-block]")
+    age = page.wait("the latest block", lambda: (found := latest())[0] == height and found[1])
+    expect(age > 5, f"after a reload, block {height} seems to be {age:.1f} s old")
+    page.act(f"resume {faulty}")
 
 
-def chain_is_repaired(page, node):
-    """By buttons: first all keep their seats, then whoever signed falsely loses it."""
-    paused = page.wait("who is paused", lambda: page.text(".card.stands button"))
-    press(page, paused)
-    page.wait("the way out", lambda: "firetower recover" in page.text(".card.fault"))
-    press(page, "Recover with all validators")
-    page.wait("it was repaired", lambda: "resumed from block" in page.text(".card.settled"))
+def chain_is_recovered(page, nodes):
+    """First with all validators, and after a second fault without its signers."""
+    page.act("recover --keep")
+    page.find(".timeline [data-kind=invalid-block][data-state=resolved]")
+    wait_until_healthy(page)
     blocks_appear(page)
-    page.wait("the old story is over", lambda: not page.text(".member.bad .name") and not page.text(".card.fault"))
-    if "economy" in node.ask("rpc_modules"):
-        return  # There the guilty lose their seats all the same, and too few are left to be caught.
-    page.run("document.querySelector('#fault').value = 'overspend'")
-    page.click("#inject")
-    said = page.wait("the evidence", lambda: (words := page.text(".card.fault .evidence")).count("Sender's balance") and words)
-    labels = page.run("[...document.querySelectorAll('.card.fault .evidence dt')].map((label) => label.textContent)")
-    expect("--genesis .testnet/genesis.json" in said and "Signed" not in labels, said)
-    page.wait("the way out", lambda: "firetower recover" in page.text(".card.fault"))
-    guilty = page.run("[...document.querySelectorAll('.card.fault .chip.bad')].map((chip) => chip.textContent)")
-    page.click(".card.fault .buttons button")  # The first: without them.
-    page.wait("who has no seat", lambda: all(name in page.text(".seats") for name in guilty))
-    page.resize(1280, 720)
-    page.picture(PICTURES / "repaired.png")
-
-
-def badge_follows_the_health_reports(page, node):
-    """A proven fault that the chain has tolerated is an incident, but the network is healthy."""
-    page.wait("the earlier faults are over", lambda: not page.text(".card.fault"))
-    page.run("document.querySelector('#fault').value = 'double-commit'")
-    page.click("#inject")
-    page.wait("the incident", lambda: page.text(".card.fault h3"))
-    node.reach(node.eth.block_number + 2)
-    node.wait("a healthy report", lambda: node.ask("council_health")["status"] == "healthy")
-    page.wait("a healthy badge", lambda: page.text(".pulse.good"))
+    expect(not page.nodes_in("faulty"), "a resolved fault must not mark its signers")
+    inject(page, nodes, "overspend")
+    page.wait("three signers", lambda: len(page.nodes_in("faulty")) == 3)
+    guilty = page.nodes_in("faulty")
+    page.press("#headline .story a")
+    expect("--genesis .testnet/genesis.json" in page.find("[id^=evidence] .action code"), "no verify-fault command")
+    expect(page.text("[id^=evidence] .wrong h3") == "Sender's balance", "a balance is not a signed value")
+    page.picture(PICTURES / "evidence.png")
+    page.act("recover")
+    page.go("")
+    page.wait("the signers are not in the council", lambda: page.nodes_in("observer") == guilty)
+    page.picture(PICTURES / "recovered.png")
 
 
 def run(nodes, network, options):
     account = Account.from_key(network["accounts"][8]["privateKey"])
-    ranger = next(node for node in nodes if node.url == next(
-        found["rpcUrl"] for found in network["nodes"] if found["role"] == "ranger"))
-    with Browser() as page:
+    names = {node["address"].lower(): node["name"] for node in network["nodes"]}
+    ranger = rangers(nodes, network)[0]
+    with Dashboard() as page:
         page.open(nodes[0].url)
         blocks_appear(page)
-        stakes_are_told(page, nodes[0])
-        views_hold_text_only(page, nodes[0], account)
+        token = chain_data_stays_text(page, nodes[0], account)
+        tokens_are_listed(page, nodes[0], account, token)
+        calls_are_decoded(page, nodes[0], account, token)
+        fee_payer_is_named(page, nodes[0])
         views_keep_up(page, nodes[0], account)
-        own_node_is_missed(page)
-        halves_are_mended(page)
-        for node in nodes:  # Whose links are still down misses its part in the fault.
-            node.wait("its links are back", lambda node=node: node.web3.net.peer_count == len(network["nodes"]) - 1)
-        drills_accuse_nobody(page, nodes[1])
-        guilty_are_named(page, ranger, network)
-        seen_from_outside(page, nodes, options.network)
-        standstill_keeps_its_age(page, ranger)
-        chain_is_repaired(page, ranger)
-        if "economy" not in ranger.ask("rpc_modules"):
-            badge_follows_the_health_reports(page, ranger)
-        # The browser logs each request that the killed node has refused, and a slow browser does so long afterwards.
-        killed = nodes[0].url.removeprefix("http://").rstrip("/") + "/"
-        errors = [words for words in page.complaints if "ERR_CONNECTION" not in words or killed not in words]
-        expect(not errors, "the console has errors:\n" + "\n".join(errors))
-    print("the page shows blocks, votes, transactions and faults, and names the guilty")
+        every_view_has_a_url(page, nodes[0])
+        keyboard_selects_a_node(page)
+        dashboard_outlives_its_node(page, nodes)
+        links_are_cut_and_healed(page)
+        level_and_culprit_are_chosen(page, nodes)
+        signers = guilty_are_named(page, nodes, ranger, names)
+        follower_shows_the_fault(page, nodes, options.network)
+        stall_keeps_its_age(page, ranger, min(signers))
+        chain_is_recovered(page, nodes)
+        page.expect_clean_console()
+    print("the dashboard shows blocks, transactions and faults, and its actions work")
 
 
 if __name__ == "__main__":

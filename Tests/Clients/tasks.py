@@ -22,14 +22,13 @@ from pathlib import Path
 from eth_account import Account
 from eth_utils import keccak
 
-from browser import Browser
+from dashboard import PICTURES, Dashboard
 from demos import interrupt_demos, step_through_truebit
 from market import command_line, compiled
 from nodes import Difference, Node, expect
-from page import PICTURES, send
+from page import send
 from programs import ECHO, ENDLESS, TRAP
 
-PAGE = Path(__file__).resolve().parents[2] / "Sources/Process/Page/Files/tasks.js"
 DOGECOIN = compiled("dogecoin.json")
 WINDOW = 8
 FALLEN = 3
@@ -222,25 +221,24 @@ def solve_with_one_command(place):
 
 def watch_a_game(place):
     """Liar and challenger are killed in their game and go on; the page shows it narrow down to the step of the lie."""
-    with Browser(height=1000) as page:
-        page.open(place.node.url)
-        page.wait("a look at the market", lambda: page.text("#market th"))
-        expect(page.run("document.querySelector('#tasks').hidden"), "tasks are shown, and there are none")
+    with Dashboard() as page:
+        page.open(f"{place.node.url}/#/court")
+        page.find("#tasks a[href='#/controls']")
+        expect(not page.count("#tasks table"), "tasks are shown, and there are none")
         address = place.run("task", "market").strip().lower()
-        expect(address in PAGE.read_text(encoding="utf-8"), f"{PAGE} must name the market, which is at {address} now")
+        expect(address in page.source("task-market.js"), f"task-market.js must name the market, which is at {address} now")
         place.post(*WITHOUT_CHECKPOINTS)
         for last in ("challenged report", "finalized challenge "):
             with place.party("solver", "--lie", 777), place.party("challenger", "--game", 16) as challenger:
                 challenger(last)
-        page.wait("the verdict", lambda: "Claim refuted" in page.text(".dispute"))
-        expect(page.text(".replayed") == "The court executes step 777", page.text(".dispute"))
-        widths = page.run("[...document.querySelectorAll('.dispute rect')].map((bar) => bar.width.baseVal.value)")
+        page.find(".dispute[data-verdict=refuted]")
+        page.find(".dispute .replayed[data-first='777'][data-steps='1']")
+        widths = [float(width) for width in page.attributes(".dispute rect", "width")]
         expect(len(widths) > 5 and widths == sorted(set(widths), reverse=True), f"the bars do not narrow: {widths}")
         for account in place.accounts[2:4]:
-            expect(account.address[:8].lower() in page.text(".dispute p"), f"{account.address} is not named")
-        page.run("document.querySelector('#tasks').scrollIntoView()")
+            page.find(f".dispute a[href='#/address/{account.address.lower()}']")
         page.picture(PICTURES / "tasks.png")
-        expect(not page.complaints, "the console has errors:\n" + "\n".join(page.complaints))
+        page.expect_clean_console()
 
 
 def defend_the_truth(place):

@@ -10,7 +10,7 @@ import unittest
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 SETTINGS = [
     ".eslintrc.json", "mypy.ini", "ruff.toml", "scripts/lib.sh", "scripts/lint", "scripts/lint-requirements.txt",
-    "scripts/swift.sh", "scripts/unchecked-javascript.txt",
+    "scripts/swift.sh",
 ]
 PAGE = "Sources/Process/Page/Files"
 UNTYPED_PYTHON = "def double(number):\n    return 2 * number\n"
@@ -68,19 +68,15 @@ class LinterTests(unittest.TestCase):
         files = dict.fromkeys([f"{PAGE}/new.js", "Tests/New/new.mjs"], UNDEFINED_JAVASCRIPT)
         self.expect_rejected("eslint", files, "no-undef")
 
-    def test_eslint_accepts_current_syntax_and_leaves_exempt_files_alone(self):
-        self.expect_accepted("eslint", {f"{PAGE}/new.js": MODERN_JAVASCRIPT, f"{PAGE}/text.js": UNDEFINED_JAVASCRIPT})
+    def test_eslint_accepts_current_syntax(self):
+        self.expect_accepted("eslint", {f"{PAGE}/new.js": MODERN_JAVASCRIPT})
 
     def test_tsc_rejects_new_source(self):
         self.expect_rejected("tsc", {f"{PAGE}/new.js": MISTYPED_JAVASCRIPT}, "TS2322")
 
-    def test_tsc_leaves_tests_and_imported_exempt_files_alone(self):
-        files = dict.fromkeys([f"{PAGE}/text.js", "Tests/New/new.js"], MISTYPED_JAVASCRIPT)
+    def test_tsc_leaves_tests_alone(self):
+        files = {f"{PAGE}/text.js": "export const count = 3;\n", "Tests/New/new.js": MISTYPED_JAVASCRIPT}
         self.expect_accepted("tsc", files | {f"{PAGE}/new.js": MODERN_JAVASCRIPT})
-
-    def test_every_exempt_javascript_file_exists(self):
-        names = (REPOSITORY / "scripts/unchecked-javascript.txt").read_text(encoding="utf-8").splitlines()
-        self.assertEqual([name for name in names if not (REPOSITORY / name).is_file()], [])
 
 
 if __name__ == "__main__":

@@ -1,128 +1,126 @@
-// Calls and events in words: those of the chain's own contracts, whose ABI the nodes tell, and those of tokens.
+// Encodes and decodes values in Solidity's ABI format.
 
-import { call } from "./nodes.js";
+import { bytesOfHex } from "./format.js";
+import { keccak } from "./keccak.js";
 
-const tokens = [
-  ["function", "transfer", ["address to", "uint256 amount"]], ["function", "approve", ["address spender", "uint256 amount"]],
-  ["function", "transferFrom", ["address from", "address to", "uint256 amount"]],
-  ["event", "Transfer", ["address indexed from", "address indexed to", "uint256 amount"]],
-  ["event", "Approval", ["address indexed owner", "address indexed spender", "uint256 amount"]],
-].map(([type, name, inputs]) => ({
-  type, name, inputs: inputs.map((input) => ({ type: input.split(" ")[0], name: input.split(" ").at(-1), indexed: input.includes("indexed") })),
-}));
+/** @typedef {{type: string, name?: string, indexed?: boolean, components?: Parameter[]}} Parameter */
+/**
+ * @typedef {{type: string, name: string, inputs: Parameter[], outputs?: Parameter[], stateMutability?: string}} Entry
+ */
 
-/** The chain's own contracts: address → {name, abi}. Filled by `declarations`. */
-export const natives = new Map();
-let book = null;
+/** Offsets can point to the same data many times, so the size of the data does not bound the result. */
+const valuesMax = 5000;
 
-/** What is known of functions and events: selector or topic → declaration. */
-export function declarations() {
-  book ??= read().catch((error) => {
-    book = null;
-    throw error;
-  });
-  return book;
+/**
+ * Parses "address indexed from, uint256 amount".
+ * @param {string} text @returns {Parameter[]}
+ */
+export const parameters = (text) =>
+  text
+    .split(",")
+    .map((part) => part.trim().split(/\s+/))
+    .filter(([type]) => type)
+    .map(([type, ...rest]) => ({ type, name: rest.at(-1) ?? "", indexed: rest[0] === "indexed" }));
+
+/**
+ * Parses "event Name(…)" or "function name(…)", without tuples.
+ * @param {string} text @returns {Entry}
+ */
+export function declaration(text) {
+  const [, type, name, inputs] = text.match(/^(\w+) (\w+)\((.*)\)$/s) ?? [];
+  return { type, name, inputs: parameters(inputs) };
 }
 
-async function read() {
-  for (const { address, name, abi } of await call("council_contracts")) natives.set(address, { name, abi });
-  const all = [...[...natives.values()].flatMap(({ abi }) => abi), ...tokens];
-  const hashes = await Promise.all(all.map(signatureHash));
-  return new Map(all.map((entry, index) => [entry.type === "event" ? hashes[index] : selector(hashes[index]), entry]));
-}
-
-const selector = (hash) => hash.slice(0, 10);
-
-/** What a contract of the chain answers to questions that need no argument: {name, values} of each. */
-export async function answers(address) {
-  const questions = (natives.get(address)?.abi ?? []).filter((entry) => entry.stateMutability === "view" && !entry.inputs.length);
-  const found = await Promise.all(questions.map(async (entry) => {
-    const data = await call("eth_call", { to: address, data: selector(await signatureHash(entry)) }, "latest");
-    return attempt(entry.name, entry.outputs, () => decode(entry.outputs, data.slice(2)));
-  }));
-  return found.filter(Boolean);
-}
-
+/** @param {Parameter} parameter @returns {string} */
 const typeName = ({ type, components }) => (components ? `(${components.map(typeName).join()})${type.slice(5)}` : type);
 
-function signatureHash(entry) {
-  const bytes = new TextEncoder().encode(`${entry.name}(${entry.inputs.map(typeName).join()})`);
-  return call("web3_sha3", "0x" + [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join(""));
+/**
+ * The topic of an event, or the selector of a function or error.
+ * @param {Entry} entry
+ */
+export function identifier({ type, name, inputs }) {
+  const hash = keccak(`${name}(${inputs.map(typeName).join()})`);
+  return type === "event" ? hash : hash.slice(0, 10);
 }
 
-/** {name, values: [[name, type, value]]} of a call's data; null where nobody knows the function. */
-export async function decodeCall(input) {
-  const entry = (await declarations()).get(input.slice(0, 10));
-  return entry && attempt(entry.name, entry.inputs, () => decode(entry.inputs, input.slice(10)));
+/** @param {Parameter} parameter */
+function arrayOf({ type, components }) {
+  const parts = type.match(/^(.*)\[(\d*)\]$/);
+  return parts && { item: { type: parts[1], components }, length: parts[2] ? Number(parts[2]) : null };
 }
 
-export async function decodeEvent({ topics, data }) {
-  const entry = (await declarations()).get(topics[0]);
-  if (!entry || entry.inputs.filter((input) => input.indexed).length !== topics.length - 1) return null;
-  return attempt(entry.name, entry.inputs, () => {
-    const plain = decode(entry.inputs.filter((input) => !input.indexed), data.slice(2));
-    const indexed = topics.slice(1);
-    // Of what does not fit into a topic there is only the hash.
-    return entry.inputs.map((input) => (input.indexed ? decode([/^(string|bytes|.*\])$|^tuple/.test(input.type) ? { type: "bytes32" } : input], indexed.shift().slice(2))[0] : plain.shift()));
+/**
+ * The size in bytes; null for a dynamic type.
+ * @param {Parameter} parameter @returns {number | null}
+ */
+function fixedSize(parameter) {
+  const array = arrayOf(parameter);
+  if (parameter.type === "string" || parameter.type === "bytes" || array?.length === null) return null;
+  const sizes = (array ? [array.item] : parameter.components)?.map(fixedSize) ?? [32];
+  if (sizes.includes(null)) return null;
+  return (array?.length ?? 1) * /** @type {number[]} */ (sizes).reduce((sum, size) => sum + size, 0);
+}
+
+/**
+ * Integers become bigints, and addresses and bytes hex strings. Throws if the data does not fit the types.
+ * @param {Parameter[]} types @param {string} data Hex, starting with 0x. @returns {any[]}
+ */
+export function decode(types, data) {
+  let budget = valuesMax;
+  /** @param {number} start @param {number} count */
+  function digits(start, count) {
+    if (2 + 2 * (start + count) > data.length) throw new RangeError("the data is too short");
+    return data.slice(2 + 2 * start, 2 + 2 * (start + count));
+  }
+  /** @param {number} start */
+  const size = (start) => Number(`0x${digits(start, 32)}`);
+  /** @param {Parameter[]} items @param {number} start @returns {any[]} */
+  function sequence(items, start) {
+    let offset = start;
+    return items.map((item) => {
+      const [at, bytes] = [offset, fixedSize(item)];
+      offset += bytes ?? 32;
+      return value(item, bytes === null ? start + size(at) : at);
+    });
+  }
+  /** @param {Parameter} parameter @param {number} at */
+  function value(parameter, at) {
+    const [{ type, components }, array] = [parameter, arrayOf(parameter)];
+    const length = array ? (array.length ?? size(at)) : 0;
+    if (--budget < length) throw new RangeError("the data has too many values");
+    if (array) return sequence(Array(length).fill(array.item), array.length === null ? at + 32 : at);
+    if (components) return sequence(components, at);
+    if (type === "bytes") return `0x${digits(at + 32, size(at))}`;
+    if (type === "string") return new TextDecoder().decode(bytesOfHex(digits(at + 32, size(at))));
+    const word = digits(at, 32);
+    if (type === "address") return `0x${word.slice(24)}`;
+    if (type.startsWith("bytes")) return `0x${word.slice(0, 2 * Number(type.slice(5)))}`;
+    const integer = BigInt(`0x${word}`);
+    return type === "bool" ? integer !== 0n : type.startsWith("int") ? BigInt.asIntN(256, integer) : integer;
+  }
+  return sequence(types, 0);
+}
+
+/**
+ * An integer, address or hash as the 64 hex digits of a word.
+ * @param {bigint | number | string} value
+ */
+export const word = (value) => BigInt(value).toString(16).padStart(64, "0");
+
+/**
+ * The calldata of a function whose parameters are words, bytes, or arrays of words.
+ * @param {string} signature Such as "balanceOf(address)". @param {any[]} values
+ */
+export function calldata(signature, ...values) {
+  const entry = declaration(`function ${signature}`);
+  let [head, tail] = ["", ""];
+  entry.inputs.forEach((input, index) => {
+    const value = values[index];
+    if (fixedSize(input) !== null) return void (head += word(value));
+    head += word(32 * values.length + tail.length / 2);
+    if (Array.isArray(value)) return void (tail += word(value.length) + value.map(word).join(""));
+    const digits = value.slice(2);
+    tail += word(digits.length / 2) + digits.padEnd(64 * Math.ceil(digits.length / 64), "0");
   });
-}
-
-/** Data may claim to be anything: what does not decode is shown as it is. */
-function attempt(name, inputs, values) {
-  try {
-    const found = values();
-    return { name, values: inputs.map((input, index) => [input.name, input.type, found[index]]) };
-  } catch {
-    return null;
-  }
-}
-
-const itemsMax = 1000;
-const isDynamic = ({ type, components }) => type === "string" || type === "bytes" || type.endsWith("[]") || (components ?? []).some(isDynamic)
-  || (type.endsWith("]") && isDynamic({ type: type.replace(/\[\d*\]$/, ""), components }));
-
-/** The values of `inputs` in `hex`, which starts where their offsets count from. */
-export function decode(inputs, hex) {
-  let at = 0;
-  const word = (offset) => {
-    const digits = hex.slice(offset * 2, offset * 2 + 64);
-    if (digits.length < 64) throw new RangeError("the data is too short");
-    return BigInt("0x" + digits);
-  };
-  return inputs.map((input) => {
-    if (isDynamic(input)) {
-      const start = Number(word(at));
-      at += 32;
-      return value(input, hex.slice(start * 2))[0];
-    }
-    const [found, size] = value(input, hex.slice(at * 2));
-    at += size;
-    return found;
-  });
-}
-
-/** A value that begins where `hex` does, and its size in bytes where that is fixed. */
-function value({ type, components }, hex) {
-  const digits = (start, count) => {
-    if (hex.length < (start + count) * 2) throw new RangeError("the data is too short");
-    return hex.slice(start * 2, (start + count) * 2);
-  };
-  const array = type.match(/^(.*)\[(\d*)\]$/);
-  if (array) {
-    const count = Number(array[2] || BigInt("0x" + digits(0, 32)));
-    if (count > itemsMax) throw new RangeError("too many items");
-    const item = { type: array[1], components };
-    const found = decode(Array(count).fill(item), hex.slice(array[2] ? 0 : 64));
-    return [found, count * (isDynamic(item) ? 32 : value(item, hex)[1] ?? 32)];
-  }
-  if (type === "tuple") return [decode(components, hex), components.length * 32];
-  if (type === "string" || type === "bytes") {
-    const bytes = digits(32, Number(BigInt("0x" + digits(0, 32))));
-    return [type === "bytes" ? "0x" + bytes : new TextDecoder().decode(Uint8Array.from(bytes.match(/../g) ?? [], (pair) => parseInt(pair, 16))), 32];
-  }
-  const word = digits(0, 32);
-  if (type === "address") return ["0x" + word.slice(24), 32];
-  if (type === "bool") return [BigInt("0x" + word) !== 0n, 32];
-  if (type.startsWith("bytes")) return ["0x" + word.slice(0, Number(type.slice(5)) * 2), 32];
-  return [type.startsWith("int") ? BigInt.asIntN(256, BigInt("0x" + word)) : BigInt("0x" + word), 32];
+  return identifier(entry) + head + tail;
 }

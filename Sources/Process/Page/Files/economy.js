@@ -1,135 +1,311 @@
-// Stakes and pay: what each member of the council has to lose, whom the last epoch has paid, and who has lost a stake.
-// Only chains with an economy show this part.
+// The Economy view: stakes and rewards over time, and slashing.
 
-import { decodeEvent, declarations } from "./abi.js";
-import { call, nameOf, names, network, on } from "./nodes.js";
-import { el, facts, grouped, hex, klay, number, plural, short, table } from "./text.js";
+import { actionButton } from "./actions.js";
+import { load, whenLoaded } from "./cache.js";
+import { eventEntries } from "./chain-events.js";
+import { sparkline, tile } from "./charts.js";
+import { systemAddress } from "./contracts.js";
+import { card, columns, comparison, el, heading, hint, link, svg, table } from "./dom.js";
+import { register } from "./extensions.js";
+import { faults } from "./faults.js";
+import { grouped, hex, klay, list, listWithVerb, number, pebPerKlay, plural, range, unique } from "./format.js";
+import { injectAction } from "./injection.js";
+import { chainLog } from "./logs.js";
+import { accountLink, blockLink, nodeLink, nodeName, partyName } from "./names.js";
+import { network, respondingNodes } from "./network.js";
+import { call, callAt, tryCall } from "./rpc.js";
 
-const court = "0x0000000000000000000000000000000000000404";
-const renewedEvery = 1000;
-const penaltiesWithin = 10_000; // blocks that are searched
-const shownMax = 8;
+const stakeSamples = 30;
+const epochsMax = 12;
+const paymentsMax = 8;
+const refreshSeconds = 2;
 
-let hasEconomy = false;
-let [isReading, readAt] = [false, -Infinity];
+const isAvailable = () => "economy" in network.modules;
 
-const begin = () => ({ height: 0, status: null, pay: null, penalties: [] });
-let books = begin(); // as they were after the block at `height`
-
-/** Reward account → node. Whoever has left the council is still known. */
-const owners = new Map();
-
-on("connection", async () => {
-  if (!network.isConnected) return;
-  books = begin(); // After a decision on how to go on, there may be other blocks.
-  hasEconomy = await call("rpc_modules").then((modules) => "economy" in modules, () => hasEconomy);
-});
-on("head", (head) => { if (head.number <= books.height) books = begin(); }); // The chain went back.
-
-// MARK: Reading
-
-/** Shows the news, if there is a new block. */
-export async function drawEconomy(place) {
-  const height = network.head?.number ?? 0;
-  if (!hasEconomy || isReading || height === books.height || performance.now() - readAt < renewedEvery) return;
-  [isReading, readAt] = [true, performance.now()];
-  try {
-    const before = books;
-    const read = await readOn(before, height);
-    if (books !== before) return; // What was read is of blocks that are gone.
-    books = read;
-    for (const { account, address } of network.nodes) if (account) owners.set(account, address);
-    for (const { account, node } of books.status.members) owners.set(account, node);
-    write(place);
-    place.closest("section").hidden = false;
-  } catch {
-    // The next look asks again.
-  } finally {
-    isReading = false;
-  }
-}
-
-async function readOn({ height: known, pay, penalties }, height) {
-  const [status, found] = await Promise.all([call("economy_status"), readPenalties(Math.max(known + 1, height - penaltiesWithin), height)]);
-  const last = number(status.epoch) - 1;
-  if (last >= 0 && number(pay?.epoch ?? -1) !== last) pay = await call("economy_contributions", hex(last));
-  return { height, status, pay, penalties: [...found.reverse(), ...penalties].slice(0, shownMax) };
-}
-
-async function readPenalties(first, last) {
-  const [topic] = [...await declarations()].find(([, { type, name }]) => type === "event" && name === "Convicted");
-  const logs = await call("eth_getLogs", { address: court, topics: [topic], fromBlock: hex(first), toBlock: hex(last) });
-  return Promise.all(logs.map(async (log) => {
-    const { values } = await decodeEvent(log);
-    return { block: number(log.blockNumber), ...Object.fromEntries(values.map(([name, , value]) => [name, value])) };
-  }));
-}
-
-// MARK: Writing
-
-const cent = 10n ** 16n;
-
-/** An amount without its unit, for tables; all its digits are told to whoever points at it. */
-function coins(peb) {
-  const value = BigInt(peb);
-  const text = value > 0n && value < cent ? "under 0.01" : klay(value, 2).replace(" KLAY", "");
-  return el("span", { title: `${grouped(value)} peb` }, text);
-}
-
-const holder = (account) => el("a", { href: `#/address/${account}` }, owners.has(account) ? nameOf(owners.get(account)) : short(account));
-
-function write(place) {
-  const made = [el("div", {}, stakes(books.status), penalties(books.penalties), supply(books.status)), el("div", { class: "pay" }, pay(books))];
-  if (place.children.length) made.forEach((part, index) => renew(place.children[index], part));
-  else place.append(...made);
-}
-
-/** Replaces only what differs: whoever copies something, or has scrolled a table, keeps it. */
-function renew(old, made) {
-  if (old.isEqualNode(made)) return;
-  const isAlike = old.cloneNode().isEqualNode(made.cloneNode()) && old.childNodes.length === made.childNodes.length;
-  if (!isAlike || !made.childNodes.length) return old.replaceWith(made);
-  [...made.childNodes].forEach((child, index) => renew(old.childNodes[index], child));
-}
-
-const stakes = ({ members }) => [el("h3", {}, "Validator stakes, in KLAY"),
-  table(["Validator", "Staked", "Unbonding", "Balance"], members.map(({ node, account, staking, unstaking, balance }) =>
-    [el("a", { href: `#/address/${account}` }, nameOf(node)), coins(staking), coins(unstaking), coins(balance)]))];
-
-const penalties = (found) => [el("h3", {}, "Slashing"),
-  found.length ? null : el("p", {}, "No recent slashing. A validator that is proven faulty loses its stake, and the ranger that proves the fault receives a share."),
-  found.map(({ block, guilty, lost, finder, toFinder }) => el("p", {},
-    el("span", { class: "chip bad" }, names(guilty)), " lost ", coins(lost), " KLAY in block ", el("a", { href: `#/block/${block}` }, block), ". Ranger ",
-    el("span", { class: "chip good" }, holder(finder)), " proved the fault and received ", coins(toFinder), " KLAY."))];
-
-const supply = ({ supply: all, minted, burnt }) => [el("h3", {}, "KLAY supply"),
-  facts([["Total", coins(all)], ["Minted", coins(minted)], ["Burned", coins(burnt)]])];
-
-// MARK: Pay
-
+/**
+ * By field of economy_contributions.
+ * @type {Record<string, {title: string, reason: (payment: any) => string}>}
+ */
 const groups = {
-  operators: ["Node operators", ({ sealed, proposed }) => `${plural(number(sealed), "block")} signed, ${grouped(number(proposed))} proposed`],
-  services: ["Services", ({ users }) => plural(number(users), "user")],
-  rangers: ["Rangers", ({ answers, finds }) => [
-    number(answers) ? `${plural(number(answers), "question")} answered` : null, number(finds) ? `${plural(number(finds), "fault")} reported` : null,
-  ].filter(Boolean).join(", ") || "missed a drill"],
+  operators: {
+    title: "Node operators",
+    reason: ({ sealed, proposed }) => `${plural(number(sealed), "sampled block")} signed, ${number(proposed)} proposed`,
+  },
+  services: { title: "Services", reason: ({ users }) => plural(number(users), "user") },
+  investors: { title: "Stakers", reason: () => "their stakes" },
+  rangers: {
+    title: "Rangers",
+    reason: ({ answers, finds }) =>
+      number(answers) + number(finds)
+        ? `${plural(number(answers), "question")} answered, ${plural(number(finds), "fault")} reported`
+        : "missed a drill",
+  },
 };
 
-function pay({ height, status, pay: paid }) {
-  const left = number(status.lastBlock) - height;
-  const next = el("p", {}, `Epoch ${number(status.epoch)} pays out ${left > 0 ? `in ${plural(left, "block")}` : "now"}.`);
-  if (!paid) return [el("h3", {}, "No rewards paid yet"), next];
-  const [operators, services, rangers] = Object.entries(groups).map(([key, [title, reason]]) => payments(title, paid[key].payments, reason));
-  // Investors have their part in the staking contract, so there is no list of them.
-  const investors = table(["Stakers", "Reason", "KLAY"], [["All", "their stakes", coins(paid.investors.pot)]]);
-  return [el("h3", {}, `Rewards for epoch ${number(paid.epoch)}`), next, operators,
-    el("p", { class: "hint" }, "Only randomly sampled blocks count."), services, investors, rangers];
+/** @param {Record<string, any>} fields @returns {Partial<import("./extensions.js").Entry>} */
+function slashing({ finder, height, guilty, lost, toFinder }) {
+  /** @type {string[]} */
+  const names = guilty.map(nodeName);
+  const removed = guilty.filter((/** @type {string} */ node) => !network.council.has(node)).map(nodeName);
+  const fault = [...faults.values()].find(
+    (one) => number(one.height) === number(height) && one.guilty.includes(guilty[0]),
+  );
+  return {
+    kind: "slashing",
+    state: "resolved",
+    href: fault ? `#/faults/${fault.id}` : "#/economy",
+    title: `${listWithVerb(names, "was", "were")} slashed ${klay(lost, 2)} for a fault at height ${grouped(height)}`,
+    detail:
+      `${partyName(finder)} submitted the fault proof.` +
+      (removed.length ? ` ${listWithVerb(removed)} no longer in the council.` : ""),
+    parties: [
+      { label: "Slashed", names },
+      { label: "Reported by", names: [partyName(finder)] },
+    ],
+    advice: removed.length ? "Nothing. To readmit a validator with a new stake, click it." : undefined,
+    figure: () =>
+      comparison(
+        { label: "Stake lost", value: klay(lost, 2), tone: "wrong" },
+        { label: `Paid to ${partyName(finder)}`, value: klay(toFinder, 2) },
+      ),
+  };
 }
 
-function payments(title, paid, reason) {
-  const sorted = [...paid].sort((one, other) => Number(BigInt(other.amount) - BigInt(one.amount)));
-  const rows = sorted.slice(0, shownMax).map((payment) => [holder(payment.account), reason(payment), coins(payment.amount)]);
-  const others = sorted.slice(shownMax);
-  if (others.length) rows.push([plural(others.length, "other"), "", coins(others.reduce((sum, { amount }) => sum + BigInt(amount), 0n))]);
-  return table([title, "Reason", "KLAY"], rows.length ? rows : [["None", "", ""]]);
+/** The stakes in whole KLAY at evenly spaced heights, by validator. */
+async function readStakeHistory() {
+  const head = network.height;
+  const heights = unique(range(0, stakeSamples).map((index) => Math.round((head * index) / (stakeSamples - 1))));
+  const samples = (await Promise.all(heights.map((height) => tryCall("klay_getStakingInfo", hex(height))))).filter(
+    Boolean,
+  );
+  /** @type {string[]} */
+  const validators = unique(samples.flatMap((sample) => sample.councilNodeAddrs));
+  return new Map(
+    validators.map((node) => [
+      node,
+      samples.map((sample) => number(sample.councilStakingAmounts[sample.councilNodeAddrs.indexOf(node)])),
+    ]),
+  );
 }
+
+/** @param {any[]} members */
+function drawStakes(members) {
+  const history = load("stakes", readStakeHistory, network.height, 2 * refreshSeconds).value ?? new Map();
+  const top = Math.max(1, ...[...history.values()].flat());
+  const rows = unique([...history.keys(), ...members.map(({ node }) => node)]).map((node) => {
+    const member = members.find((one) => one.node === node);
+    const amounts = member
+      ? [member.staking, member.unstaking, member.balance].map((peb) => klay(peb, 2))
+      : ["not in the council", "", ""];
+    return [nodeLink(node), ...amounts, sparkline(history.get(node) ?? [], top)];
+  });
+  return card("stakes", "Stakes", table(["Validator", "Staked", "Unbonding", "Balance", "Stake since genesis"], rows));
+}
+
+function drawSlashing() {
+  const rows = [...chainLog.named(systemAddress("Rangers"), "Convicted")]
+    .reverse()
+    .map(({ height, transaction, fields }) => [
+      link(`#/tx/${transaction}`, list(fields.guilty.map(nodeName))),
+      klay(fields.lost, 2),
+      partyName(fields.finder),
+      klay(fields.toFinder, 2),
+      blockLink(height),
+    ]);
+  return card(
+    "slashing",
+    "Slashing",
+    table(
+      ["Validator", "Lost", "Reporter", "Reward", "Block"],
+      rows,
+      "None recently. A validator that is proven faulty loses its stake, and the reporter receives a share.",
+    ),
+  );
+}
+
+/**
+ * Stakers are paid in the staking contract, so there is no list of them.
+ * @param {any} epoch @param {string} key
+ */
+const paidTo = (epoch, key) =>
+  key === "investors"
+    ? BigInt(epoch[key].pot)
+    : epoch[key].payments.reduce(
+        (/** @type {bigint} */ sum, /** @type {any} */ { amount }) => sum + BigInt(amount),
+        0n,
+      );
+
+/**
+ * A stacked bar for each epoch.
+ * @param {any[]} epochs
+ */
+function drawPayoutChart(epochs) {
+  const [width, height, step] = [600, 150, 600 / epochsMax];
+  const amounts = epochs.map((epoch) =>
+    Object.keys(groups).map((key) => Number(paidTo(epoch, key)) / Number(pebPerKlay)),
+  );
+  /** @param {number[]} values */
+  const sum = (values) => values.reduce((total, value) => total + value, 0);
+  const scale = (height - 20) / Math.max(1e-9, ...amounts.map(sum));
+  const bars = epochs.map((epoch, index) =>
+    svg(
+      "a",
+      { href: `#/economy/${number(epoch.epoch)}` },
+      amounts[index].map((amount, group) =>
+        svg(
+          "rect",
+          {
+            class: `series-${group}`,
+            x: index * step + 6,
+            width: step - 12,
+            height: amount * scale,
+            y: height - sum(amounts[index].slice(0, group + 1)) * scale,
+          },
+          svg("title", {}, `${Object.values(groups)[group].title}: ${amount.toFixed(2)} KLAY`),
+        ),
+      ),
+      svg(
+        "text",
+        { x: (index + 0.5) * step, y: height - sum(amounts[index]) * scale - 9 },
+        grouped(Math.round(sum(amounts[index]))),
+      ),
+      svg("text", { x: (index + 0.5) * step, y: height + 12 }, `#${number(epoch.epoch)}`),
+    ),
+  );
+  return [
+    svg(
+      "svg",
+      { class: "bars", viewBox: `0 0 ${width} ${height + 22}`, role: "group", "aria-label": "KLAY paid in each epoch" },
+      bars,
+    ),
+    el(
+      "ul",
+      { class: "legend" },
+      Object.values(groups).map(({ title }, group) => el("li", {}, el("i", { class: `key series-${group}` }), title)),
+    ),
+  ];
+}
+
+/** @param {any} epoch */
+const drawPayments = (epoch) =>
+  table(
+    ["Group", "Recipient", "Reason", "Amount"],
+    Object.entries(groups).flatMap(([key, { title, reason }]) => {
+      if (key === "investors") return [[title, "all", reason(null), klay(paidTo(epoch, key), 2)]];
+      const sorted = [...epoch[key].payments].sort((one, other) => Number(BigInt(other.amount) - BigInt(one.amount)));
+      const others = { [key]: { payments: sorted.slice(paymentsMax) } };
+      return [
+        ...sorted
+          .slice(0, paymentsMax)
+          .map((payment) => [title, accountLink(payment.account), reason(payment), klay(payment.amount, 2)]),
+        ...(sorted.length > paymentsMax
+          ? [[title, plural(sorted.length - paymentsMax, "other"), "", klay(paidTo(others, key), 2)]]
+          : []),
+      ];
+    }),
+  );
+
+/** @param {number} current @param {string} [selected] */
+function drawRewards(current, selected = "") {
+  if (!current) return card("payouts", "Rewards", hint("The first rewards are paid when epoch 0 ends."));
+  /** @param {number} epoch */
+  const read = (epoch) => call("economy_contributions", hex(epoch));
+  const count = Math.min(current, epochsMax);
+  const shown = /^\d{1,15}$/.test(selected) ? Math.min(Number(selected), current - 1) : current - 1;
+  const recent = load(
+    "payouts",
+    async () => (await Promise.all(range(current - count, count).map(read))).filter(Boolean),
+    current,
+  );
+  return columns(
+    card("payouts", ["Rewards by epoch", el("small", {}, "in KLAY")], whenLoaded(recent, drawPayoutChart)),
+    card(
+      "payments",
+      `Rewards for epoch ${shown}`,
+      whenLoaded(
+        load(`payments ${selected}`, () => read(shown), shown),
+        (epoch) => epoch && drawPayments(epoch),
+      ),
+    ),
+  );
+}
+
+/** @param {string[]} parts */
+const drawEconomy = ([epoch]) => [
+  heading(
+    "Economy",
+    "Validators stake KLAY and lose it if a fault is proven. Each epoch pays operators, services, stakers and rangers.",
+  ),
+  whenLoaded(
+    load("economy", () => call("economy_status"), network.height, refreshSeconds),
+    (status) => [
+      el(
+        "div",
+        { class: "tiles" },
+        tile("supply", "Total supply", klay(status.supply, 0), `${klay(status.minted, 0)} minted`),
+        tile("staked", "Staked", klay(status.totalStaking, 0), `by ${plural(status.members.length, "validator")}`),
+        tile("burned", "Burned", klay(status.burnt, 2), "since genesis"),
+        tile("epoch", "Epoch", grouped(number(status.epoch)), `pays out at block ${grouped(number(status.lastBlock))}`),
+      ),
+      columns(drawStakes(status.members), drawSlashing()),
+      drawRewards(number(status.epoch), epoch),
+    ],
+  ),
+];
+
+/** @returns {import("./actions.js").Action} */
+function drillAction() {
+  const node = respondingNodes().find(({ address }) => network.council.has(address));
+  return {
+    id: "drill",
+    label: "Hold a drill",
+    command: `firetower drill ${node?.name ?? ""}`,
+    obstacle: !node && "No validator is running.",
+    run: () =>
+      callAt(node?.url ?? "", ["testnet_drill"]).then(() => `${node?.name} will send the rangers an invalid block.`),
+  };
+}
+
+register({
+  views: [{ path: "economy", title: "Economy", draw: drawEconomy, isAvailable }],
+  entries: () => [
+    ...eventEntries(systemAddress("Rangers"), "Convicted", slashing),
+    ...eventEntries(
+      systemAddress("Rangers"),
+      "DrillFlagged",
+      ({ ranger }) => `${partyName(ranger)} flagged the block of a drill`,
+    ),
+    ...eventEntries(
+      systemAddress("Staking"),
+      "DelegateKaia",
+      ({ node, from, value }) => `${partyName(from)} staked ${klay(value, 2)} with ${nodeName(node)}`,
+    ),
+  ],
+  controls: () =>
+    isAvailable() &&
+    card(
+      "drill",
+      "Test the rangers",
+      hint("In a drill, a validator sends the rangers an invalid block on purpose, and discloses that afterwards."),
+      actionButton(drillAction()),
+    ),
+  demo: {
+    name: "economy",
+    title: "Economy: stakes, a drill and a slashing",
+    isAvailable,
+    steps: [
+      { text: "Each validator has a stake, and each epoch pays those who contribute.", href: "#/economy" },
+      {
+        text: "A drill tests which rangers really check blocks. It costs the validator nothing.",
+        href: "#/",
+        action: drillAction,
+      },
+      {
+        text: "A validator votes twice. A ranger submits the proof, and the validator loses its stake.",
+        href: "#/",
+        action: () => injectAction("Vote twice", "double-commit"),
+      },
+      { text: "After the slashing, see the lost stake and the reporter's reward.", href: "#/economy" },
+    ],
+  },
+});

@@ -1,107 +1,168 @@
-// Puts the page together: which view an address means, and when what is drawn.
+// The frame of the dashboard: the navigation, the health badge, and which view a URL shows.
 
-import { drawChain, renew, show } from "./chain.js";
-import { drawCouncil } from "./council.js";
-import { drawEconomy } from "./economy.js";
-import { drawFamily } from "./family.js";
-import { drawFigures, start as startFigures } from "./figures.js";
-import { problem, start as startHealth } from "./health.js";
-import { drawLab } from "./lab.js";
-import { network, on, start } from "./nodes.js";
-import { drawTasks } from "./tasks.js";
-import { ago, put, set } from "./text.js";
-import { drawTrouble } from "./trouble.js";
+// Views appear in the navigation in the order of these imports.
+import "./overview.js";
+import "./consensus.js";
+import "./fault-view.js";
+import "./explorer.js";
+import "./features.js";
+import "./controls.js";
+import "./account.js";
+import "./chain-events.js";
+import "./health-incidents.js";
+import "./transaction.js";
 
-const place = (id) => document.getElementById(id);
+import { drawOutcome } from "./actions.js";
+import { notFound } from "./cache.js";
+import { drawDemoBar } from "./demos.js";
+import { el, hint, link, render } from "./dom.js";
+import { on, redraw } from "./events.js";
+import { extensions } from "./extensions.js";
+import { grouped, number } from "./format.js";
+import { haltReport, network, start } from "./network.js";
+import { connection } from "./rpc.js";
+import { assess, mainIncident } from "./timeline.js";
 
-// MARK: Views
+/** @typedef {import("./extensions.js").View} View */
 
-/** An address may be typed by hand: what is no code for anything stays as it is. */
-function decoded(text) {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
+/** The minimum time between two drawings, in milliseconds. On a slow machine it grows, to leave time for the nodes. */
+const drawIntervalMin = 200;
+const drawIntervalMax = 500;
+const drawingShare = 0.02;
+const themeKey = "firetower.theme";
+
+/** @param {string} id */
+const part = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
+
+const availableViews = () =>
+  extensions.flatMap(({ views }) => views ?? []).filter((view) => view.isAvailable?.() ?? true);
+
+/** The parts of the URL after "#/". A part with an invalid escape is taken literally. */
+const route = () =>
+  location.hash
+    .replace(/^#\/?/, "")
+    .split("/")
+    .map((text) => {
+      try {
+        return decodeURIComponent(text);
+      } catch {
+        return text;
+      }
+    });
+
+/** @param {import("./health.js").Health} health */
+function drawBadge({ status, findings, inconclusive }) {
+  const problems = findings.filter(({ severity }) => severity !== "notice");
+  const halt = haltReport();
+  const height = halt ? number(halt.lastGoodHeight) : network.latest.height;
+  const symbol = { healthy: "✓", unknown: "?", degraded: "!", failing: "✕", auditing: "▸" }[status];
+  return el(
+    "a",
+    {
+      id: "health",
+      class: `badge ${status}`,
+      href: "#/faults",
+      "data-status": status,
+      "data-height": height,
+      "data-findings": problems.map(({ code, subject }) => `${code} ${subject}`).join(),
+      title: problems.map(({ subject, message }) => `${subject}: ${message}`).join("\n") || inconclusive,
+    },
+    el("strong", {}, `${symbol} ${status}`),
+    ` block ${grouped(height)}`,
+  );
 }
 
-async function route() {
-  const [kind, argument] = location.hash.replace(/^#\/?/, "").split("/").map(decoded);
-  const isHome = !kind;
-  place("home").hidden = !isHome || !network.head; // Empty parts would jump as they fill.
-  place("view").hidden = isHome;
-  document.title = "Firetower";
-  if (isHome) return draw();
-  await show(place("view"), kind, argument);
-  const heading = place("view").querySelector("h2");
-  if (heading) document.title = `${heading.textContent} · Firetower`;
+/** If the node that served the dashboard is down, a reload would fail. */
+function drawMovedNotice() {
+  const [own, other] = [connection.ownUrl, connection.url].map((url) => network.nodes.find((node) => node.url === url));
+  if (!connection.isOpen || !own || !other || own === other || own.isReached) return null;
+  const isServedByNode = connection.ownUrl === location.origin;
+  const url = new URL(isServedByNode ? connection.url : `?node=${new URL(connection.url).host}`, location.href).href;
+  return el(
+    "p",
+    { id: "moved", class: "notice-bar" },
+    `This dashboard was loaded from ${own.name}, which is down. It now uses ${other.name}. To reload it, open `,
+    link(url, url),
+    ".",
+  );
 }
 
-window.addEventListener("hashchange", async () => {
-  await route();
-  window.scrollTo(0, 0);
-  place("main").focus({ preventScroll: true });
-});
-
-place("search").addEventListener("submit", (event) => {
-  event.preventDefault();
-  const text = place("query").value.trim();
-  if (text) location.hash = `#/search/${encodeURIComponent(text)}`;
-  event.target.reset();
-});
-
-// MARK: Drawing
-
-let state = "";
-
-/** Everything that moves, at most ten times a second, and nothing while nobody looks. */
 function draw() {
-  if (document.hidden) return;
-  drawPulse();
-  if (place("home").hidden || !network.nodes.length) return;
-  // Of a chain that others run, no votes are heard here, and nothing can be ordered.
-  for (const id of ["council", "lab"]) place(id).hidden = network.isForeign;
-  if (!network.isForeign) drawCouncil(place("ring"));
+  const [path, ...parts] = route();
+  const [views, situation] = [availableViews(), assess()];
+  const view = views.find((one) => one.path === path);
+  render(
+    part("views"),
+    views
+      .filter(({ title }) => title)
+      .map((one) =>
+        el("a", { href: `#/${one.path}`, "aria-current": one.path === (view?.parent ?? path) && "page" }, one.title),
+      ),
+  );
+  if (!network.isLoaded) {
+    return render(part("view"), hint(connection.failures ? "No node is responding." : "Connecting…"));
+  }
+  render(part("status"), drawBadge(situation.health));
+  render(part("notices"), drawMovedNotice(), drawDemoBar());
+  render(part("outcome"), drawOutcome());
+  render(part("source"), `${network.client} at ${connection.url}, chain ${network.chainId}`);
+  render(part("announcement"), mainIncident(situation.entries)?.title);
+  // Selecting a node keeps the picture, and with it the keyboard focus.
+  render(
+    part("view"),
+    el(
+      "div",
+      { class: "view", "data-key": view?.parent === "" ? "" : path },
+      view ? view.draw(parts, situation) : notFound("View not found", "This network has no such view."),
+    ),
+  );
+  document.title = [path && part("view").querySelector("h1")?.textContent, "Firetower"].filter(Boolean).join(" · ");
 }
 
-/** What changes with each look at the nodes. */
-function drawSlow() {
-  if (document.hidden || !network.nodes.length) return;
-  state = drawTrouble(place("incidents"));
-  if (!place("view").hidden) renew(place("view"));
-  if (place("home").hidden) return;
-  if (!network.isForeign) drawLab(place("experiments"));
-  drawChain(place("blocks"));
-  drawFigures(place("charts"));
-  drawEconomy(place("books"));
-  drawFamily(place("tree"));
-  drawTasks(place("market"));
-}
+let [isScheduled, nextDrawAt] = [false, 0];
 
-function drawPulse() {
-  const pulse = place("pulse");
-  const age = Date.now() / 1000 - network.latest.seen;
-  const found = problem();
-  const [className, text] = !network.head ? ["", "connecting…"]
-    : !network.isConnected ? ["off", "no node is responding, retrying"]
-      : state === "stands" ? ["stands", `halted at block ${network.latest.number}`]
-        : state === "false" ? ["false", `block ${network.latest.number}, fault detected`]
-          : found ? [found.isCritical ? "false" : "stands", `block ${network.latest.number}, ${found.text}`]
-            : ["good", `block ${network.latest.number}, ${ago(age)}`];
-  set(pulse, "title", found?.details ?? "");
-  set(pulse, "class", `pulse ${className}`);
-  put(pulse, text);
-  put(place("source"), network.client ? `${network.client} at ${network.home}, chain ${network.chain}` : "");
-}
-
-on("look", drawSlow);
-on("connection", () => {
-  if (!network.isConnected) return;
-  route();
-  drawSlow();
+on("change", () => {
+  if (isScheduled || document.hidden) return;
+  isScheduled = true;
+  setTimeout(() => {
+    const started = performance.now();
+    isScheduled = false;
+    draw();
+    const pause = (performance.now() - started) / drawingShare;
+    nextDrawAt = started + Math.min(drawIntervalMax, Math.max(drawIntervalMin, pause));
+  }, nextDrawAt - performance.now());
 });
-setInterval(draw, 100);
+
+// Input is answered at once.
+for (const type of ["click", "change", "input"]) document.addEventListener(type, () => setTimeout(draw));
+
+addEventListener("resize", redraw);
+addEventListener("hashchange", () => {
+  draw();
+  const panel = document.getElementById("node-panel");
+  if (!panel) scrollTo(0, 0);
+  (panel ?? part("view")).focus({ preventScroll: !panel });
+});
+
+part("skip").onclick = () => part("view").focus();
+
+part("search").onsubmit = (event) => {
+  event.preventDefault();
+  const query = /** @type {HTMLInputElement} */ (part("query"));
+  if (query.value.trim()) location.hash = `#/search/${encodeURIComponent(query.value.trim())}`;
+  query.value = "";
+};
+
+part("theme").onclick = () => {
+  const root = document.documentElement;
+  const isDark = root.dataset.theme
+    ? root.dataset.theme === "dark"
+    : matchMedia("(prefers-color-scheme: dark)").matches;
+  root.dataset.theme = isDark ? "light" : "dark";
+  localStorage.setItem(themeKey, root.dataset.theme);
+};
+
 start();
-startFigures();
-startHealth();
-route();
+draw();
+const savedTheme = localStorage.getItem(themeKey);
+if (savedTheme) document.documentElement.dataset.theme = savedTheme;

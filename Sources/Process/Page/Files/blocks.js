@@ -1,0 +1,46 @@
+// The latest blocks of the connected node, for the charts and the explorer.
+
+import { afterEachPoll, on } from "./events.js";
+import { hex, number, range } from "./format.js";
+import { network } from "./network.js";
+import { call } from "./rpc.js";
+
+/** @typedef {{height: number, hash: string, timestamp: number, miner: string, load: number, count: number}} Block */
+
+const blocksMax = 60;
+/** On a chain that is faster than this, the list has gaps. */
+const blocksPerPollMax = 12;
+
+/**
+ * Oldest first. `load` is the share of the gas limit that was used, and `count` the transactions.
+ * @type {Block[]}
+ */
+export const blocks = [];
+let generation = 0;
+
+function clear() {
+  blocks.length = 0;
+  generation += 1;
+}
+on("rollback", clear);
+on("connected", clear);
+
+/** @param {number} height @returns {Promise<Block[]>} */
+async function readBlock(height) {
+  const header = await call("eth_getHeaderByNumber", hex(height));
+  if (!header) return [];
+  const count = number(header.gasUsed) ? number(await call("eth_getBlockTransactionCountByHash", header.hash)) : 0;
+  const load = number(header.gasUsed) / number(header.gasLimit);
+  return [{ height, hash: header.hash, timestamp: number(header.timestamp), miner: header.miner, load, count }];
+}
+
+afterEachPoll(async () => {
+  const head = network.height;
+  if (head < (blocks.at(-1)?.height ?? 0)) clear();
+  const [known, started] = [blocks.at(-1)?.height ?? 0, generation];
+  const count = Math.min(head - known, known ? blocksPerPollMax : blocksMax);
+  const read = await Promise.all(range(head - count + 1, count).map(readBlock));
+  if (generation !== started) return;
+  blocks.push(...read.flat());
+  blocks.splice(0, blocks.length - blocksMax);
+});

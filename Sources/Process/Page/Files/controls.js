@@ -1,0 +1,160 @@
+// The Controls view: demos, faults, links, traffic, and the controls of the features.
+
+import { actionButton, commandAction, readOnlyReason, signingObstacle, transact } from "./actions.js";
+import { drawDemoList } from "./demos.js";
+import { card, choice, el, field, heading, hint } from "./dom.js";
+import { extensions, register } from "./extensions.js";
+import { recoverAction } from "./fault-incidents.js";
+import { grouped, isAddress, klay, number, parseKlay } from "./format.js";
+import { drawInjection, injectAction } from "./injection.js";
+import { knownName } from "./names.js";
+import { network } from "./network.js";
+import { connection } from "./rpc.js";
+
+/** A command has to end within 20 seconds for its result to be shown. */
+const loadDuration = "15s";
+
+const form = { from: "0", to: "", amount: "1", rate: "100", kind: "transfer" };
+
+/** @returns {import("./actions.js").Action} */
+function paymentAction() {
+  const from = network.accounts[Number(form.from)];
+  const [to, value] = [form.to.trim() || (network.accounts.at(-1) ?? ""), parseKlay(form.amount)];
+  return {
+    id: "pay",
+    label: "Send",
+    command: `cast send ${to} --value ${form.amount}ether --unlocked --from ${from} --rpc-url ${connection.url}`,
+    obstacle:
+      signingObstacle() ||
+      (!isAddress(to) && "The recipient must be 0x followed by 40 hex digits.") ||
+      (value === null && "The amount must be a number, such as 0.25."),
+    async run() {
+      const receipt = await transact({ from, to, value: value ?? 0n });
+      return `${klay(value ?? 0n)} was sent in block ${grouped(number(receipt.blockNumber))}.`;
+    },
+  };
+}
+
+const drawPayment = () =>
+  card(
+    "payment",
+    "Send a payment",
+    el(
+      "div",
+      { class: "fields" },
+      choice(
+        "payer",
+        "From",
+        network.accounts.map((address, index) => [String(index), knownName(address) ?? ""]),
+        form.from,
+        (value) => (form.from = value),
+      ),
+      field("payee", "To (default: the last account)", form.to, (value) => (form.to = value)),
+      field("amount", "KLAY", form.amount, (value) => (form.amount = value)),
+    ),
+    actionButton(paymentAction()),
+  );
+
+const drawLoad = () =>
+  card(
+    "traffic",
+    "Generate load",
+    el(
+      "div",
+      { class: "fields" },
+      choice(
+        "rate",
+        "Transactions per second",
+        ["10", "100", "1000"].map((rate) => [rate, rate]),
+        form.rate,
+        (value) => (form.rate = value),
+      ),
+      choice(
+        "kind",
+        "Kind",
+        [
+          ["transfer", "KLAY transfers"],
+          ["fee-delegated", "With a fee payer"],
+          ["erc20", "Token transfers"],
+        ],
+        form.kind,
+        (value) => (form.kind = value),
+      ),
+    ),
+    actionButton(commandAction("Start", "load", "--tps", form.rate, "--kind", form.kind, "--duration", loadDuration)),
+  );
+
+function partitionAction() {
+  const names = network.nodes.filter(({ address }) => network.council.has(address)).map(({ name }) => name);
+  const half = Math.ceil(names.length / 2);
+  const action = commandAction(
+    "Split the council",
+    "partition",
+    names.slice(0, half).join(),
+    "/",
+    names.slice(half).join(),
+  );
+  return { ...action, obstacle: names.length < 2 && "A partition needs two validators." };
+}
+
+const drawLinks = () =>
+  card(
+    "links",
+    "Disrupt the links",
+    actionButton(partitionAction()),
+    actionButton(commandAction("Delay all links", "delay", "all", "200ms")),
+    actionButton(commandAction("Heal all links", "heal")),
+    hint("To pause, kill, restart, isolate or readmit one node, click it in the overview."),
+  );
+
+function drawControls() {
+  if (!network.canCommand) return heading("Controls", readOnlyReason);
+  return [
+    heading("Controls", "Each action shows the command that does the same in a terminal."),
+    el(
+      "div",
+      { class: "columns" },
+      drawInjection(),
+      drawDemoList(),
+      drawLinks(),
+      drawPayment(),
+      drawLoad(),
+      extensions.map((extension) => extension.controls?.()),
+    ),
+  ];
+}
+
+register({
+  views: [{ path: "controls", title: "Controls", draw: drawControls, isAvailable: () => !network.isExternal }],
+  demo: {
+    name: "faults",
+    title: "Faults: a double vote, a partition, a stolen reward, and the recovery",
+    steps: [
+      {
+        text: "One validator votes for two blocks. The signatures prove it, and the chain stays live.",
+        href: "#/",
+        action: () => injectAction("Vote twice", "double-commit"),
+      },
+      {
+        text: "Neither half of a split council has a quorum, so the chain halts instead of forking.",
+        href: "#/",
+        action: partitionAction,
+      },
+      {
+        text: "When the links are back, the chain resumes.",
+        href: "#/",
+        action: () => commandAction("Heal all links", "heal"),
+      },
+      {
+        text: "A quorum seals a block that steals a reward. Rangers prove it, and honest nodes halt.",
+        href: "#/",
+        action: () => injectAction("Steal a block reward", "wrong-reward"),
+      },
+      {
+        text: "The operators roll the chain back to the last valid block.",
+        href: "#/",
+        action: () => recoverAction(true),
+      },
+    ],
+  },
+});

@@ -1,0 +1,247 @@
+// Turns proven faults into incidents: what happened, who did it, and what to do.
+
+import { comparison } from "./dom.js";
+import { register } from "./extensions.js";
+import { externalFindings, faults } from "./faults.js";
+import { grouped, hex, klay, list, listWithVerb, now, number, sentence, short, unique } from "./format.js";
+import { nodeName, partyName, withNames } from "./names.js";
+import { haltReport, network, respondingNodes } from "./network.js";
+import { callAt } from "./rpc.js";
+
+/** @typedef {import("./faults.js").Fault} Fault */
+/** @typedef {import("./extensions.js").Entry} Entry */
+/**
+ * The faults of one height, with the most severe one first.
+ * @typedef {[Fault, ...Fault[]]} Group
+ */
+
+const incidentsMax = 50;
+const recoveryTimeout = 30_000;
+
+/**
+ * By rule, what is wrong with a block.
+ * @type {Record<string, string>}
+ */
+const defects = {
+  stateRoot: "has a wrong state root",
+  accessListRoot: "changes the state against the rules",
+  balance: "lets an account overspend",
+  nonce: "replays a transaction",
+  transactionSignature: "contains an invalid signature",
+  transactionsRoot: "has a wrong transactions root",
+  proposer: "was proposed out of turn",
+  receiptsRoot: "has a wrong receipts root",
+  chainID: "contains a transaction for another chain",
+  blockGas: "exceeds the block gas limit",
+  gasUsed: "reports the wrong amount of gas used",
+};
+
+/**
+ * By rule, what a validator with conflicting votes did.
+ * @type {Record<string, string>}
+ */
+const equivocations = {
+  E1: "voted for two conflicting blocks",
+  E2: "prepared two conflicting blocks",
+  E3: "prepared one block and committed to another",
+  E4: "denied its earlier commit",
+  E5: "sent two conflicting round changes",
+  E6: "proposed two conflicting blocks",
+};
+
+/** @param {Fault} fault */
+const isInvalidBlock = (fault) => ["EXEC", "BODY", "HEADER"].includes(fault.kind);
+
+/** @param {Fault} fault */
+const isSealed = (fault) =>
+  fault.kind === "FORK" || (isInvalidBlock(fault) && (fault.explanation?.sealed ?? fault.guilty.length > 1));
+
+/** @param {Fault} fault */
+const weight = (fault) => (fault.kind === "FORK" ? 1e6 : isInvalidBlock(fault) ? 1e3 : 0) + fault.guilty.length;
+
+/**
+ * Newest last.
+ * @returns {Group[]}
+ */
+export function faultGroups() {
+  /** @type {Map<string, Group>} */
+  const groups = new Map();
+  for (const fault of faults.values()) {
+    const key = [fault.era, fault.height, fault.drill].join();
+    groups.set(key, [fault, ...(groups.get(key) ?? [])]);
+  }
+  return [...groups.values()]
+    .slice(-incidentsMax)
+    .map((group) => group.sort((one, other) => weight(other) - weight(one) || one.rule.localeCompare(other.rule)));
+}
+
+/** @param {Fault} fault */
+const underpaid = (fault) => fault.rewards?.find(({ due, paid }) => paid < due);
+
+/** @param {Fault} fault */
+function defect(fault) {
+  if (underpaid(fault)) return "pays its reward to the wrong account";
+  if (fault.explanation?.divergence?.slot) return "stores a value that the contract never wrote";
+  return defects[fault.rule] ?? "violates the chain rules";
+}
+
+/** @param {Fault} fault */
+function title(fault) {
+  const [guilty, height] = [list(fault.guilty.map(nodeName)), grouped(number(fault.height))];
+  if (fault.drill) return `Drill: ${guilty} tested the rangers with an invalid block ${height}`;
+  if (fault.kind === "FORK") return `${guilty} forked the chain by signing two versions of block ${height}`;
+  if (isInvalidBlock(fault)) {
+    return `${guilty} ${isSealed(fault) ? "sealed" : "proposed"} invalid block ${height}, which ${defect(fault)}`;
+  }
+  const what = fault.kind === "JUSTIFICATION" ? "proposed a block without justification" : equivocations[fault.rule];
+  return `${guilty} ${what ?? "signed conflicting messages"} at height ${height}`;
+}
+
+/**
+ * The two conflicting votes, or the expected and the actual value.
+ * @param {Fault} fault
+ */
+export function faultComparison(fault, isShort = false) {
+  /** @param {string} text */
+  const shown = (text) => withNames(isShort ? text.replace(/0x[0-9a-f]{64}/g, short) : text);
+  const [statements, divergence] = [fault.explanation?.statements ?? [], fault.explanation?.divergence];
+  if (!isInvalidBlock(fault) && statements.length === 2) {
+    const [first, second] = statements.map(shown);
+    return comparison(
+      { label: "Signed vote", value: first },
+      { label: "Conflicting vote", value: second, tone: "wrong" },
+    );
+  }
+  const reward = underpaid(fault);
+  if (reward && isShort) {
+    return comparison(
+      { label: `Reward due to ${partyName(reward.to)}`, value: klay(reward.due) },
+      { label: "Paid by the block", value: klay(reward.paid < 0n ? 0n : reward.paid), tone: "wrong" },
+    );
+  }
+  // These rules compare the sender's account with a requirement, not a signed value with the correct one.
+  /** @type {Record<string, string[]>} */
+  const labels = { balance: ["Required", "Sender's balance"], senderNotEOA: ["Required", "Found"] };
+  const [expected, found] = (!divergence && labels[fault.rule]) || ["Expected", "Signed"];
+  return comparison(
+    { label: expected, value: shown(divergence?.expected ?? fault.expected) },
+    { label: found, value: shown(divergence?.found ?? fault.found), tone: "wrong" },
+  );
+}
+
+/**
+ * Does what `firetower recover` does.
+ * @param {boolean} keepsValidators @returns {import("./actions.js").Action}
+ */
+export function recoverAction(keepsValidators) {
+  const halt = haltReport();
+  /** @type {string[]} */
+  const signers = halt?.signers ?? [];
+  const isAnyLeft = [...network.council.keys()].some((address) => !signers.includes(address));
+  return {
+    id: keepsValidators ? "recover --keep" : "recover",
+    label: keepsValidators ? "Recover and keep them" : "Recover without them",
+    command: `firetower recover${keepsValidators ? " --keep" : ""}`,
+    obstacle: !halt ? "No node has halted." : !keepsValidators && !isAnyLeft && "No validator would be left.",
+    async run() {
+      const node = respondingNodes().find(({ status }) => status?.stopped) ?? respondingNodes()[0];
+      const height = number(halt.lastGoodHeight);
+      const order = { block: hex(height), without: keepsValidators ? [] : signers, keepTransactions: true };
+      await callAt(node.url, ["testnet_goOn", order], recoveryTimeout);
+      return `The chain was rolled back and resumes from block ${grouped(height)}.`;
+    },
+  };
+}
+
+/** @param {Fault} fault @param {string[]} halted The nodes that have halted because of it. @returns {Partial<Entry>} */
+function consequences(fault, halted) {
+  const removed = fault.guilty.filter((address) => !network.council.has(address)).map(nodeName);
+  const membership = removed.length ? ` ${listWithVerb(removed)} no longer in the council.` : "";
+  if (fault.drill) {
+    return { state: "harmless", detail: "No validator is at fault. The block never entered the chain." };
+  }
+  if (!halted.length && (fault.recovery || fault.undone)) {
+    const from = fault.recovery ? `resumed from block ${grouped(fault.recovery.height)}` : "was rolled back";
+    return {
+      state: "resolved",
+      time: fault.recovery?.time ?? network.rolledBackAt,
+      detail: `That block was discarded, and the chain ${from}.${membership}`,
+      advice: removed.length ? "Nothing. To readmit a validator, click it." : undefined,
+    };
+  }
+  if (halted.length || isSealed(fault)) {
+    const halt = haltReport();
+    const lastGood = grouped(halt ? number(halt.lastGoodHeight) : number(fault.height) - 1);
+    return {
+      state: "active",
+      severity: "critical",
+      detail: `Honest nodes have halted at block ${lastGood}. Do not rely on any later block.`,
+      advice: `Roll the chain back to block ${lastGood}.${halt ? "" : " First start an honest node."}`,
+      actions: halt && [recoverAction(false), recoverAction(true)].filter((action) => !action.obstacle),
+    };
+  }
+  const effect = isInvalidBlock(fault) ? "The block was not sealed." : "It did not affect consensus.";
+  const condition = isInvalidBlock(fault) ? ", unless it discloses that this was a drill" : "";
+  const slashing = fault.drill === false && !removed.length ? ` The validator can be slashed${condition}.` : "";
+  return { state: "harmless", detail: `The signatures prove the fault. ${effect}${membership}${slashing}` };
+}
+
+/** @param {Group} group @returns {Entry} */
+export function faultIncident(group) {
+  const [fault] = group;
+  const guilty = unique(group.flatMap((one) => one.guilty)).map(nodeName);
+  const halted = respondingNodes()
+    .filter(({ status }) => status?.stopped?.height === fault.height && !fault.recovery && !fault.undone)
+    .map(({ name }) => name);
+  const witnesses = network.nodes
+    .map(({ name }) => name)
+    .filter((name) => !guilty.includes(name) && group.some((one) => one.witnesses.has(name)));
+  const kind = fault.drill
+    ? "drill"
+    : fault.kind === "FORK"
+      ? "fork"
+      : isInvalidBlock(fault)
+        ? "invalid-block"
+        : "vote";
+  return {
+    id: `fault-${number(fault.era)}-${number(fault.height)}-${kind}`,
+    kind,
+    title: title(fault),
+    time: Math.min(now(), number(fault.firstSeen) / 1000),
+    href: `#/faults/${fault.id}`,
+    parties: [
+      { label: fault.drill ? "Held by" : "Signed by", names: guilty },
+      { label: "Detected by", names: witnesses },
+    ],
+    figure: fault.drill ? undefined : () => faultComparison(fault, true),
+    ...consequences(fault, halted),
+  };
+}
+
+const openedAt = now();
+
+/** @param {any} finding @param {number} position @returns {Entry} */
+export const externalIncident = (finding, position) => ({
+  id: `finding-${position}`,
+  kind: "finding",
+  time: openedAt,
+  state: "active",
+  severity: "critical",
+  title: finding.sentence.split(": ")[0],
+  detail: sentence(finding.sentence.split(": ").slice(1).join(": ") || "see the evidence"),
+  href: `#/faults/${position}`,
+  parties: [{ label: "Signed by", names: (finding.guilty ?? []).map(short) }],
+  advice: "Report it to the operators of the network.",
+  figure: () =>
+    comparison(
+      { label: "Expected", value: finding.expected },
+      { label: "Reported", value: finding.found, tone: "wrong" },
+    ),
+});
+
+register({
+  entries: () => [
+    ...faultGroups().map(faultIncident),
+    ...externalFindings.map(externalIncident).slice(0, incidentsMax),
+  ],
+});

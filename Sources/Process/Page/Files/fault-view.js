@@ -1,0 +1,140 @@
+// The Faults view: all incidents, the health findings, and the evidence of each fault.
+
+import { notFound } from "./cache.js";
+import { card, code, columns, comparison, el, facts, heading, hint, link, saveFile, table } from "./dom.js";
+import { redraw } from "./events.js";
+import { register } from "./extensions.js";
+import { externalIncident, faultComparison, faultGroups, faultIncident } from "./fault-incidents.js";
+import { externalFindings, witnessOf } from "./faults.js";
+import { bytesOfHex, grouped, klay, messageOf, number, sentence } from "./format.js";
+import { accountLink, blockLink, partyName, transactionLink, withNames } from "./names.js";
+import { network } from "./network.js";
+import { callAt, connection } from "./rpc.js";
+import { drawTimeline, incidentCard, withCommands } from "./timeline.js";
+
+/** @typedef {import("./faults.js").Fault} Fault */
+
+const downloadTimeout = 30_000;
+/** Why the latest download has failed. */
+let failure = { id: "", text: "" };
+
+/** @param {Fault} fault */
+const proofFile = (fault) => `${fault.id.slice(2, 10)}.proof`;
+
+/** @param {Fault} fault */
+async function download(fault) {
+  try {
+    const found = await callAt(witnessOf(fault)?.url ?? connection.url, ["ranger_getFault", fault.id], downloadTimeout);
+    if (!found) throw new Error("no node that responds has this proof");
+    saveFile(proofFile(fault), bytesOfHex(found.evidence));
+    failure = { id: "", text: "" };
+  } catch (error) {
+    failure = { id: fault.id, text: `The download failed: ${messageOf(error)}` };
+  }
+  redraw();
+}
+
+/** @param {Fault} fault */
+function drawEvidence(fault) {
+  const { explanation, rewards = [] } = fault;
+  if (!explanation) return hint("Loading…");
+  const { transaction, divergence, story, changes, expected } = explanation;
+  const height = number(fault.height);
+  // The comparison has the values already, and a drill is no software bug.
+  const lines = story.filter(
+    (/** @type {string} */ line) => !line.includes(expected) && !(fault.drill && line.includes("software bug")),
+  );
+  return card(
+    `evidence-${fault.id}`,
+    withNames(explanation.headline),
+    faultComparison(fault),
+    facts([
+      ["Rule", `${fault.kind} ${fault.rule}: ${explanation.meaning}`],
+      ["Height", [blockLink(height), " · ", link(`#/consensus/${height}`, "sequence diagram")]],
+      ["First invalid transaction", transaction && transactionLink(transaction.hash, transaction.hash)],
+      ["Account", divergence && accountLink(divergence.account)],
+      ["Location", divergence && (divergence.slot ? `storage slot ${divergence.slot}` : divergence.field)],
+      ...rewards.map(({ to, due, paid }) => [
+        `Reward of ${partyName(to)}`,
+        `${klay(due)} was due, and ${paid < 0n ? "nothing" : klay(paid)} was paid`,
+      ]),
+    ]),
+    [...lines, ...changes].map((line) => el("p", {}, withNames(line))),
+    // The proof of a drill would convict the validator that held it.
+    !fault.drill &&
+      el(
+        "div",
+        { class: "action" },
+        el("button", { onclick: () => download(fault) }, "Download proof"),
+        code(`firetower verify-fault ${proofFile(fault)} --genesis .testnet/genesis.json`),
+      ),
+    failure.id === fault.id && el("p", { class: "error" }, failure.text),
+  );
+}
+
+/** @param {any} finding */
+const drawExternalEvidence = ({ height, transaction, account, slot, expected, found, node, bundle }) =>
+  card(
+    "evidence",
+    "Evidence",
+    comparison({ label: "Expected", value: expected }, { label: "Reported", value: found, tone: "wrong" }),
+    facts([
+      ["Block", blockLink(number(height))],
+      ["First invalid transaction", transaction && transactionLink(transaction)],
+      ["Account", account && accountLink(account)],
+      ["Location", slot && `storage slot ${slot}`],
+      ["Reported by", node],
+      ["Verify with", bundle && code(`firetower verify-fault ${bundle} --genesis genesis.json`)],
+    ]),
+  );
+
+/** @param {string} id */
+function drawFault(id) {
+  const finding = /^\d+$/.test(id) && externalFindings[Number(id)];
+  if (finding) {
+    return [
+      incidentCard({ ...externalIncident(finding, Number(id)), figure: undefined }, false),
+      drawExternalEvidence(finding),
+    ];
+  }
+  const group = faultGroups().find((faults) => faults.some((fault) => fault.id.startsWith(id.toLowerCase())));
+  if (!group) return notFound("Fault not found", "No node that responds has a fault with this id.");
+  return [incidentCard({ ...faultIncident(group), figure: undefined }, false), group.map(drawEvidence)];
+}
+
+/** @param {import("./extensions.js").Situation} situation */
+function drawList({ health, entries }) {
+  const rows = health.findings.map(({ code: name, severity, subject, message, advice }) => [
+    severity,
+    code(name),
+    subject,
+    [sentence(withNames(message)), " ", withCommands(advice ?? "")],
+  ]);
+  return [
+    heading(
+      "Faults and incidents",
+      "An incident is active until it is resolved. It is harmless if the chain has " +
+        "tolerated it. A fault has a proof that anyone can verify with the genesis file.",
+    ),
+    columns(
+      card(
+        "incidents",
+        "Incidents",
+        drawTimeline(
+          entries.filter(({ state }) => state),
+          "There has been no incident.",
+        ),
+      ),
+      card(
+        "findings",
+        ["Health findings", el("small", {}, `${health.status}, at block ${grouped(network.latest.height)}`)],
+        table(["Severity", "Code", "Subject", "Finding"], rows, "No health check has found a problem."),
+        health.inconclusive && hint(sentence(health.inconclusive)),
+      ),
+    ),
+  ];
+}
+
+register({
+  views: [{ path: "faults", title: "Faults", draw: ([id], situation) => (id ? drawFault(id) : drawList(situation)) }],
+});

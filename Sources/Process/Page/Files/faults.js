@@ -1,0 +1,153 @@
+// The faults that nodes have proven, their explanations, and whether a rollback has resolved them.
+
+import { afterEachPoll, on, redraw } from "./events.js";
+import { bytesOfHex, hex, number } from "./format.js";
+import { briefly, haltReport, network, respondingNodes } from "./network.js";
+import { call, callAt } from "./rpc.js";
+
+/**
+ * A fault as ranger_getFaults returns it, and what the dashboard has found out about it.
+ * @typedef {object} Fault
+ * @property {string} id
+ * @property {string} kind
+ * @property {string} rule
+ * @property {string} height
+ * @property {string} era
+ * @property {string | null} round
+ * @property {string[]} guilty
+ * @property {string} expected
+ * @property {string} found
+ * @property {string} firstSeen
+ * @property {boolean} [drill] Undefined on a chain without an economy.
+ * @property {boolean} [undone]
+ * @property {Set<string>} witnesses The names of the nodes that have it.
+ * @property {any} [explanation] The result of ranger_explainFault.
+ * @property {{to: string, due: bigint, paid: bigint}[]} [rewards] What a sealed invalid block has paid.
+ * @property {{height: number, time: number}} [recovery] The last block that was kept by a rollback past the fault.
+ * @property {number} [checkedRollback] The last rollback for which `recovery` was looked up.
+ */
+
+const faultsMax = 500;
+const pageSize = "0x40";
+const explainedPerPollMax = 8;
+/** A drill is disclosed within 24 blocks, and nodes may lag a little. */
+const drillBlocksMax = 32;
+
+/**
+ * By id, oldest first.
+ * @type {Map<string, Fault>}
+ */
+export const faults = new Map();
+/**
+ * The discrepancies that a node has found on an external network.
+ * @type {any[]}
+ */
+export const externalFindings = [];
+/**
+ * By node name, the position from which its list is read next.
+ * @type {Map<string, number>}
+ */
+const positions = new Map();
+/**
+ * The names of the nodes whose answer is awaited.
+ * @type {Set<string>}
+ */
+const asked = new Set();
+
+on("rollback", () => positions.clear());
+
+/** @param {Fault} fault */
+const mayBeDrill = (fault) =>
+  fault.drill === false && !fault.undone && number(fault.height) + drillBlocksMax > network.latest.height;
+
+/** @param {{name: string, url: string}} node */
+async function readFaults({ name, url }) {
+  if (asked.has(name)) return;
+  asked.add(name);
+  const [start, rolledBackAt] = [positions.get(name) ?? 0, network.rolledBackAt];
+  /** @type {Fault[]} */
+  const page = await callAt(url, ["ranger_getFaults", hex(start), pageSize]).catch(() => []);
+  asked.delete(name);
+  for (const fault of page) {
+    const known = faults.get(fault.id) ?? { ...fault, witnesses: new Set() };
+    // A node that has halted does not learn that a fault was a drill.
+    known.drill ||= fault.drill;
+    known.undone ||= fault.undone;
+    known.witnesses.add(name);
+    faults.set(fault.id, known);
+    if (faults.size > faultsMax) faults.delete(faults.keys().next().value);
+  }
+  const open = page.findIndex(mayBeDrill);
+  if (rolledBackAt === network.rolledBackAt) positions.set(name, start + (open < 0 ? page.length : open));
+  if (page.length) redraw();
+}
+
+/** @param {Fault} fault */
+export const witnessOf = (fault) => respondingNodes().find(({ name }) => fault.witnesses.has(name));
+
+/** @param {Fault} fault */
+async function explain(fault) {
+  const witness = witnessOf(fault);
+  if (!witness) return;
+  Object.assign(fault, { explanation: await callAt(witness.url, ["ranger_explainFault", fault.id]) });
+}
+
+/**
+ * Finds out whether a sealed invalid block has paid the wrong rewards. Only a node that has accepted it knows.
+ * @param {Fault} fault
+ */
+async function readRewards(fault) {
+  const { sealed, rule, divergence } = fault.explanation ?? {};
+  if (fault.rewards || !sealed || rule !== "accessListRoot" || divergence?.slot) return;
+  const height = number(fault.height);
+  const node = respondingNodes().find((one) => !one.status?.stopped && one.height >= height);
+  if (!node || fault.recovery || haltReport()?.height !== fault.height) return;
+  const { rewards } = await callAt(node.url, ["klay_getRewards", fault.height]);
+  const payments = Object.keys(rewards).map(async (to) => {
+    const balances = [height - 1, height].map((at) => callAt(node.url, ["eth_getBalance", to, hex(at)]));
+    const [before, after] = await Promise.all(balances);
+    return { to, due: BigInt(rewards[to]), paid: BigInt(after) - BigInt(before) };
+  });
+  Object.assign(fault, { rewards: await Promise.all(payments) });
+}
+
+/**
+ * The era and the last kept block: the first two numbers in a recovery record's RLP.
+ * @param {string} record
+ */
+function parseRecovery(record) {
+  const bytes = [...bytesOfHex(record.slice(0, 128))];
+  const enterList = () => bytes.splice(0, 1 + Math.max(0, bytes[0] - 0xf7));
+  const readNumber = () => {
+    const first = bytes.shift() ?? 0;
+    return first < 0x80 ? first : bytes.splice(0, first - 0x80).reduce((value, byte) => value * 256 + byte, 0);
+  };
+  enterList();
+  enterList();
+  return { era: readNumber(), height: readNumber() };
+}
+
+async function findRecoveries() {
+  const time = network.rolledBackAt;
+  const node = respondingNodes().find(({ status }) => number(status?.clock.wentBackAt) === time);
+  if (!time || !node) return;
+  for (const fault of [...faults.values()].filter((one) => !one.recovery && one.checkedRollback !== time)) {
+    const record = await callAt(node.url, ["council_decision", fault.height]);
+    const recovery = record && parseRecovery(record);
+    if (recovery && recovery.era > number(fault.era)) fault.recovery = { height: recovery.height, time };
+    fault.checkedRollback = time;
+  }
+}
+
+afterEachPoll(async () => {
+  if (network.isExternal) {
+    if (!("ranger" in network.modules) || externalFindings.length >= faultsMax) return;
+    return void externalFindings.push(
+      ...((await call("ranger_findings", hex(externalFindings.length), pageSize)) ?? []),
+    );
+  }
+  await briefly(respondingNodes().map(readFaults));
+  const unexplained = [...faults.values()].filter((fault) => fault.explanation === undefined && witnessOf(fault));
+  await Promise.all([findRecoveries(), ...unexplained.slice(-explainedPerPollMax).map(explain)]);
+  await Promise.all([...faults.values()].map(readRewards));
+});

@@ -1,0 +1,225 @@
+// Turns health findings into incidents, and remembers those that have ended.
+
+import { commandAction } from "./actions.js";
+import { comparison } from "./dom.js";
+import { register } from "./extensions.js";
+import { grouped, list, listWithVerb, now, plural, sentence, unique } from "./format.js";
+import { outage } from "./health.js";
+import { withNames } from "./names.js";
+import { network, nodeNamed, respondingNodes } from "./network.js";
+
+/** @typedef {import("./extensions.js").Entry} Entry */
+/** @typedef {import("./health.js").Health} Health */
+/** @typedef {import("./network.js").NetworkNode} NetworkNode */
+/**
+ * `ending` is the title once the incident is resolved.
+ * @typedef {Omit<Entry, "time"> & {ending: string}} Problem
+ */
+
+const resolvedMax = 50;
+/** Nodes are polled one by one, so a change can look like a problem for a moment. Shorter ones are forgotten. */
+const rememberedSeconds = 1.5;
+
+/** @type {Map<string, Problem & {time: number}>} */
+let open = new Map();
+/** @type {Entry[]} */
+const resolved = [];
+
+/** @param {Health} health @param {RegExp} pattern */
+const subjects = (health, pattern) =>
+  health.findings.filter(({ code }) => pattern.test(code)).map(({ subject }) => subject);
+
+/** @param {NetworkNode[]} nodes */
+const namesOf = (nodes) => nodes.map(({ name }) => name);
+
+const quorumRule = () =>
+  `A block needs the signatures of ${network.quorum} of ${plural(network.committee.length, "validator")}`;
+
+/** @param {number} available */
+const quorumFigure = (available) => () =>
+  comparison(
+    { label: "Quorum", value: plural(network.quorum, "validator") },
+    { label: "Largest group", value: plural(available, "validator"), tone: "wrong" },
+  );
+
+/** @param {Health} health @param {boolean} isStalled @returns {Problem[]} */
+function partition(health, isStalled) {
+  const banned = subjects(health, /^ranger\.banned$/);
+  const cutOff = subjects(health, /\.cutOff$/).filter((name) => !banned.includes(name));
+  const groups = health.groups.map(namesOf);
+  const isInjected = network.links.some(({ cut }) => cut);
+  const shared = {
+    id: "partition",
+    kind: "partition",
+    isBlameless: true,
+    ending: "The nodes can reach each other again",
+    advice: isInjected ? "Restore the links." : "Wait for the nodes to reconnect, or see `firetower logs`.",
+    actions: isInjected ? [commandAction("Heal the partition", "heal")] : [],
+  };
+  if (isStalled && groups.length > 1) {
+    return [
+      {
+        ...shared,
+        severity: "critical",
+        figure: quorumFigure(groups[0].length),
+        title: `A partition has halted the chain: ${list(groups[0])} cannot reach ${list(groups.slice(1).flat())}`,
+        detail: `${quorumRule()}, and no group has that many. No validator is at fault, and nothing is lost.`,
+        parties: groups.slice(0, 4).map((names, index) => ({ label: `Group ${index + 1}`, names })),
+      },
+    ];
+  }
+  if (cutOff.length) {
+    return [
+      {
+        ...shared,
+        severity: "warning",
+        title: `${listWithVerb(cutOff)} cut off from the validators that produce blocks`,
+        detail: "A node that is cut off falls behind, and catches up when its links are restored.",
+        parties: [{ label: "Cut off", names: cutOff }],
+      },
+    ];
+  }
+  if (!network.links.length) return [];
+  return [
+    {
+      ...shared,
+      id: "links",
+      state: "harmless",
+      ending: "All links were restored",
+      advice: "Restore the links.",
+      title: `${plural(network.links.length, "link is", "links are")} cut or delayed on purpose`,
+      actions: [commandAction("Heal all links", "heal")],
+    },
+  ];
+}
+
+/** @param {Health} health @param {boolean} isStalled @returns {Problem[]} */
+function outages(health, isStalled) {
+  const nodes = /** @type {NetworkNode[]} */ (subjects(health, /^(validator|ranger)\.down$/).map(nodeNamed));
+  if (!nodes.length) return [];
+  const states = unique(nodes.map(outage))
+    .map((state) => `${listWithVerb(namesOf(nodes.filter((node) => outage(node) === state)))} ${state}`)
+    .join(", and ");
+  const voters = nodes.filter(({ address }) => network.committee.includes(address));
+  const isCause = isStalled && voters.length > 0;
+  const rangersLeft = network.nodes.filter((node) => node.role === "ranger" && !outage(node)).length;
+  const checkers = rangersLeft ? plural(rangersLeft, "ranger still checks", "rangers still check") : "No ranger checks";
+  const effect = voters.length ? `${quorumRule()}, so the chain is still live.` : `${checkers} the blocks.`;
+  const actions = nodes
+    .filter(({ process }) => process === "paused" || process === "stopped")
+    .map(({ name, process }) =>
+      process === "paused"
+        ? commandAction(`Resume ${name}`, "resume", name)
+        : commandAction(`Start ${name}`, "start", name),
+    );
+  return [
+    {
+      id: "outage",
+      kind: "outage",
+      severity: isCause ? "critical" : "warning",
+      ending: "All nodes are running again",
+      title: isCause ? `The chain has halted because ${states}` : states,
+      href: `#/node/${nodes[0].name}`,
+      detail: isCause ? `${quorumRule()}. The chain resumes when a quorum is back.` : effect,
+      parties: [{ label: "Down", names: namesOf(nodes) }],
+      actions: actions.slice(0, 3),
+      advice: actions.length ? "Bring the nodes back." : `See \`firetower logs ${nodes[0].name}\`.`,
+      figure: isCause ? quorumFigure(health.groups[0]?.length ?? 0) : undefined,
+    },
+  ];
+}
+
+/** @param {string} name @returns {Problem} */
+function ban(name) {
+  const banning = namesOf(respondingNodes().filter(({ status }) => status?.banned.includes(nodeNamed(name)?.address)));
+  return {
+    id: `ban-${name}`,
+    kind: "ban",
+    severity: "warning",
+    ending: `The ban of ${name} has ended`,
+    href: `#/node/${name}`,
+    title: `Ranger ${name} is banned for a protocol violation`,
+    detail: "Nodes ban a peer that sends invalid data, such as a false fault proof. The chain is not affected.",
+    parties: [
+      { label: "Banned", names: [name] },
+      { label: "Banned by", names: banning },
+    ],
+    advice: `Wait: a ban lasts a minute. For the reason, see \`firetower logs ${banning[0]}\`.`,
+  };
+}
+
+/** @param {import("./health.js").Finding} finding @returns {Problem} */
+function otherProblem({ code, severity, subject, message, advice }) {
+  const shared = { id: `${code} ${subject}`, kind: code, severity, isMinor: true };
+  if (code === "chain.down") {
+    return {
+      ...shared,
+      title: "No node is responding",
+      ending: "The network is running again",
+      detail: "The dashboard shows the last known state and keeps trying to connect.",
+      advice: "Run `firetower up` to resume the chain.",
+    };
+  }
+  if (code === "chain.stalled") {
+    return {
+      ...shared,
+      title: `The chain has stalled after block ${grouped(network.latest.height)}`,
+      href: "#/consensus",
+      ending: "The chain is live again",
+      detail: sentence(withNames(message)),
+      advice: "See why the rounds fail in the Consensus view, or run `firetower status`.",
+    };
+  }
+  return {
+    ...shared,
+    title: `${subject}: ${withNames(message)}`,
+    ending: `${subject}: the problem ${code} has ended`,
+    advice: advice ?? "Run `firetower status` for details.",
+    href: "#/faults",
+  };
+}
+
+/** @param {Health} health */
+function problems(health) {
+  // After a proven fault, a stall is a consequence of that fault.
+  const isStalled = subjects(health, /^chain\.stalled$/).length > 0;
+  const isAtFault = subjects(health, /^chain\.fault$/).length > 0;
+  const explained = [
+    ...partition(health, isStalled && !isAtFault),
+    ...outages(health, isStalled),
+    ...subjects(health, /^ranger\.banned$/).map(ban),
+  ];
+  const isStallExplained = isAtFault || explained.some(({ severity }) => severity === "critical");
+  const others = health.findings.filter(
+    ({ code, severity }) =>
+      severity !== "notice" &&
+      !/^(validator|ranger)\.(down|cutOff|banned)$/.test(code) &&
+      !(code === "chain.stalled" && isStallExplained),
+  );
+  return [...explained, ...others.map(otherProblem)];
+}
+
+/** @param {Health} health @returns {Entry[]} */
+function entries(health) {
+  const current = new Map(
+    problems(health).map((problem) => [problem.id, { ...problem, time: open.get(problem.id)?.time ?? now() }]),
+  );
+  for (const { id, kind, ending, title, time, isMinor } of open.values()) {
+    // The fault itself tells how it was resolved.
+    if (current.has(id) || kind === "chain.fault" || now() - time < rememberedSeconds) continue;
+    resolved.push({
+      id: `${id} ${time}`,
+      kind,
+      state: "resolved",
+      time: now(),
+      title: ending,
+      isMinor,
+      detail: `Before: ${title}.`,
+    });
+    if (resolved.length > resolvedMax) resolved.shift();
+  }
+  open = current;
+  return [...resolved, ...[...open.values()].map((problem) => /** @type {Entry} */ ({ state: "active", ...problem }))];
+}
+
+register({ entries });

@@ -1,0 +1,139 @@
+// Injecting a fault: the form, and the action that also waits until the fault has occurred.
+
+import { actionButton, commandAction, runCommand, signingObstacle, sleep, transact } from "./actions.js";
+import { load, whenLoaded } from "./cache.js";
+import { card, choice, el, hint } from "./dom.js";
+import { now, sentence } from "./format.js";
+import { withNames } from "./names.js";
+import { network, respondingNodes } from "./network.js";
+import { ask, call } from "./rpc.js";
+import { isRanger } from "./topology.js";
+
+const occurrenceSeconds = 30;
+const occurrenceInterval = 500;
+
+/**
+ * Titles for the faults. One that is missing here is listed by its name.
+ * @type {Record<string, string>}
+ */
+const titles = {
+  "wrong-reward": "Steal a block reward",
+  "hidden-mint": "Mint KLAY secretly",
+  overspend: "Overspend a balance",
+  "nonce-replay": "Replay a transaction",
+  "bad-transaction-signature": "Tamper with a signature",
+  "wrong-storage-write": "Corrupt contract storage",
+  "wrong-fee-payer": "Charge the wrong fee payer",
+  "forged-fee-payer": "Forge a fee payer's signature",
+  "replaced-key": "Sign with a replaced key",
+  "wrong-state-root": "Sign a wrong state root",
+  "wrong-transactions-root": "Propose a wrong transactions root",
+  "wrong-proposer": "Propose out of turn",
+  "too-few-seals": "Send a block with too few seals",
+  fork: "Fork the chain",
+  "cross-round-fork": "Fork the chain across rounds",
+  "equivocating-proposer": "Propose two blocks at once",
+  "double-commit": "Vote twice",
+  amnesia: "Deny an earlier vote",
+  "silent-validator": "Withhold votes",
+  "silent-proposer": "Skip a proposal",
+  "unjustified-proposal": "Propose without justification",
+  "lying-ranger": "Report a false fault",
+};
+
+/**
+ * By code, the name of a level and what to expect.
+ * @type {Record<string, string[]>}
+ */
+const levels = {
+  S: ["Sealed by a quorum", "A colluding quorum seals the block. Honest nodes halt until you recover."],
+  P: ["Only proposed", "Honest validators reject the block, and the chain stays live."],
+  F: ["Fork", "Two blocks are sealed at one height. Honest nodes halt until you recover."],
+  G: ["Gossiped to rangers", "Rangers reject the block and disconnect the sender. There is no fault proof."],
+  C: ["Misconduct", "The chain stays live. Conflicting signatures can be proven, but silence cannot."],
+};
+
+/** Waits until the latest injected fault has occurred, and throws if the nodes report that it cannot. */
+async function awaitOccurrence() {
+  for (const deadline = now() + occurrenceSeconds; now() < deadline; await sleep(occurrenceInterval)) {
+    const answers = await Promise.all(
+      respondingNodes().map(({ url }) => ask(url, ["testnet_injections"]).catch(() => [])),
+    );
+    const latest = answers.map(([injections]) => injections?.at(-1)).filter(Boolean);
+    if (latest.some(({ status }) => status === "applied")) return;
+    if (latest.some(({ status }) => status === "waiting")) continue;
+    /** @type {string[]} */
+    const reasons = latest.filter(({ status }) => status === "missed").map(({ reason }) => reason);
+    // The node that was to begin knows why. The others only saw that nothing happened.
+    const reason = reasons.find((text) => !text.includes("without this node's participation")) ?? reasons[0];
+    if (reason) throw new Error(`The fault was not applied: ${withNames(reason)}.`);
+    return;
+  }
+}
+
+/** @param {string} label @param {string} fault @param {string[]} options @returns {import("./actions.js").Action} */
+export function injectAction(label, fault, ...options) {
+  const needsTransaction = fault === "nonce-replay" && !signingObstacle();
+  return {
+    ...commandAction(label, "inject", fault, ...options),
+    async run() {
+      const [account] = network.accounts;
+      if (needsTransaction) await transact({ from: account, to: account, value: 1n });
+      const text = await runCommand(["inject", fault, ...options]);
+      await awaitOccurrence();
+      return text;
+    },
+  };
+}
+
+const form = { fault: "wrong-reward", level: "", node: "" };
+
+/** @param {{fault: string, levels: string[], deed: string, summary: string}[]} faults */
+function drawForm(faults) {
+  const fault = faults.find((one) => one.fault === form.fault) ?? faults[0];
+  const level = fault.levels.includes(form.level) ? form.level : fault.levels[0];
+  const candidates = network.nodes.filter((node) =>
+    fault.deed === "ranger" ? isRanger(node) : network.council.has(node.address),
+  );
+  const node = candidates.some(({ name }) => name === form.node) ? form.node : "";
+  const options = [...(level === fault.levels[0] ? [] : ["--level", level]), ...(node ? ["--node", node] : [])];
+  return [
+    el(
+      "div",
+      { class: "fields" },
+      choice(
+        "fault",
+        "Fault",
+        faults.map((one) => [one.fault, titles[one.fault] ?? one.fault]),
+        fault.fault,
+        (value) => (form.fault = value),
+      ),
+      choice(
+        "level",
+        "Level",
+        fault.levels.map((code) => [code, levels[code]?.[0] ?? code]),
+        level,
+        (value) => (form.level = value),
+      ),
+      choice(
+        "culprit",
+        "Committed by",
+        [["", "any node"], ...candidates.map(({ name }) => [name, name])],
+        node,
+        (value) => (form.node = value),
+      ),
+    ),
+    hint(sentence(fault.summary), " ", levels[level]?.[1]),
+    actionButton(injectAction("Inject", fault.fault, ...options), true),
+  ];
+}
+
+export const drawInjection = () =>
+  card(
+    "injection",
+    "Inject a fault",
+    whenLoaded(
+      load("faults", () => call("testnet_listFaults")),
+      drawForm,
+    ),
+  );

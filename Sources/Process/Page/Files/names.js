@@ -1,0 +1,57 @@
+// Names for known accounts and nodes, and links to them.
+
+import { systemContracts } from "./contracts.js";
+import { el } from "./dom.js";
+import { extensions } from "./extensions.js";
+import { grouped, short } from "./format.js";
+import { network, nodeWithAddress } from "./network.js";
+
+/** @param {string} address */
+export const nodeName = (address) => nodeWithAddress(address)?.name ?? address.slice(0, 10);
+
+/** @param {string} address */
+function ownName(address) {
+  const position = network.accounts.indexOf(address);
+  if (position >= 0) return `account ${position}`;
+  const owner = network.nodes.find((node) => (network.council.get(node.address) ?? node.account) === address);
+  if (owner) return `${owner.name}'s account`;
+  return nodeWithAddress(address)?.name ?? systemContracts.get(address)?.name;
+}
+
+/**
+ * Such as "account 3 (solver)". Undefined for an unknown account.
+ * @param {string} address
+ */
+export function knownName(address) {
+  const [name, role] = [ownName(address), extensions.map((extension) => extension.role?.(address)).find(Boolean)];
+  return name && role ? `${name} (${role})` : (name ?? role);
+}
+
+/**
+ * The node that owns an account, or else the account's name without its role.
+ * @param {string} address
+ */
+export const partyName = (address) => ownName(address)?.replace("'s account", "") ?? short(address);
+
+/**
+ * Replaces the whole and the shortened addresses of nodes in a text by their names.
+ * @param {string} text
+ */
+export const withNames = (text) =>
+  text.replace(
+    /0x[0-9a-f]{8}(?:[0-9a-f]{32})?\b/gi,
+    (address) => network.nodes.find((node) => node.address.startsWith(address.toLowerCase()))?.name ?? address,
+  );
+
+/** @param {string} address */
+export const accountLink = (address) =>
+  el("a", { href: `#/address/${address}`, title: address }, knownName(address) ?? short(address));
+
+/** @param {string} address */
+export const nodeLink = (address) => el("a", { href: `#/node/${nodeName(address)}` }, nodeName(address));
+
+/** @param {number} height */
+export const blockLink = (height) => el("a", { href: `#/block/${height}` }, grouped(height));
+
+/** @param {string} hash @param {string} base The URL of another chain's dashboard. */
+export const transactionLink = (hash, text = short(hash), base = "") => el("a", { href: `${base}#/tx/${hash}` }, text);

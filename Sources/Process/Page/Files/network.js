@@ -1,0 +1,296 @@
+// What is known about the network's nodes. It is polled once a second while the dashboard is visible.
+
+import { emit, exclusive, on, redraw } from "./events.js";
+import { now, number } from "./format.js";
+import { ask, call, connect, connection, disconnect, heartbeat, reachable, tryCall } from "./rpc.js";
+
+/**
+ * @typedef {object} NetworkNode
+ * @property {string} name
+ * @property {string} role "council" or "ranger".
+ * @property {string} address
+ * @property {string | null} account
+ * @property {string | null} url
+ * @property {string | null} process "running", "paused" or "stopped". Null if the launcher does not manage it.
+ * @property {boolean | null} isReached Null until it has been asked.
+ * @property {number} answeredAt
+ * @property {boolean} isPolling
+ * @property {any} status Its council_status.
+ * @property {number} height
+ * @property {number} headTime The timestamp of the block at `headTimeHeight`.
+ * @property {number} headTimeHeight
+ * @property {any} health Its council_health.
+ * @property {number} healthAt
+ */
+
+const pollInterval = 1000;
+/** Nodes that answer later are shown without waiting for them. */
+const pollWait = 400;
+const healthSeconds = 3;
+/** A busy machine answers late, so a node counts as unreachable only after this many seconds of timeouts. */
+const silenceMax = 8;
+
+/** A node that is at most this many blocks behind is up to date. */
+export const lagBlocksMax = 2;
+
+export const network = {
+  /** Whether the first poll has finished. */
+  isLoaded: false,
+  /** Whether this node only audits or serves a chain that others run. */
+  isExternal: false,
+  chainId: 0,
+  client: "",
+  genesis: "",
+  /**
+   * The JSON-RPC namespaces.
+   * @type {Record<string, string>}
+   */
+  modules: {},
+  /**
+   * The unlocked development accounts.
+   * @type {string[]}
+   */
+  accounts: [],
+  /** @type {NetworkNode[]} */
+  nodes: [],
+  /**
+   * Links with injected failures.
+   * @type {{between: string[], cut: boolean, delay: string}[]}
+   */
+  links: [],
+  canCommand: false,
+  /** What selects this chain with --child, such as "shop/till". Empty for a root chain. */
+  childPath: "",
+  /**
+   * The commands that testnet_command accepts.
+   * @type {string[]}
+   */
+  commands: [],
+  /**
+   * Reward addresses by validator.
+   * @type {Map<string, string>}
+   */
+  council: new Map(),
+  /**
+   * The validators that vote on the next block.
+   * @type {string[]}
+   */
+  committee: [],
+  quorum: 0,
+  /** The latest block of the connected node. */
+  height: 0,
+  /** The latest block of any node, and when it was first seen. */
+  latest: { height: 0, seenAt: 0 },
+  /** When the chain was last rolled back, in seconds since 1970; 0 if never. */
+  rolledBackAt: 0,
+  /** How many seconds cheat codes have moved the chain's clock ahead. */
+  clockAhead: 0,
+};
+
+/** What testnet_command accepts on nodes that do not list their commands. */
+const basicCommands = ["inject", "partition", "delay", "heal", "pause", "resume", "kill", "stop", "start"];
+
+/** @param {string} address */
+export const nodeWithAddress = (address) => network.nodes.find((node) => node.address === address);
+
+/** @param {string} name */
+export const nodeNamed = (name) => network.nodes.find((node) => node.name === name);
+
+/** @returns {(NetworkNode & {url: string})[]} */
+export const respondingNodes = () => /** @type {any[]} */ (network.nodes.filter((node) => node.isReached));
+
+/**
+ * The wall-clock time of a block timestamp.
+ * @param {unknown} timestamp
+ */
+export const wallTime = (timestamp) => Math.min(now(), number(timestamp) - network.clockAhead);
+
+/** Why honest nodes have halted, as council_status reports it. Of several faults, the lowest one counts. */
+export const haltReport = () =>
+  respondingNodes()
+    .map((node) => node.status?.stopped)
+    .filter(Boolean)
+    .sort((one, other) => number(one.lastGoodHeight) - number(other.lastGoodHeight))[0];
+
+/**
+ * Whether honest nodes reject this block or one before it.
+ * @param {number} height
+ */
+export const isRejected = (height) => height > number(haltReport()?.lastGoodHeight ?? Infinity);
+
+/** @param {Partial<NetworkNode>} record @returns {NetworkNode} */
+const newNode = (record) => ({
+  name: "",
+  role: "ranger",
+  address: "",
+  account: null,
+  url: null,
+  process: null,
+  isReached: null,
+  answeredAt: now(),
+  isPolling: false,
+  status: null,
+  height: 0,
+  headTime: 0,
+  headTimeHeight: 0,
+  health: null,
+  healthAt: 0,
+  ...record,
+});
+
+let ownAddress = "";
+
+async function readIdentity() {
+  const [client, chainId, genesis, modules, accounts, address] = await Promise.all([
+    call("web3_clientVersion"),
+    call("eth_chainId"),
+    call("eth_getHeaderByNumber", "0x0"),
+    call("rpc_modules"),
+    tryCall("eth_accounts"),
+    tryCall("klay_nodeAddress"),
+  ]);
+  // After a reset there is a different chain at the same address.
+  if (network.genesis && network.genesis !== genesis.hash) location.reload();
+  ownAddress = address ?? "";
+  Object.assign(network, {
+    client,
+    chainId: number(chainId),
+    genesis: genesis.hash,
+    modules,
+    accounts: accounts ?? [],
+  });
+}
+
+async function readMembership() {
+  /** @param {string} method */
+  const optional = (method) => (method.split("_")[0] in network.modules ? tryCall(method) : null);
+  const [launched, council, height] = await Promise.all([
+    optional("testnet_network"),
+    optional("council_members"),
+    call("eth_blockNumber"),
+  ]);
+  network.height = number(height);
+  if (!network.nodes.length) network.isExternal = !council;
+  if (network.isExternal) return void (network.nodes[0] ??= newNode({ name: "this node", url: connection.url }));
+  if (!council || (!launched && network.nodes.some((node) => node.process))) return;
+  /** @type {{address: string, rewardAddress: string}[]} */
+  const members = council.members;
+  network.council = new Map(members.map(({ address, rewardAddress }) => [address, rewardAddress]));
+  /** @type {Partial<NetworkNode>[]} */
+  const records =
+    launched?.nodes ??
+    [...new Set([...network.council.keys(), ownAddress])].map((address) => ({
+      name: address.slice(0, 8),
+      role: network.council.has(address) ? "council" : "ranger",
+      address,
+      url: address === ownAddress ? connection.url : null,
+    }));
+  network.nodes = records.map((record) =>
+    Object.assign(nodeWithAddress(record.address ?? "") ?? newNode({}), record, {
+      url: record.url ? reachable(record.url) : null,
+    }),
+  );
+  Object.assign(network, {
+    committee: council.committee,
+    quorum: number(council.quorum),
+    links: launched?.links ?? [],
+    canCommand: launched?.canCommand ?? false,
+    commands: launched?.commands ?? basicCommands,
+  });
+}
+
+/** @param {number} height @param {number} seenAt */
+function noteHeight(height, seenAt) {
+  if (height > network.latest.height || !network.latest.seenAt) network.latest = { height, seenAt };
+}
+
+/** @param {NetworkNode} node @param {any} status @param {any} header */
+function noteStatus(node, status, header) {
+  const isFirst = !node.status;
+  Object.assign(node, { status, height: number(status?.headHeight ?? header?.number) });
+  if (header) [node.headTime, node.headTimeHeight] = [number(header.timestamp), number(header.number)];
+  const rolledBackAt = number(status?.clock.wentBackAt);
+  if (rolledBackAt > network.rolledBackAt) {
+    network.rolledBackAt = rolledBackAt;
+    network.latest = { height: 0, seenAt: 0 };
+    emit("rollback");
+  }
+  // A node that has yet to follow a rollback is not ahead of those that have.
+  if (rolledBackAt < network.rolledBackAt) return;
+  if (node.height >= network.latest.height) network.clockAhead = number(status?.clock.aheadMilliseconds) / 1000;
+  noteHeight(node.height, isFirst ? Math.max(wallTime(node.headTime), rolledBackAt) : now());
+}
+
+/** @param {NetworkNode} node */
+function pollNode(node) {
+  if (node.process === "stopped" || node.process === "paused") return void (node.isReached = false);
+  if (!node.url || node.isPolling) return;
+  node.isPolling = true;
+  const needsHeader = !node.status || network.latest.height - node.height > lagBlocksMax;
+  /** @type {import("./rpc.js").Request[]} */
+  const extra = needsHeader ? [["eth_getHeaderByNumber", "latest"]] : [];
+  return ask(node.url, ["council_status"], ...extra)
+    .then(
+      ([status, header]) => {
+        if (!node.isReached) node.healthAt = 0;
+        Object.assign(node, { isReached: true, answeredAt: now() });
+        noteStatus(node, status, header);
+      },
+      (error) => {
+        if (!error.isTimeout || now() - node.answeredAt > silenceMax) node.isReached = false;
+      },
+    )
+    .finally(() => (node.isPolling = false));
+}
+
+/**
+ * Health checks cost more than a status, so a healthy node runs them less often.
+ * @param {NetworkNode} node
+ */
+async function pollHealth(node) {
+  const interval = node.health?.status === "healthy" ? healthSeconds : 0;
+  if (!node.url || !node.isReached || now() - node.healthAt < interval) return;
+  node.healthAt = Infinity;
+  const [health] = await ask(node.url, ["council_health"]).catch(() => [null]);
+  Object.assign(node, { health, healthAt: now() });
+  redraw();
+}
+
+/**
+ * Waits for the promises, but not for those of a node that answers late.
+ * @param {unknown[]} promises
+ */
+export const briefly = (promises) =>
+  Promise.race([Promise.allSettled(promises), new Promise((resolve) => setTimeout(resolve, pollWait))]);
+
+function finishPoll() {
+  if (!network.isExternal) network.nodes.forEach(pollHealth);
+  connection.fallbackUrls = respondingNodes().map((node) => node.url);
+  network.isLoaded ||= network.nodes.length > 0 && network.nodes.every((node) => !node.url || node.isReached !== null);
+  if (network.isLoaded) emit("poll");
+}
+
+export const poll = exclusive(async () => {
+  if (document.hidden || !network.genesis) return;
+  if (connection.isOpen) {
+    heartbeat();
+    await briefly([readMembership()]);
+  }
+  await briefly(network.nodes.map(pollNode));
+  finishPoll();
+});
+
+export function start() {
+  on("connected", () => readIdentity().then(poll, () => disconnect()));
+  on("newHeads", (header) => {
+    network.height = number(header.number);
+    const own = network.nodes.find((node) => node.url === connection.url);
+    const isCurrent = own?.status && number(own.status.clock.wentBackAt) === network.rolledBackAt;
+    if (isCurrent) noteHeight(network.height, now());
+    redraw();
+  });
+  on("faults", poll);
+  document.addEventListener("visibilitychange", poll);
+  setInterval(poll, pollInterval);
+  connect();
+}

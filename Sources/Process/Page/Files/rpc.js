@@ -1,0 +1,171 @@
+// JSON-RPC: a WebSocket to one node, which fails over to another, and HTTP requests to any node.
+
+import { emit, redraw, RequestError } from "./events.js";
+import { messageOf } from "./format.js";
+
+/** @typedef {[method: string, ...params: unknown[]]} Request */
+
+const callTimeout = 8000;
+const heartbeatTimeout = 4000;
+const httpTimeout = 4000;
+const reconnectDelayMax = 5000;
+const pendingCallsMax = 2000;
+/** @type {[import("./events.js").Topic, string][]} */
+const subscribed = [
+  ["newHeads", "eth_subscribe"],
+  ["votes", "council_subscribe"],
+  ["rounds", "council_subscribe"],
+  ["faults", "ranger_subscribe"],
+];
+
+const ownHost = new URLSearchParams(location.search).get("node") ?? location.host;
+
+export const connection = {
+  /** The node that the dashboard was opened for. */
+  ownUrl: `${location.protocol}//${ownHost}`,
+  /** The node that the WebSocket is, or was last, connected to. */
+  url: `${location.protocol}//${ownHost}`,
+  isOpen: false,
+  failures: 0,
+  /**
+   * Other nodes that respond.
+   * @type {string[]}
+   */
+  fallbackUrls: [],
+};
+
+/** @type {WebSocket | null} */
+let socket = null;
+let nextId = 1;
+/** @type {Map<number, {resolve: (result: any) => void, reject: (error: Error) => void, timer: number}>} */
+const pending = new Map();
+/**
+ * Topics by subscription id.
+ * @type {Map<string, import("./events.js").Topic>}
+ */
+const topics = new Map();
+
+/**
+ * Calls a method on the connected node.
+ * @param {string} method @param {unknown[]} params @returns {Promise<any>}
+ */
+export function call(method, ...params) {
+  return new Promise((resolve, reject) => {
+    if (socket?.readyState !== WebSocket.OPEN) return reject(new RequestError("no node is connected"));
+    if (pending.size >= pendingCallsMax) return reject(new RequestError("too many requests are pending"));
+    const id = nextId++;
+    const timer = setTimeout(() => {
+      pending.delete(id);
+      reject(new RequestError(`${method} timed out`));
+    }, callTimeout);
+    pending.set(id, { resolve, reject, timer });
+    socket.send(JSON.stringify({ jsonrpc: "2.0", id, method, params }));
+  });
+}
+
+/**
+ * Like `call`, but an error gives null.
+ * @param {string} method @param {unknown[]} params
+ */
+export const tryCall = (method, ...params) => call(method, ...params).catch(() => null);
+
+/**
+ * Sends a batch by HTTP, and returns the response objects in the order of the requests.
+ * @param {string} url @param {Request[]} requests @param {number} timeout @returns {Promise<any[]>}
+ */
+async function post(url, requests, timeout) {
+  const body = JSON.stringify(requests.map(([method, ...params], id) => ({ jsonrpc: "2.0", id, method, params })));
+  const abort = new AbortController();
+  const timer = setTimeout(() => abort.abort(), timeout);
+  try {
+    const headers = { "content-type": "application/json" };
+    /** @type {any[]} */
+    const responses = await (await fetch(url, { method: "POST", headers, body, signal: abort.signal })).json();
+    return requests.map((_, id) => responses.find((response) => response.id === id));
+  } catch (error) {
+    const isTimeout = abort.signal.aborted;
+    throw Object.assign(new RequestError(`${url}: ${isTimeout ? "timed out" : messageOf(error)}`), { isTimeout });
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/**
+ * Sends a batch to any node. A request that the node refuses gives null.
+ * @param {string} url @param {Request[]} all
+ */
+export const ask = async (url, ...all) => (await post(url, all, httpTimeout)).map((answer) => answer?.result ?? null);
+
+/**
+ * Calls a method on any node, and throws if the node refuses.
+ * @param {string} url @param {Request} request @returns {Promise<any>}
+ */
+export async function callAt(url, request, timeout = httpTimeout) {
+  if (url === connection.url && connection.isOpen && timeout === httpTimeout) return call(...request);
+  const [response] = await post(url, [request], timeout);
+  if (!response || response.error) throw new RequestError(response?.error.message ?? "the node sent no response");
+  return response.result;
+}
+
+/**
+ * The URL of another node under the host name by which the browser has reached this one.
+ * @param {string} url
+ */
+export function reachable(url) {
+  const result = new URL(url);
+  result.hostname = new URL(connection.ownUrl).hostname;
+  return result.origin;
+}
+
+export function connect() {
+  const urls = [connection.ownUrl, ...connection.fallbackUrls.filter((url) => url !== connection.ownUrl)];
+  const url = urls[connection.failures % urls.length];
+  const opened = new WebSocket(url.replace(/^http/, "ws"));
+  socket = opened;
+  const timer = setTimeout(() => disconnect(opened), heartbeatTimeout);
+  opened.onmessage = (event) => socket === opened && receive(JSON.parse(event.data));
+  opened.onclose = () => disconnect(opened);
+  opened.onopen = () => {
+    clearTimeout(timer);
+    Object.assign(connection, { isOpen: true, url, failures: 0 });
+    // An imported chain has no council, and refuses its subscriptions.
+    for (const [topic, method] of subscribed) tryCall(method, topic).then((id) => id && topics.set(id, topic));
+    emit("connected");
+  };
+}
+
+/** Drops a connection without waiting for the node, which may hang, and tries the next node. */
+export function disconnect(closed = socket) {
+  if (!closed || socket !== closed) return;
+  socket = null;
+  closed.close();
+  for (const { reject, timer } of pending.values()) {
+    clearTimeout(timer);
+    reject(new RequestError("the connection was closed"));
+  }
+  pending.clear();
+  topics.clear();
+  connection.isOpen = false;
+  setTimeout(connect, Math.min(reconnectDelayMax, 100 * 2 ** connection.failures++));
+  redraw();
+}
+
+/** Detects a connection that looks open but is dead, as it is to a paused node. */
+export async function heartbeat() {
+  const checked = socket;
+  const timer = setTimeout(() => disconnect(checked), heartbeatTimeout);
+  await tryCall("eth_chainId");
+  clearTimeout(timer);
+}
+
+/** @param {any} message */
+function receive(message) {
+  const topic = message.method && topics.get(message.params.subscription);
+  if (topic) return emit(topic, message.params.result);
+  const request = pending.get(message.id);
+  if (!request) return;
+  pending.delete(message.id);
+  clearTimeout(request.timer);
+  if (message.error) request.reject(new RequestError(message.error.message));
+  else request.resolve(message.result);
+}
