@@ -23,6 +23,7 @@ FEATURES = {
         "ProcessTests.Processes/`The sample feature`",
     ],
     "court": ["CourtTests", "WasmTests", "court-tasks", "court-dogecoin", "court-market", "court-files"],
+    "dashboard": ["RPCTests.PageTests", "dashboard-incidents", "dashboard-controls"],
     "economy": [
         "EconomyTests", "SimulatorTests.ClaimTests", "ProcessTests.Processes/`A network with an economy`",
         "economy-clients",

@@ -138,6 +138,8 @@ class Plan:
         return [
             client("web3-clients", STEPS, "run_clients", "{}", *web3, installs=["chromium"]),
             client("court-tasks", STEPS, "run_court_client", "tasks", installs=["chromium"]),
+            client("dashboard-incidents", *with_program("Tests/Clients/incidents.py"), installs=["chromium"]),
+            client("dashboard-controls", *with_program("Tests/Clients/controls.py"), installs=["chromium"]),
             client("klaytn-tools", STEPS, "run_clients", no_tips, "klaytn_tools"),
             client("child-chain-clients", STEPS, "run_child_chain_clients"),
             client("bridge-contracts", STEPS, "run_bridge_client"),

@@ -1,0 +1,90 @@
+#!/usr/bin/env python3
+"""Clicks the dashboard's controls and steps through a demo, on networks of its own.
+
+    controls.py --program .build/release/node
+"""
+
+import argparse
+import json
+
+from dashboard import PICTURES, Dashboard, Network, open_overview
+from nodes import expect
+
+RECIPIENT = "0x00000000000000000000000000000000000A11cE"
+
+
+def payment_is_sent(page, network):
+    page.go("controls")
+    for recipient, amount in [("0x12", "1"), (RECIPIENT, "-1"), (RECIPIENT, "1e3")]:
+        page.fill("#payee", RECIPIENT)
+        page.fill("#amount", "1")
+        page.find("button[data-action=pay]:enabled")
+        page.fill("#payee", recipient)
+        page.fill("#amount", amount)
+        page.find("button[data-action=pay]:disabled")
+    page.fill("#amount", "0.25")
+    page.act("pay")
+    expect(network.nodes["cn1"].eth.get_balance(RECIPIENT) == 25 * 10**16, "the payment has not arrived")
+
+
+def step(page, position, action):
+    page.press(f"#demo[data-step='{position}'] button[data-action='{action}']")
+    page.wait_for_success(action)
+
+
+def court_demo_runs(page, network):
+    network.run("task", "market")
+    page.go("controls")
+    page.press("button[data-demo=truebit]")
+    step(page, 0, "post")
+    step(page, 1, "cheat")
+    page.find("#headline[data-kind=dispute][data-state=resolved][data-subjects='account 3']")
+    page.picture(PICTURES / "demo.png")
+    step(page, 2, "solve")
+
+    def task():
+        return json.loads(network.run("task", "list", "--json"))[0]
+
+    page.wait("the end of the challenge period", lambda: task()["state"] == "upheld")
+    step(page, 3, "close")
+    expect(task()["output"] == "0x" + b"hello".hex(), f"the result is wrong: {task()}")
+    page.press("#demo[data-step='4'] button")
+
+
+def theme_is_kept(page, network):
+    def background():
+        return page.run("getComputedStyle(document.body).backgroundColor")
+
+    light = background()
+    page.press("#theme")
+    dark = page.wait("the dark theme", lambda: background() != light and background())
+    page.open(network.url)
+    page.find("#health")
+    expect(background() == dark, "the theme was not kept")
+    page.press("#theme")
+
+
+def nothing_can_be_clicked(page, _):
+    for path, part in [("", "#network"), ("node/cn1", "#node-panel"), ("controls", ".heading")]:
+        page.go(path)
+        page.find(part)
+        expect(not page.count("button[data-action]:enabled, button[data-demo]"), f"#/{path} offers an action")
+
+
+SERIES = [
+    ({"rangers": 1, "blockTime": "250ms", "rangersChallenge": True}, [payment_is_sent, court_demo_runs, theme_is_kept]),
+    ({"council": 1, "rangers": 0, "allowFaultInjection": False}, [nothing_can_be_clicked]),
+]
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--program", required=True)
+    program = parser.parse_args().program
+    for manifest, checks in SERIES:
+        with Network(program, **manifest) as network, Dashboard() as page:
+            page.check_all(network, [open_overview, *checks])
+
+
+if __name__ == "__main__":
+    main()
