@@ -74,6 +74,8 @@ export function drawMetrics() {
     const value = values.at(-1);
     return value === undefined ? "–" : `${value < 10 ? value.toFixed(1) : grouped(Math.round(value))}${unit}`;
   };
+  // The times are taken in the browser, where single ones are distorted when it is busy.
+  const lowerHalf = [...finalityTimes].sort((one, other) => one - other).slice(0, Math.ceil(finalityTimes.length / 2));
   const span = `last ${blocks.length} blocks`;
   return el(
     "div",
@@ -88,6 +90,6 @@ export function drawMetrics() {
     tile("interval", "Block time", latest(intervals, " s"), span, intervals),
     tile("load", "Gas used", latest(loads, "%"), "of the block gas limit", loads),
     !network.isExternal &&
-      tile("finality", "Time to finality", latest(finalityTimes, " ms"), "proposal to seal", finalityTimes),
+      tile("finality", "Time to finality", latest(lowerHalf, " ms"), "median, proposal to seal", finalityTimes),
   );
 }

@@ -38,7 +38,7 @@ const captions = {
 const isStalled = ({ findings }) => findings.some(({ code }) => code === "chain.stalled" || code === "chain.down");
 
 /** @param {NetworkNode} node @param {import("./health.js").Health} health */
-const isProposer = (node, health) => latestSeal.proposer === node.address && !isStalled(health);
+const isProposer = (node, health) => latestSeal.proposer === node.address && !isStalled(health) && !haltReport();
 
 /**
  * The one state of a node that all views show.
@@ -210,7 +210,7 @@ function drawHub({ health }) {
   const halt = haltReport();
   const height = halt ? number(halt.lastGoodHeight) : network.latest.height;
   const discarded = network.latest.height - height;
-  const note = discarded > 0 ? `${grouped(discarded)} later rejected` : ago(network.latest.seenAt);
+  const note = discarded > 0 ? `${plural(discarded, "block")} rejected` : ago(network.latest.seenAt);
   return svg(
     "g",
     { class: "hub" },
@@ -221,8 +221,10 @@ function drawHub({ health }) {
   );
 }
 
-/** @param {Situation} situation */
-function drawLegend(situation) {
+/** @param {Situation} situation @param {string[]} involved */
+function drawLegend(situation, involved) {
+  /** @param {NetworkNode} node */
+  const isOnlyInvolved = (node) => involved.includes(node.name) && nodeState(node, situation).state === "running";
   /** @type {Set<string>} */
   const used = new Set(network.nodes.map((node) => nodeState(node, situation).state));
   /** @param {string} name @param {string} text */
@@ -248,7 +250,8 @@ function drawLegend(situation) {
     el(
       "ul",
       { class: "legend" },
-      !isStalled(situation.health) && item("proposer", "proposed the latest block"),
+      !isStalled(situation.health) && !haltReport() && item("proposer", "proposed the latest block"),
+      network.nodes.some(isOnlyInvolved) && item("involved", "named in the incident"),
       explained.map(([name, { symbol, legend }]) => item(name, legend, symbol)),
       situation.health.groups.length > 1 && item("proposer", "group of validators that reach each other", "1"),
       item("line", "link between validators"),
@@ -271,6 +274,6 @@ export function drawTopology(situation, marks) {
       drawHub(situation),
       spots.map((spot) => drawNode(spot, situation, marks)),
     ),
-    drawLegend(situation),
+    drawLegend(situation, marks.involved),
   ];
 }
