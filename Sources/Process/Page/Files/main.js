@@ -25,10 +25,11 @@ import { assess, mainIncident } from "./timeline.js";
 
 /** @typedef {import("./extensions.js").View} View */
 
-/** The minimum time between two drawings, in milliseconds. On a slow machine it grows, to leave time for the nodes. */
-const drawIntervalMin = 200;
-const drawIntervalMax = 500;
-const drawingShare = 0.02;
+/** Milliseconds between two drawings. The browser shares the machine with the nodes, so it draws rarely. */
+const drawInterval = 500;
+/** For `responsiveSpan` milliseconds after loading or input, the requested data is shown sooner. */
+const responsiveInterval = 80;
+const responsiveSpan = 2000;
 const themeKey = "firetower.theme";
 
 /** @param {string} id */
@@ -119,26 +120,30 @@ function draw() {
   document.title = [path && part("view").querySelector("h1")?.textContent, "Firetower"].filter(Boolean).join(" · ");
 }
 
-let [isScheduled, nextDrawAt] = [false, 0];
+let [timer, drawnAt, inputAt] = [0, 0, performance.now()];
+
+function drawNow() {
+  clearTimeout(timer);
+  [timer, drawnAt] = [0, performance.now()];
+  draw();
+}
+
+function drawAfterInput() {
+  inputAt = performance.now();
+  drawNow();
+}
 
 on("change", () => {
-  if (isScheduled || document.hidden) return;
-  isScheduled = true;
-  setTimeout(() => {
-    const started = performance.now();
-    isScheduled = false;
-    draw();
-    const pause = (performance.now() - started) / drawingShare;
-    nextDrawAt = started + Math.min(drawIntervalMax, Math.max(drawIntervalMin, pause));
-  }, nextDrawAt - performance.now());
+  if (timer || document.hidden) return;
+  const interval = performance.now() - inputAt < responsiveSpan ? responsiveInterval : drawInterval;
+  timer = setTimeout(drawNow, drawnAt + interval - performance.now());
 });
 
-// Input is answered at once.
-for (const type of ["click", "change", "input"]) document.addEventListener(type, () => setTimeout(draw));
+for (const type of ["click", "change", "input"]) document.addEventListener(type, () => setTimeout(drawAfterInput));
 
 addEventListener("resize", redraw);
 addEventListener("hashchange", () => {
-  draw();
+  drawAfterInput();
   const panel = document.getElementById("node-panel");
   if (!panel) scrollTo(0, 0);
   (panel ?? part("view")).focus({ preventScroll: !panel });
