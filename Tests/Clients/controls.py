@@ -33,7 +33,6 @@ def step(page, position, action):
 
 
 def court_demo_runs(page, network):
-    network.run("task", "market")
     page.go("controls")
     page.press("button[data-demo=truebit]")
     step(page, 0, "post")
@@ -49,6 +48,37 @@ def court_demo_runs(page, network):
     step(page, 3, "close")
     expect(task()["output"] == "0x" + b"hello".hex(), f"the result is wrong: {task()}")
     page.press("#demo[data-step='4'] button")
+
+
+def load_is_generated(page, network):
+    chain = network.nodes["cn1"].eth
+    first = chain.block_number
+    page.go("controls")
+    page.fill("#rate", "10")
+    page.act("load --tps 10 --kind transfer --duration 15s")
+    page.wait("100 transactions", lambda: sum(
+        map(chain.get_block_transaction_count, range(first, chain.block_number))) >= 100)
+
+
+def validator_is_readmitted(page, network):
+    def is_validator():
+        members = network.nodes["cn1"].ask("council_members")["members"]
+        return "cn4" in [network.names[member["address"]] for member in members]
+
+    network.run("inject", "wrong-state-root", "--node", "cn4")
+    page.act("recover")
+    page.press(".node[data-name=cn4][data-state=observer]")
+    page.act("add validator cn4")
+    page.wait("cn4 is in the council", is_validator)
+
+
+def child_chain_is_added(page, network):
+    page.go("controls")
+    page.fill("#child-name", "game")
+    page.act("up --child game")
+    child = network.nodes["cn1"].wait("the child", lambda: network.nodes["cn1"].ask("council_children"))[0]
+    expect(child["name"] == "game", f"the child is {child}")
+    page.act(f"deposit {int(child['chainId'], 16)}")
 
 
 def theme_is_kept(page, network):
@@ -72,7 +102,9 @@ def nothing_can_be_clicked(page, _):
 
 
 SERIES = [
-    ({"rangers": 1, "blockTime": "250ms", "rangersChallenge": True}, [payment_is_sent, court_demo_runs, theme_is_kept]),
+    ({"rangers": 1, "blockTime": "250ms", "rangersChallenge": True},
+     [payment_is_sent, court_demo_runs, theme_is_kept, load_is_generated, child_chain_is_added]),
+    ({"rangers": 1}, [validator_is_readmitted]),
     ({"council": 1, "rangers": 0, "allowFaultInjection": False}, [nothing_can_be_clicked]),
 ]
 

@@ -129,9 +129,13 @@ import Testing
             #expect(network["links"]?.array?.first?["between"] == .array(["cn1", "cn2"]))
             let outcome = try await world.result("testnet_command", #"[["inject","fork","--height","+2"]]"#)
             #expect(outcome["exitCode"] == "0x3" && outcome["text"] == "inject fork --height +2")
+            #expect(network["commands"]?.array?.contains { $0 == "load" } == true)
+            let started = try await world.result("testnet_command", #"[["up","--child","shop"]]"#)
+            #expect(started["exitCode"] == "0x3" && started["text"] == "")
             for words in [
                 #"["reset"]"#, #"["pause","cn1","--dir","/"]"#, "[]", "[1]", #""pause""#,
-                #"["start","--executable=x"]"#,
+                #"["start","--executable=x"]"#, #"["up"]"#, #"["up","--child","--manifest=x"]"#,
+                #"["kill","cn1","--child","shop"]"#, #"["task","post","file"]"#, #"["add","ranger"]"#,
             ] { #expect(try await world.error("testnet_command", "[\(words)]").code == -32602, "\(words)") }
         }
     }

@@ -29,7 +29,7 @@ public final class CommandRun: Sendable {
     /// Bytes of a command's words that are passed on.
     private static let textMax = 16_384
 
-    /// Starts `testnet` with these words on the network, and waits for its end for so long at most.
+    /// Starts the program with these words on the network, and waits for its end for so long at most.
     public func run(_ words: [String], within deadline: Duration) async throws(TestnetError) -> Outcome {
         let isFree = isRunning.withLock { isRunning in
             defer { isRunning = true }
@@ -42,7 +42,7 @@ public final class CommandRun: Sendable {
         defer { System.removeFile(path) }
         let id = try Spawn.detached(
             executable: try ThisProgram.path(),
-            arguments: ["testnet"] + words + ["--dir", System.absolute(network.folder.path)], log: path)
+            arguments: words + ["--dir", System.absolute(network.folder.path)], log: path)
         let code = await Spawn.exitCode(of: id, within: deadline)
         return Outcome(exitCode: code, text: Self.text(path))
     }

@@ -10,7 +10,8 @@ func networkMethods(_ network: any NetworkService, commanding isCommanding: Bool
     let state = RPCMethod(
         "testnet_network",
         "Returns the nodes of this test network (name, role, address, account, url, and process: running, paused, "
-            + "stopped or null), the links with injected failures, and whether testnet_command is available.",
+            + "stopped or null), the links with injected failures, whether testnet_command is available, and the "
+            + "commands that it accepts.",
         result: "object",
         .asking { _, writer in
             let nodes = await network.nodes()
@@ -23,15 +24,19 @@ func networkMethods(_ network: any NetworkService, commanding isCommanding: Bool
                 writer.array(links) { writer, link in writer.link(link) }
                 writer.name("canCommand")
                 writer.bool(canCommand)
+                writer.name("commands")
+                writer.array(commands) { writer, name in writer.string(name) }
             }
         })
     let command = RPCMethod(
         "testnet_command",
-        "Runs a `firetower` command with its arguments: inject, partition, delay, heal, pause, resume, kill, stop or "
-            + "start. exitCode is null if the command is still running when the request times out.",
+        "Runs a `firetower` command with its arguments: inject, partition, delay, heal, pause, resume, kill, stop, "
+            + "start, load, `add validator NODE`, `up --child NAME` or `task market`. exitCode is null if the command "
+            + "is still running when the request times out.",
         [.required("words", .words)], result: "object: exitCode, text",
         .asking { arguments, writer throws(RPCError) in
-            switch await network.run(try arguments.read(0, commandWords)) {
+            let words = try arguments.read(0, commandWords)
+            switch await network.run(words) {
             case .failure(let refusal): throw .server(refusal.message)
             case .success(let outcome):
                 writer.object { writer in
@@ -42,7 +47,7 @@ func networkMethods(_ network: any NetworkService, commanding isCommanding: Bool
                         writer.null()
                     }
                     writer.name("text")
-                    writer.string(outcome.text)
+                    writer.string(publicOutput(outcome.text, of: words[0]))
                 }
             }
         })
@@ -50,9 +55,15 @@ func networkMethods(_ network: any NetworkService, commanding isCommanding: Bool
 }
 
 /// The commands that change a running network and nothing else.
-private let commands = ["inject", "partition", "delay", "heal", "pause", "resume", "kill", "stop", "start"]
-/// Options beside them name files and programs.
-private let options = ["--node", "--height", "--level", "--round", "--seed", "--jitter"]
+private let commands: [String] = [
+    "inject", "partition", "delay", "heal", "pause", "resume", "kill", "stop", "start", "load", "add", "up", "task",
+]
+/// Other options name files, programs or other networks.
+private let options: [String] = [
+    "--node", "--height", "--level", "--round", "--seed", "--jitter", "--tps", "--kind", "--duration",
+]
+/// The only form in which each of these commands is accepted. An argument in capitals is any name.
+private let fixedForms: [[String]] = [["add", "validator", "NODE"], ["up", "--child", "NAME"], ["task", "market"]]
 private let wordsMax = 256
 
 private func commandWords(_ value: JSONValue) throws(ArgumentError) -> [String] {
@@ -63,15 +74,34 @@ private func commandWords(_ value: JSONValue) throws(ArgumentError) -> [String] 
     var words: [String] = []
     for item in items {
         guard let word = item.string else { throw ArgumentError("expected a string, found \(item.kind)") }
-        guard !word.hasPrefix("-") || options.contains(word) else {
-            throw ArgumentError("unsupported option: expected one of \(options.joined(separator: ", "))")
-        }
         words.append(word)
     }
     guard commands.contains(words[0]) else {
         throw ArgumentError("the command must be one of \(commands.joined(separator: ", "))")
     }
+    let name = words[0]
+    if let form = fixedForms.first(where: { $0[0] == name }) {
+        guard fits(words, form) else { throw ArgumentError("expected the form \(form.joined(separator: " "))") }
+    } else if words.contains(where: { $0.hasPrefix("-") && !options.contains($0) }) {
+        throw ArgumentError("unsupported option: expected one of \(options.joined(separator: ", "))")
+    }
     return words
+}
+
+private func fits(_ words: [String], _ form: [String]) -> Bool {
+    guard words.count == form.count else { return false }
+    for (word, expected) in zip(words, form) {
+        let isName = expected == expected.uppercased()
+        guard isName ? !word.hasPrefix("-") : word == expected else { return false }
+    }
+    return true
+}
+
+/// `up` prints the private keys of the funded accounts, so only its errors are returned.
+private func publicOutput(_ text: String, of command: String) -> String {
+    guard command == "up" else { return text }
+    let lines: [Substring] = text.split(separator: "\n")
+    return lines.filter { $0.hasPrefix("Error") }.joined(separator: "\n")
 }
 
 extension JSONWriter {
