@@ -239,14 +239,13 @@ let tools: [Target] = [
         uses: [
             "Primitives", "Health", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals",
             "Calls", "FaultProofs", "ChainAccess", "NativeCalls", "SystemContracts", "Node", "Misconduct", "Storage",
-            "RPCServer", "CallDecoding", "EthRPC", "ChainRPC", "Follower", "Configuration", "ChainClient", "NodeHost",
-            "Lab",
-            "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix,
-            .logging, .arguments,
+            "Page", "RPCServer", "CallDecoding", "EthRPC", "ChainRPC", "Follower", "Configuration", "ChainClient",
+            "NodeHost", "Lab", "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples",
+            .nio, .nioPosix, .logging, .arguments,
         ]),
 ]
 
-// The commands of each feature.
+// The commands of each feature, and its part of the dashboard.
 let featureCommands: [Target] = [
     shell(
         "EconomyCommands",
@@ -254,7 +253,7 @@ let featureCommands: [Target] = [
             "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "Calls", "ChainAccess", "NativeCalls",
             "EconomyContracts", "SystemContracts", "Storage", "Configuration", "ChainClient", "NodeHost",
             "EconomyService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
-        ]),
+        ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
 
     shell(
         "ChildChainCommands",
@@ -262,7 +261,7 @@ let featureCommands: [Target] = [
             "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "ChainAccess",
             "ChildChainContracts", "ChildChainAgents", "Misconduct", "Configuration", "ChainClient", "NodeHost",
             "ChildChainService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
-        ]),
+        ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
     // Deploys the token bridge between a chain and its child, and moves tokens over it.
     shell(
         "BridgeCommands",
@@ -270,7 +269,7 @@ let featureCommands: [Target] = [
             "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess", "ChildChainContracts",
             "ChildChainAgents", "Configuration", "ChainClient", "ChildChainService", "Launcher", "Commands",
             "ChildChainCommands", .arguments,
-        ]),
+        ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
 
     shell(
         "CourtCommands",
@@ -278,7 +277,7 @@ let featureCommands: [Target] = [
             "Primitives", "Crypto", "JSON", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts", "CourtAgents",
             "Configuration", "ChainClient", "NodeHost", "CourtService", "Scenarios", "Launcher", "LabRunner",
             "Commands", .arguments,
-        ]),
+        ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
 ]
 
 // The executable, with the list of its features.

@@ -12,7 +12,7 @@ struct EmbedFiles: BuildToolPlugin {
     private static let exampleExtensions: Set = ["c", "cpp", "h", "py", "rs", "swift", "vy"]
 
     func createBuildCommands(context: PluginContext, target: any Target) throws -> [Command] {
-        guard let folder = Self.folders[target.name] else {
+        guard let folder = Self.folders[target.name] ?? Self.dashboardFolder(of: target.name) else {
             Diagnostics.error("EmbedFiles.swift names no folder for \(target.name)")
             return []
         }
@@ -27,6 +27,13 @@ struct EmbedFiles: BuildToolPlugin {
                 arguments: paths + files,
                 inputFiles: [script] + files.map { folderURL.appending(path: $0) }, outputFiles: [output])
         ]
+    }
+
+    /// A feature keeps its part of the dashboard in the module of its commands.
+    private static func dashboardFolder(of module: String) -> String? {
+        let suffix = "Commands"
+        guard module.hasSuffix(suffix) else { return nil }
+        return "Sources/Features/\(module.dropLast(suffix.count))/\(module)/Dashboard"
     }
 
     private static func files(in directory: URL) throws -> [String] {

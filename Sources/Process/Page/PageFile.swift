@@ -1,11 +1,29 @@
-/// One file of the page that nodes serve to browsers. They stand in the folder `Files`, ready to be served as they are.
+import Synchronization
+
+/// One file of the dashboard, from the folder `Files` or from a feature.
 public struct PageFile: Sendable {
-    /// As the page names it: "main.js".
+    /// As the dashboard names it: "main.js".
     public let name: String
     public let contentType: String
     public let bytes: [UInt8]
 
-    public static let all: [PageFile] = embeddedFiles.map { PageFile(name: $0.path, text: $0.text) }
+    /// The core's files and the features'. "features.js" imports the latter, so that each can register its views.
+    public static var all: [PageFile] {
+        let added: [PageFile] = featureFiles.withLock { $0 }
+        let imports: String = added.map { "import \"./\($0.name)\";\n" }.joined()
+        let core: [PageFile] = embeddedFiles.map { file in
+            PageFile(name: file.path, text: file.path == "features.js" ? file.text + imports : file.text)
+        }
+        return core + added
+    }
+
+    /// Sets the features' JavaScript modules, whose names must be unique. Call it before a server starts.
+    public static func install(_ modules: [(path: String, text: String)]) {
+        let files: [PageFile] = modules.map { PageFile(name: $0.path, text: $0.text) }
+        featureFiles.withLock { $0 = files }
+    }
+
+    private static let featureFiles = Mutex<[PageFile]>([])
 
     private static let contentTypes: [Substring: String] = [
         "html": "text/html", "css": "text/css", "js": "text/javascript",

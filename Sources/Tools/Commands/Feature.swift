@@ -7,6 +7,7 @@ package import LabRunner
 package import Launcher
 package import NativeCalls
 package import NodeHost
+import Page
 package import RPCServer
 import Scenarios
 import Synchronization
@@ -38,6 +39,8 @@ package struct Feature: Sendable {
     /// The steps and expectations that it adds to scenario files.
     package var scenarioActions: [any ScenarioAction.Type] = []
     package var scenarioConditions: [any ScenarioCondition.Type] = []
+    /// The JavaScript modules that it adds to the dashboard: the `embeddedFiles` of its folder `Dashboard`.
+    package var dashboardFiles: [(path: String, text: String)] = []
 
     package init(
         chain: ChainFeature? = nil, node: NodeFeature? = nil,
@@ -56,6 +59,7 @@ package struct Feature: Sendable {
     static func install(_ features: [Feature]) {
         list.withLock { $0 = features }
         InstalledFeatures.install(features.compactMap(\.chain))
+        PageFile.install(features.flatMap { $0.dashboardFiles })
     }
 
     /// What the installed features add to scenario files.

@@ -2,5 +2,9 @@ package import Commands
 
 extension Feature {
     /// The token bridge between a chain and its child chain.
-    package static let bridge = Feature(commands: [FeatureCommand(BridgeCommand.self, in: "Bridge")])
+    package static var bridge: Feature {
+        var feature = Feature(commands: [FeatureCommand(BridgeCommand.self, in: "Bridge")])
+        feature.dashboardFiles = embeddedFiles
+        return feature
+    }
 }

@@ -33,6 +33,7 @@ extension Feature {
         }
         feature.scenarioActions = [PostTaskAction.self, StartSolverAction.self, StartChallengerAction.self]
         feature.scenarioConditions = [RefutedClaimCondition.self, FinishedTaskCondition.self]
+        feature.dashboardFiles = embeddedFiles
         return feature
     }
 }

@@ -38,6 +38,7 @@ extension Feature {
         feature.membership = .economy
         feature.scenarioActions = [DrillAction.self]
         feature.scenarioConditions = [DrillFlaggedCondition.self, SlashedCondition.self]
+        feature.dashboardFiles = embeddedFiles
         return feature
     }
 }

@@ -1,6 +1,1 @@
-// The views of the features.
-
-import "./bridge.js";
-import "./child-chains.js";
-import "./court.js";
-import "./economy.js";
+// The server appends an import of each file that a feature supplies: see PageFile.swift.
