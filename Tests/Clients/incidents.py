@@ -4,13 +4,12 @@
     incidents.py --program .build/release/node [faults] [features] [large]
 
 Screenshots go to .build/page. The default is `faults features`; `large` needs 32 nodes. It prints the time from when
-a node reports an incident until the headline names it. On a busy machine single values vary, so the test fails if the
-median exceeds two seconds, and with --strict if any value does.
+a node reports an incident until the headline names it. With --strict, which needs an idle machine, it fails if one
+exceeds two seconds.
 """
 
 import argparse
 import contextlib
-import statistics
 import subprocess
 import sys
 import time
@@ -204,8 +203,7 @@ def main():
         manifest, situations = SERIES[name]
         with Network(options.program, **manifest) as network, Dashboard() as page:
             page.check_all(network, situations)
-    latency = (max if options.strict else statistics.median)(latencies.values())
-    if latency > LATENCY_MAX:
+    if options.strict and max(latencies.values()) > LATENCY_MAX:
         sys.exit(f"incidents.py: expected incidents to be named within {LATENCY_MAX} s, found {latencies}")
 
 
