@@ -160,14 +160,15 @@ export function actionButton(action, isPrimary = false, onclick = perform) {
 
 /** The result of the latest action. A failure stays until it is dismissed. */
 export function drawOutcome() {
-  if (!latest || (latest.state === "done" && now() - latest.time > successSeconds)) return null;
+  if (!latest) return null;
+  const hidden = latest.state === "done" && now() - latest.time > successSeconds;
   const dismiss = () => {
     latest = null;
     redraw();
   };
   return el(
     "div",
-    { class: `outcome ${latest.state}`, "data-action": latest.action.id },
+    { class: `outcome ${latest.state}`, "data-action": latest.action.id, hidden },
     el(
       "div",
       {},
