@@ -93,7 +93,8 @@ struct Ballot: Sendable {
     private func vote(
         for decision: CouncilDecision, by keys: [Address: AccountKey]
     ) async throws(TestnetError) -> [TransactionSender] {
-        let keys = Set(try await registeredVoters()).sorted().compactMap { keys[$0] }
+        let registered = try await registeredVoters()
+        let keys = Set(registered).sorted().compactMap { keys[$0] }
         guard !keys.isEmpty else { return [] }
         let (level, balances) = try await onChain { () throws(ChainError) in
             (try await chain.fees(), try await chain.balances(of: keys.map(\.address)))
@@ -116,7 +117,10 @@ struct Ballot: Sendable {
                 accepted.append(key)
             }
         }
-        if let objection, accepted.isEmpty, try await !isDecided(decision) {
+        // After a recovery, the contract lists the removed validators until the next block.
+        if let objection, accepted.isEmpty, try await !isDecided(decision),
+            try await members().count == registered.count
+        {
             throw .operation(decision.complaint, reason: objection)
         }
         var voters = accepted.map { TransactionSender(key: $0, fees: Self.fees) }
