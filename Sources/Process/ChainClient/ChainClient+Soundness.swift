@@ -17,15 +17,15 @@ extension ChainClient {
     }
 
     /// Whether one of `nodes` has stopped for a proven fault.
-    public static func hasHalted(at nodes: [RPCAddress]) async -> Bool {
+    public static func hasHalted(at nodes: [RPCAddress], within timeout: Duration? = nil) async -> Bool {
         await withTaskGroup(of: Bool.self) { group in
-            for node in nodes { group.addTask { await hasStopped(node) } }
+            for node in nodes { group.addTask { await hasStopped(node, within: timeout ?? soundnessTimeout) } }
             return await group.contains(true)
         }
     }
 
-    private static func hasStopped(_ node: RPCAddress) async -> Bool {
-        let client = NodeSelector.client(node, timeout: soundnessTimeout)
+    private static func hasStopped(_ node: RPCAddress, within timeout: Duration) async -> Bool {
+        let client = NodeSelector.client(node, timeout: timeout)
         return (try? await client.results(of: [RPCRequest("ranger_status")]))?[0]["stopped"]?.isNull == false
     }
 }

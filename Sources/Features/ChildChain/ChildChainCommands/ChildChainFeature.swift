@@ -58,7 +58,9 @@ extension Feature {
 private func place(_ wishes: Up.Wishes, besides taken: [UInt64]) async throws -> Up.Wishes {
     guard let node = wishes.parentNode else { return wishes }
     var wishes = wishes
-    wishes.parent = try await ChainClient.forCommand(at: [RPCAddress(option: "parent", node)]).placement(besides: taken)
+    let parent = try await ChainClient.forCommand(at: [RPCAddress(option: "parent", node)])
+    try await ChainClient.requireSoundChain(at: parent.addresses)
+    wishes.parent = try await parent.placement(besides: taken)
     try wishes.merged.requireMoneyFromAbove()
     return wishes
 }

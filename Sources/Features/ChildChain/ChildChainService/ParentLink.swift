@@ -34,6 +34,8 @@ package final class ParentLink: Sendable {
     private static let interval = Duration.milliseconds(250)
     private static let monitorInterval = Duration.seconds(1)
     private static let probeTimeout = Duration.seconds(1)
+    /// Short, because a paused node of an ancestor delays each health report by this much.
+    private static let faultProbeTimeout = Duration.milliseconds(500)
     private static let failurePause = Duration.seconds(1)
     /// How often the ancestors are asked for nodes that have joined.
     private static let discoveryInterval = Duration.seconds(10)
@@ -198,6 +200,12 @@ extension ParentLink {
             check.inconclusive = (try? await parent.hindrances())?.first.map { "the parent's node is not ready: \($0)" }
         } catch {
             check.inconclusive = "the parent's node does not respond: \(error)"
+            return check
+        }
+        // The node in use may have signed the invalid block, so all are asked.
+        for ancestor in status.withLock({ $0.link?.chains.ancestors }) ?? []
+        where await ChainClient.hasHalted(at: ancestor.addresses, within: Self.faultProbeTimeout) {
+            check.findings.insert(monitor.withLock { $0.finding(faultOf: ancestor.chainID) }, at: 0)
         }
         return check
     }

@@ -4,6 +4,7 @@ import Primitives
 extension HealthFinding.Code {
     package static let linkUnregistered = Self("link.unregistered")
     package static let linkFrozen = Self("link.frozen")
+    package static let linkAncestorFault = Self("link.ancestorFault")
     package static let linkDisconnected = Self("link.disconnected")
     package static let linkFailing = Self("link.failing")
     package static let linkNoRelayer = Self("link.noRelayer")
@@ -112,6 +113,14 @@ package struct LinkMonitor: Sendable {
     }
 
     private var subject: String { HealthFinding.subject(chain: chainID) }
+
+    /// The finding for an ancestor that honest nodes have halted.
+    package func finding(faultOf ancestor: UInt64) -> HealthFinding {
+        HealthFinding(
+            .linkAncestorFault, .warning, subject: subject,
+            "its ancestor, chain \(ancestor), has a proven fault, and its recovery may roll this chain back",
+            advice: "See the status of chain \(ancestor).")
+    }
 
     private func finding(_ problem: Problem) -> HealthFinding {
         switch problem {
