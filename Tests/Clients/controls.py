@@ -81,6 +81,26 @@ def child_chain_is_added(page, network):
     page.act(f"deposit {int(child['chainId'], 16)}")
 
 
+def parent_fault_is_respected(page, network):
+    """cn1 has signed the invalid block, so it goes on confirming transactions."""
+    child = network.nodes["cn1"].ask("council_children")[0]["url"]
+    network.run("inject", "wrong-state-root", "--node", "cn1")
+    page.find("#health[data-status=failing]")
+    page.press("button[data-action=pay]")
+    page.find(".outcome.failed[data-action=pay]")
+    network.run("up", "--child", "late", check=False)
+    expect(len(network.nodes["cn1"].ask("council_children")) == 1, "a child was added to a faulty chain")
+    page.open(child)
+    page.find("#health[data-findings*='link.ancestorFault']")
+
+
+def idle_chain_gets_its_fault(page, network):
+    network.nodes["cn1"].ask("evm_setAutomine", True)
+    page.go("controls")
+    page.act("inject wrong-reward")
+    page.find("#health[data-status=failing]")
+
+
 def theme_is_kept(page, network):
     def background():
         return page.run("getComputedStyle(document.body).backgroundColor")
@@ -103,8 +123,9 @@ def nothing_can_be_clicked(page, _):
 
 SERIES = [
     ({"rangers": 1, "blockTime": "250ms", "rangersChallenge": True},
-     [payment_is_sent, court_demo_runs, theme_is_kept, load_is_generated, child_chain_is_added]),
-    ({"rangers": 1}, [validator_is_readmitted]),
+     [payment_is_sent, court_demo_runs, theme_is_kept, load_is_generated, child_chain_is_added,
+      parent_fault_is_respected]),
+    ({"rangers": 1}, [validator_is_readmitted, idle_chain_gets_its_fault]),
     ({"council": 1, "rangers": 0, "allowFaultInjection": False}, [nothing_can_be_clicked]),
 ]
 

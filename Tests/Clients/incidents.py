@@ -116,6 +116,17 @@ def banned_ranger(page, network):
     expect(page.nodes_in("impaired") == {"rn2"}, "only the banned ranger must be marked")
 
 
+def shutdown(page, network):
+    """An outage does not end because all other nodes stop too."""
+    network.run("kill", "cn4")
+    page.find(".timeline [data-kind=outage][data-state=active]")
+    # The dashboard forgets shorter problems.
+    time.sleep(2)
+    network.run("down")
+    page.find("#headline[data-kind='chain.down']")
+    expect(not page.count(".timeline [data-kind=outage][data-state=resolved]"), "the outage is shown as resolved")
+
+
 @contextlib.contextmanager
 def running(network, *words):
     with network.start(*words, stdout=subprocess.DEVNULL) as process:
@@ -184,7 +195,7 @@ def drill(page, network):
 
 
 SERIES = {
-    "faults": ({}, [idle, double_vote, partition, sealed_fault, banned_ranger]),
+    "faults": ({}, [idle, double_vote, partition, sealed_fault, banned_ranger, shutdown]),
     # No ranger challenges, so that the game is the challenger's alone. An open task then degrades the health.
     "features": (
         {"rangers": 1, "rangersChallenge": False, "economy": {"epochLength": 10, "claimDelay": 4}},

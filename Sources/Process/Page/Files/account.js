@@ -6,9 +6,9 @@ import { systemContracts } from "./contracts.js";
 import { drawAccountKey, drawArguments } from "./decoded.js";
 import { card, code, el, facts, heading, hint, link, separated, table } from "./dom.js";
 import { register } from "./extensions.js";
-import { exactKlay, grouped, hex, isAddress, klay, number, plural } from "./format.js";
+import { exactKlay, grouped, hex, isAddress, klay, now, number, plural } from "./format.js";
 import { accountLink, blockLink, knownName, nodeLink, transactionLink } from "./names.js";
-import { network, nodeWithAddress } from "./network.js";
+import { isRejected, network, nodeWithAddress } from "./network.js";
 import { call, tryCall } from "./rpc.js";
 import { holdingTable, readTokens, searchedBlocksMax, tokenInfo, transferTable } from "./tokens.js";
 
@@ -124,7 +124,7 @@ function changeRow({ height, after, difference, count, hashes, isReward }) {
     blockLink(height),
     klay(after),
     change,
-    causes.length ? separated(causes) : difference ? "internal transfer" : "account creation",
+    causes.length ? separated(causes) : difference ? "internal transfer or cheat code" : "account creation",
   ];
 }
 
@@ -135,7 +135,7 @@ function drawHistory(address, version, upper) {
     "history",
     "Balance history",
     whenLoaded(load(`history ${address} ${upper}`, read, version, refreshSeconds), (changes) => [
-      table(["Block", "Balance", "Change", "Cause"], changes.map(changeRow), "No changes since genesis."),
+      table(["Block", "Balance", "Change", "Cause"], changes.map(changeRow), "No block has changed it."),
       changes.length === changesMax &&
         link(`#/address/${address}/${changes[changesMax - 1].height - 1}`, "Earlier changes →"),
     ]),
@@ -163,14 +163,16 @@ function drawTokens(address) {
 function drawAccount([argument = "", upper]) {
   const address = argument.toLowerCase();
   if (!isAddress(address)) return notFound("Invalid address", "An address is 0x followed by 40 hex digits.");
+  // A cheat code changes an account without a new block.
   return whenLoaded(
-    load(`account ${address}`, () => readAccount(address), network.height),
+    load(`account ${address}`, () => readAccount(address), now(), refreshSeconds),
     ({ balance, nonce, codeBytes, key, getters }) => {
       const isSystem = systemContracts.has(address);
       const [token, rewardAddress] = [codeBytes && !isSystem ? tokenInfo(address) : null, network.council.get(address)];
       const kind = isSystem ? "System contract" : codeBytes ? "Contract" : "Account";
       return [
         heading(knownName(address) ?? kind),
+        isRejected(network.height) && el("p", { class: "error" }, "This includes blocks that honest nodes reject."),
         card(
           "account",
           kind,

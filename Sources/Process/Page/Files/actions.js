@@ -3,7 +3,7 @@
 import { code, el } from "./dom.js";
 import { redraw } from "./events.js";
 import { hex, messageOf, now, number } from "./format.js";
-import { network, poll, respondingNodes } from "./network.js";
+import { haltReport, network, poll, respondingNodes } from "./network.js";
 import { call, callAt, connection, disconnect } from "./rpc.js";
 
 /**
@@ -96,14 +96,21 @@ export const commandAction = (label, ...words) => ({
 export const signingObstacle = (accountsNeeded = 1) =>
   network.accounts.length < accountsNeeded && "The development accounts are locked, or there are too few of them.";
 
+/** Validators that have sealed an invalid block go on confirming transactions. */
+function requireSoundChain() {
+  if (haltReport()) throw new Error("The chain has a proven fault, so no transaction is final until it is recovered.");
+}
+
 /**
  * Sends a transaction from a development account, and returns its receipt if it succeeds.
  * @param {{from: string, to: string, value?: bigint, data?: string}} transaction
  */
 export async function transact({ value = 0n, ...fields }) {
+  requireSoundChain();
   const hash = await call("eth_sendTransaction", { ...fields, value: hex(value) });
   for (const deadline = now() + receiptSeconds; now() < deadline; await sleep(receiptInterval)) {
     const receipt = await call("eth_getTransactionReceipt", hash);
+    requireSoundChain();
     if (receipt?.status === "0x0") throw new Error(`Transaction ${hash} has failed.`);
     if (receipt) return receipt;
   }

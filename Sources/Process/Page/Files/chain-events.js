@@ -8,6 +8,7 @@ import { grouped, now, number, plural } from "./format.js";
 import { chainLog } from "./logs.js";
 import { nodeName, withNames } from "./names.js";
 import { network, wallTime } from "./network.js";
+import { connection } from "./rpc.js";
 
 /** @typedef {import("./extensions.js").Entry} Entry */
 
@@ -17,20 +18,26 @@ const burstGapSeconds = 10;
 
 /**
  * The last failed round of each height.
- * @type {Map<number, Entry>}
+ * @type {Map<number, Entry & {round: number}>}
  */
 const failedRounds = new Map();
 /** @type {{first: number, last: number, count: number, time: number}[]} */
 const bursts = [];
 
+const ownName = () => network.nodes.find(({ url }) => url === connection.url)?.name ?? "This node";
+
 on("rounds", ({ sealed, height, round, verdict }) => {
-  if (sealed) return;
+  // The connected node may have been cut off while the others sealed the block in that very round.
+  const hasFailed = (failedRounds.get(number(height))?.round ?? Infinity) < number(round);
+  if (sealed && !hasFailed) failedRounds.delete(number(height));
+  if (sealed || number(height) <= network.latest.height) return;
   failedRounds.set(number(height), {
     id: `round-${height}`,
     kind: "round",
+    round: number(round),
     time: now(),
     href: `#/consensus/${number(height)}`,
-    title: `Round ${number(round)} of block ${grouped(number(height))} failed: ${withNames(verdict)}`,
+    title: `${ownName()} gave up round ${number(round)} of block ${grouped(number(height))}: ${withNames(verdict)}`,
   });
   if (failedRounds.size > rememberedMax) failedRounds.delete(failedRounds.keys().next().value);
 });

@@ -56,7 +56,11 @@ function roundRow({ round, proposer, seenBy }) {
   const summaries = [...seenBy.values()];
   /** @param {string} key */
   const senders = (key) => list(unique(summaries.flatMap((summary) => summary[key])).map(nodeName)) || "none";
-  const verdicts = unique(summaries.map(({ verdict }) => withNames(verdict)));
+  // Nodes can differ, for example if one was cut off.
+  const verdicts = unique(summaries.map(({ verdict }) => verdict)).map((verdict, _, all) => {
+    const nodes = [...seenBy].filter(([, summary]) => summary.verdict === verdict).map(([node]) => nodeName(node));
+    return (all.length > 1 ? `at ${list(nodes)}: ` : "") + withNames(verdict);
+  });
   return [
     round,
     nodeLink(proposer),

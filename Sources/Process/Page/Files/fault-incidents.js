@@ -218,13 +218,11 @@ export function faultIncident(group) {
   };
 }
 
-const openedAt = now();
-
 /** @param {any} finding @param {number} position @returns {Entry} */
 export const externalIncident = (finding, position) => ({
   id: `finding-${position}`,
   kind: "finding",
-  time: openedAt,
+  time: finding.seenAt,
   state: "active",
   severity: "critical",
   title: finding.sentence.split(": ")[0],

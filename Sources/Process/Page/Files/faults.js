@@ -1,9 +1,9 @@
 // The faults that nodes have proven, their explanations, and whether a rollback has resolved them.
 
 import { afterEachPoll, on, redraw } from "./events.js";
-import { bytesOfHex, hex, number } from "./format.js";
+import { bytesOfHex, hex, now, number } from "./format.js";
 import { briefly, haltReport, network, respondingNodes } from "./network.js";
-import { call, callAt } from "./rpc.js";
+import { call, callAt, tryCall } from "./rpc.js";
 
 /**
  * A fault as ranger_getFaults returns it, and what the dashboard has found out about it.
@@ -142,9 +142,13 @@ async function findRecoveries() {
 afterEachPoll(async () => {
   if (network.isExternal) {
     if (!("ranger" in network.modules) || externalFindings.length >= faultsMax) return;
-    return void externalFindings.push(
-      ...((await call("ranger_findings", hex(externalFindings.length), pageSize)) ?? []),
-    );
+    const [findings, status] = await Promise.all([
+      call("ranger_findings", hex(externalFindings.length), pageSize),
+      tryCall("ranger_status"),
+    ]);
+    Object.assign(network, { waitingFor: status?.halted ?? "" });
+    for (const finding of findings ?? []) externalFindings.push({ ...finding, seenAt: now() });
+    return;
   }
   await briefly(respondingNodes().map(readFaults));
   const unexplained = [...faults.values()].filter((fault) => fault.explanation === undefined && witnessOf(fault));

@@ -157,7 +157,7 @@ function otherProblem({ code, severity, subject, message, advice }) {
       title: "No node is responding",
       ending: "The network is running again",
       detail: "The dashboard shows the last known state and keeps trying to connect.",
-      advice: "Run `firetower up` to resume the chain.",
+      advice: network.isExternal ? "Run its command again." : "Run `firetower up` to resume the chain.",
     };
   }
   if (code === "chain.stalled") {
@@ -199,11 +199,19 @@ function problems(health) {
   return [...explained, ...others.map(otherProblem)];
 }
 
+/** @param {Problem & {time: number}} problem @returns {Entry} */
+const activeEntry = (problem) => ({ state: "active", ...problem });
+
 /** @param {Health} health @returns {Entry[]} */
 function entries(health) {
   const current = new Map(
     problems(health).map((problem) => [problem.id, { ...problem, time: open.get(problem.id)?.time ?? now() }]),
   );
+  // While no node responds, nothing is known to have ended.
+  if (subjects(health, /^chain\.down$/).length) {
+    open = new Map([...open, ...current]);
+    return [...resolved, ...[...current.values()].map(activeEntry)];
+  }
   for (const { id, kind, ending, title, time, isMinor } of open.values()) {
     // The fault itself tells how it was resolved.
     if (current.has(id) || kind === "chain.fault" || now() - time < rememberedSeconds) continue;
@@ -219,7 +227,7 @@ function entries(health) {
     if (resolved.length > resolvedMax) resolved.shift();
   }
   open = current;
-  return [...resolved, ...[...open.values()].map((problem) => /** @type {Entry} */ ({ state: "active", ...problem }))];
+  return [...resolved, ...[...open.values()].map(activeEntry)];
 }
 
 register({ entries });

@@ -164,7 +164,11 @@ export function assessHealth() {
     const finding = { code: "chain.down", severity: "critical", subject: `chain ${network.chainId}` };
     return { ...nothing, status: "failing", findings: [{ ...finding, message: "no node is responding" }] };
   }
-  if (network.isExternal) return { ...nothing, status: externalFindings.length ? "failing" : "auditing" };
+  if (network.isExternal) {
+    const inconclusive = network.waitingFor && `this node is waiting for ${network.waitingFor}`;
+    const status = externalFindings.length ? "failing" : inconclusive ? "unknown" : "auditing";
+    return { ...nothing, status, inconclusive };
+  }
   const groups = connectedGroups(
     network.nodes.filter((node) => network.committee.includes(node.address) && canTakePart(node)),
   );

@@ -53,7 +53,7 @@ const levels = {
   C: ["Misconduct", "The chain stays live. Conflicting signatures can be proven, but silence cannot."],
 };
 
-/** Waits until the latest injected fault has occurred, and throws if the nodes report that it cannot. */
+/** Waits until the latest injected fault has occurred. Throws if it cannot, or has not in time. */
 async function awaitOccurrence() {
   for (const deadline = now() + occurrenceSeconds; now() < deadline; await sleep(occurrenceInterval)) {
     const answers = await Promise.all(
@@ -61,7 +61,10 @@ async function awaitOccurrence() {
     );
     const latest = answers.map(([injections]) => injections?.at(-1)).filter(Boolean);
     if (latest.some(({ status }) => status === "applied")) return;
-    if (latest.some(({ status }) => status === "waiting")) continue;
+    if (latest.some(({ status }) => status === "waiting")) {
+      if (respondingNodes().some(({ status }) => status?.clock.blocks === "onDemand")) await call("evm_mine");
+      continue;
+    }
     /** @type {string[]} */
     const reasons = latest.filter(({ status }) => status === "missed").map(({ reason }) => reason);
     // The node that was to begin knows why. The others only saw that nothing happened.
@@ -69,6 +72,7 @@ async function awaitOccurrence() {
     if (reason) throw new Error(`The fault was not applied: ${withNames(reason)}.`);
     return;
   }
+  throw new Error(`The fault is scheduled, but the chain has not reached its block in ${occurrenceSeconds} seconds.`);
 }
 
 /** @param {string} label @param {string} fault @param {string[]} options @returns {import("./actions.js").Action} */
@@ -79,9 +83,9 @@ export function injectAction(label, fault, ...options) {
     async run() {
       const [account] = network.accounts;
       if (needsTransaction) await transact({ from: account, to: account, value: 1n });
-      const text = await runCommand(["inject", fault, ...options]);
+      await runCommand(["inject", fault, ...options]);
       await awaitOccurrence();
-      return text;
+      return "The fault was injected.";
     },
   };
 }

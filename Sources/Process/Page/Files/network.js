@@ -38,6 +38,8 @@ export const network = {
   isLoaded: false,
   /** Whether this node only audits or serves a chain that others run. */
   isExternal: false,
+  /** Why such a node cannot go on; empty if it can. */
+  waitingFor: "",
   chainId: 0,
   client: "",
   genesis: "",

@@ -208,7 +208,7 @@ function addChildAction() {
   const isValid = /^\w[\w.-]{0,63}$/.test(form.name);
   return {
     ...action,
-    run: () => runCommand(["up", "--child", form.name]).then(() => `The child chain ${form.name} is starting.`),
+    run: () => runCommand(["up", "--child", form.name]).then(() => `The child chain ${form.name} is running or starting.`),
     obstacle: action.obstacle || (!isValid && "A name consists of letters, digits, dots, hyphens and underscores."),
   };
 }
