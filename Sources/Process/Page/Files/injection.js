@@ -5,7 +5,7 @@ import { load, whenLoaded } from "./cache.js";
 import { card, choice, el, hint } from "./dom.js";
 import { now, sentence } from "./format.js";
 import { withNames } from "./names.js";
-import { network, respondingNodes } from "./network.js";
+import { briefly, network, respondingNodes } from "./network.js";
 import { ask, call } from "./rpc.js";
 import { isRanger } from "./topology.js";
 
@@ -62,7 +62,9 @@ async function awaitOccurrence() {
     const latest = answers.map(([injections]) => injections?.at(-1)).filter(Boolean);
     if (latest.some(({ status }) => status === "applied")) return;
     if (latest.some(({ status }) => status === "waiting")) {
-      if (respondingNodes().some(({ status }) => status?.clock.blocks === "onDemand")) await call("evm_mine");
+      const isIdle = respondingNodes().some(({ status }) => status?.clock.blocks === "onDemand");
+      // An honest node never gets the faulty block, so the call that mines it fails. The next status tells the result.
+      if (isIdle) await briefly([call("evm_mine")]);
       continue;
     }
     /** @type {string[]} */
