@@ -82,7 +82,7 @@ def child_chain_is_added(page, network):
 
 
 def parent_fault_is_respected(page, network):
-    """cn1 has signed the invalid block, so it goes on confirming transactions."""
+    """cn1 has signed the invalid block, so it still confirms transactions."""
     child = network.nodes["cn1"].ask("council_children")[0]["url"]
     network.run("inject", "wrong-state-root", "--node", "cn1")
     page.find("#health[data-status=failing]")

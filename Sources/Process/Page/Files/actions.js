@@ -96,7 +96,7 @@ export const commandAction = (label, ...words) => ({
 export const signingObstacle = (accountsNeeded = 1) =>
   network.accounts.length < accountsNeeded && "The development accounts are locked, or there are too few of them.";
 
-/** Validators that have sealed an invalid block go on confirming transactions. */
+/** Validators that have sealed an invalid block still confirm transactions. */
 function requireSoundChain() {
   if (haltReport()) throw new Error("The chain has a proven fault, so no transaction is final until it is recovered.");
 }

@@ -38,7 +38,7 @@ export const network = {
   isLoaded: false,
   /** Whether this node only audits or serves a chain that others run. */
   isExternal: false,
-  /** Why such a node cannot go on; empty if it can. */
+  /** Why such a node cannot continue; empty if it can. */
   waitingFor: "",
   chainId: 0,
   client: "",
