@@ -101,6 +101,13 @@ struct `A chain's file that is not what it should be` {
         var testDescription: String { sql }
     }
 
+    /// SQL that gives one byte another value. Signatures are random, so any fixed value could be the one it has.
+    static func changing(byte position: Int, of column: String, in table: String) -> String {
+        let other = "CASE substr(\(column), \(position), 1) WHEN x'77' THEN x'78' ELSE x'77' END"
+        let parts = "substr(\(column), 1, \(position - 1)) || \(other) || substr(\(column), \(position + 1))"
+        return "UPDATE \(table) SET \(column) = CAST(\(parts) AS BLOB)"
+    }
+
     static let wounds: [Wound] = [
         Wound(sql: "UPDATE blocks SET header = CAST(x'00' || substr(header, 2) AS BLOB) WHERE height = 2") { view, _ in
             _ = try view.header(at: 2)
@@ -108,27 +115,11 @@ struct `A chain's file that is not what it should be` {
         Wound(sql: "UPDATE blocks SET header = (SELECT header FROM blocks WHERE height = 1) WHERE height = 2") {
             view, _ in _ = try view.block(at: 2)
         },
-        Wound(
-            sql:
-                "UPDATE blocks SET extension = CAST(substr(extension, 1, 20) || x'77' || substr(extension, 22) AS BLOB)"
-        ) {
-            view, _ in _ = try view.block(at: 2)
-        },
-        Wound(
-            sql:
-                "UPDATE blocks SET certificate = CAST(substr(certificate, 1, 90) || x'77' || substr(certificate, 92) AS BLOB)"
-        ) {
-            view, _ in _ = try view.certificate(at: 2)
-        },
-        Wound(
-            sql:
-                "UPDATE bodies SET transactions = CAST(substr(transactions, 1, 90) || x'77' || substr(transactions, 92) AS BLOB)"
-        ) { view, _ in _ = try view.block(at: 2)
-        },
-        Wound(
-            sql:
-                "UPDATE bodies SET transactions = CAST(substr(transactions, 1, 90) || x'77' || substr(transactions, 92) AS BLOB)"
-        ) { view, _ in _ = try view.encodedCertifiedBlock(at: 2)
+        Wound(sql: changing(byte: 21, of: "extension", in: "blocks")) { view, _ in _ = try view.block(at: 2) },
+        Wound(sql: changing(byte: 91, of: "certificate", in: "blocks")) { view, _ in _ = try view.certificate(at: 2) },
+        Wound(sql: changing(byte: 91, of: "transactions", in: "bodies")) { view, _ in _ = try view.block(at: 2) },
+        Wound(sql: changing(byte: 91, of: "transactions", in: "bodies")) { view, _ in
+            _ = try view.encodedCertifiedBlock(at: 2)
         },
         Wound(sql: "DELETE FROM bodies WHERE height = 2") { view, _ in _ = try view.block(at: 2) },
         Wound(sql: "UPDATE receipts SET receipts = x'c0' WHERE height = 2") { view, _ in _ = try view.receipts(at: 2) },
