@@ -2,6 +2,7 @@ import ABI
 import Chain
 import ChainAccess
 import ChainClient
+import Configuration
 import CourtAgents
 import CourtContracts
 import CourtService
@@ -21,6 +22,13 @@ struct TaskQuestion: Sendable {
             throw .failed("\(name) is not a valid program for the court", reason: "\(error)")
         }
         (self.module, self.input) = (module, input)
+    }
+
+    /// Checks the proof of work of a Dogecoin header, which takes millions of steps.
+    static func dogecoinHeader() throws -> TaskQuestion {
+        try TaskQuestion(
+            module: ShippedFile.compiled("dogecoin", "module"), named: "the Dogecoin header check",
+            input: ShippedFile.compiled("dogecoin", "header"))
     }
 
     /// Runs the program locally. Nil if it has not finished after `stepsMax` steps.
@@ -91,6 +99,18 @@ struct MarketClient: Sendable {
     private func wasRolledBack(_ task: MarketTask, since era: UInt64?) async throws(ChainError) -> Bool {
         guard try await chain.latestRecovery()?.era != era else { return false }
         return try await market.count(on: chain, at: chain.height()) < task.id
+    }
+
+    /// Returns when the task has had a claim or is closed, or on cancellation.
+    func waitForClaim(on posted: MarketTask) async throws(ChainError) {
+        var latest = posted
+        while latest.claim == 0, !latest.isClosed, !Task.isCancelled {
+            await pause(Self.pollInterval)
+            // `follow`, which runs beside this, reports a chain that stays unavailable.
+            do throws(ChainError) { latest = try await task(posted.id) } catch {
+                guard error.isUnavailable else { throw error }
+            }
+        }
     }
 
     /// Reports each change of a task, and closes the task if nobody else does.

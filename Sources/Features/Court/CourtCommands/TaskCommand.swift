@@ -17,7 +17,7 @@ struct TaskCommand: AsyncParsableCommand {
         commandName: "task", abstract: "Run, post and list tasks: computations that are too large for a block.",
         subcommands: [
             TaskRunCommand.self, TaskPostCommand.self, TaskListCommand.self, TaskCloseCommand.self,
-            TaskMarketCommand.self,
+            TaskMarketCommand.self, TaskDisputeCommand.self,
         ])
 }
 
@@ -62,9 +62,6 @@ struct TaskPostCommand: AsyncParsableCommand {
             task could not be posted or monitored.
             """)
 
-    /// How long --solve waits without --wait, in addition to the challenge period.
-    private static let solveTimeout = Duration.seconds(600)
-
     @OptionGroup var program: QuestionOptions
     @Option(help: ArgumentHelp("The reward for the solver.", valueName: "KLAY"))
     var reward = KLAYArgument(TaskTerms().reward)
@@ -106,7 +103,7 @@ struct TaskPostCommand: AsyncParsableCommand {
     }
 
     /// Nil if the command returns as soon as the task is posted.
-    private var timeout: Duration? { wait?.duration ?? (solve ? Self.solveTimeout + .seconds(window) : nil) }
+    private var timeout: Duration? { wait?.duration ?? (solve ? TaskWorkers.defaultTimeout + .seconds(window) : nil) }
 
     func run() async throws {
         let (task, problem) = try await answering { try await post() }
@@ -124,13 +121,13 @@ struct TaskPostCommand: AsyncParsableCommand {
         (terms.reward, terms.deposit, terms.window, terms.deadline) = (reward.peb, deposit?.peb, window, deadline)
         (terms.stepsMax, terms.stride) = (program.limit.stepsMax, stride)
         let (question, market) = (try program.question(), try await chain.market())
-        let workers = solve ? try await workers(for: terms, on: market) : nil
+        let workers = solve ? try await TaskWorkers(for: terms, on: market, chain) : nil
         let task = try await market.post(question, terms)
         report(task)
         guard let timeout else { return (task, nil) }
         let result: (task: MarketTask, problem: String?)
         if let workers {
-            result = try await run(workers, on: task, timeout: timeout)
+            result = try await workers.run(on: task, timeout: timeout, format: output.format, report: report)
         } else {
             result = (try await market.follow(task, timeout: timeout, report: report), nil)
         }
@@ -140,36 +137,6 @@ struct TaskPostCommand: AsyncParsableCommand {
 
     private var report: @Sendable (MarketTask) -> Void {
         { [json, format = output.format] task in if !json { say(task.summary(format: format)) } }
-    }
-
-    private func workers(for terms: TaskTerms, on market: MarketClient) async throws -> TaskWorkers {
-        let wallet = try chain.wallet()
-        let accounts = try (0..<TaskWorkers.accountCount).map { try wallet.account($0) }
-        return try await TaskWorkers(for: terms, on: market, accounts: accounts)
-    }
-
-    private func run(_ workers: TaskWorkers, on task: MarketTask, timeout: Duration) async throws -> (
-        task: MarketTask, problem: String?
-    ) {
-        let (format, report) = (output.format, report)
-        // Standard output stays what it is without --solve, for scripts that read it.
-        let log: @Sendable (String) -> Void = { Console.complain("\($0)\n") }
-        let (outcome, isInterrupted) = try await interruptible { () throws(TestnetError) in
-            let outcome = try await onChain { () throws(ChainError) in
-                try await workers.work(on: task, timeout: timeout, format: format, report: report, log: log)
-            }
-            return (outcome, Task.isCancelled)
-        }
-        if let refusal = outcome.refusal { return (outcome.task, "the solver skipped the task (\(refusal))") }
-        if !outcome.isSettled {
-            log(
-                "The solver and the challenger were stopped early, so a deposit may still be in the court. If a claim "
-                    + "was submitted, run `\(chain.place.command("task close \(task.id)"))` after its challenge "
-                    + "period to return the deposit and pay the reward.")
-        }
-        // 128 plus the number of SIGINT.
-        if isInterrupted { throw ExitCode(130) }
-        return (outcome.task, nil)
     }
 }
 

@@ -1,17 +1,26 @@
+import ArgumentParser
 import Chain
 import ChainAccess
 import ChainClient
+import Commands
+import Configuration
 import CourtAgents
 import CourtService
 import Crypto
+import Launcher
 import Primitives
 
-/// A solver and a challenger that work on a single task (`task post --solve`).
+/// A solver and a challenger that work on a single task (`task post --solve`, `task dispute`).
 ///
 /// They run inside the calling process, so they cannot outlive it. They ignore all other tasks and claims, because they
 /// would not stay to defend a deposit there.
 struct TaskWorkers: Sendable {
-    struct Outcome: Sendable {
+    private enum Role: String {
+        case solver, challenger
+        case cheater = "cheating solver"
+    }
+
+    private struct Outcome: Sendable {
         var task: MarketTask
         /// Why the solver did not take the task, if that ended the wait.
         var refusal: String?
@@ -27,49 +36,90 @@ struct TaskWorkers: Sendable {
     }
 
     /// The development accounts that a network funds by default.
-    static let accountCount: UInt32 = 10
+    private static let accountCount: UInt32 = 10
     /// Lower accounts are the defaults of `task post`, `solver` and `challenger`, which may be running too.
     private static let firstSpareAccount = 4
-    private static let workerCount = 2
+    /// How long the workers may take by default, in addition to the challenge period.
+    static let defaultTimeout = Duration.seconds(600)
 
     private let market: MarketClient
+    private let place: CourtPlaceOptions
+    private let roles: [Role]
+    private let parts: UInt64?
     private let keys: [AccountKey]
 
     /// Selects the accounts. Call it before posting, so that no reward is locked in a task that cannot be worked on.
     ///
-    /// - Parameter accounts: The development accounts, in order.
+    /// - Parameter parts: If set, a cheating solver claims the task first, and the challenger bisects its claim into
+    ///   this many parts per round.
     init(
-        for terms: TaskTerms, on market: MarketClient, accounts: [AccountKey]
-    ) async throws(ChainError) {
+        for terms: TaskTerms, on market: MarketClient, _ options: CourtAccountOptions, bisecting parts: UInt64? = nil
+    ) async throws {
+        let wallet = try options.wallet()
+        let accounts: [AccountKey] = try (0..<Self.accountCount).map { try wallet.account($0) }
+        let roles: [Role] = [.solver, .challenger] + (parts == nil ? [] : [.cheater])
         let needed = terms.solverBalanceNeeded(deposit: try await terms.deposit(on: market.chain))
         var funded: [(index: Int, key: AccountKey)] = []
         for (index, key) in accounts.enumerated() where key.address != market.payer.address {
             if try await market.chain.balance(of: key.address) >= needed { funded.append((index, key)) }
         }
-        guard funded.count >= Self.workerCount else {
-            throw .failed(
+        guard funded.count >= roles.count else {
+            throw ChainError.failed(
                 "cannot start a solver and a challenger",
-                reason: "expected \(Self.workerCount) development accounts besides the task owner's with at least "
+                reason: "expected \(roles.count) development accounts besides the task owner's with at least "
                     + "\(needed.formattedKLAY) each, found \(funded.count). Fund more accounts, or lower --deposit")
         }
         let spare = funded.filter { $0.index >= Self.firstSpareAccount }
-        (self.market, keys) = (market, (spare.count >= Self.workerCount ? spare : funded).map(\.key))
+        (self.market, keys) = (market, (spare.count >= roles.count ? spare : funded).map(\.key))
+        (place, self.roles, self.parts) = (options.place, roles, parts)
     }
 
-    /// Runs until the task is closed and both workers have their deposits back, or until the timeout or cancellation.
+    /// Runs until the task is closed and the workers have their deposits back, or until the timeout or Ctrl-C.
     ///
-    /// - Parameters:
-    ///   - report: Receives each change of the task's state.
-    ///   - log: Receives the workers' progress, and the errors after which they retry.
-    func work(
+    /// - Parameter report: Receives each change of the task's state.
+    /// - Returns: The latest state of the task, and the reason if the wait ended early without a result.
+    func run(
+        on task: MarketTask, timeout: Duration, format: ResultFormat, report: @escaping @Sendable (MarketTask) -> Void
+    ) async throws -> (task: MarketTask, problem: String?) {
+        // Standard output has only the task's states, for scripts that read it.
+        let log: @Sendable (String) -> Void = { Console.complain("\($0)\n") }
+        let (outcome, isInterrupted) = try await interruptible { () throws(TestnetError) in
+            let outcome = try await onChain { () throws(ChainError) in
+                try await work(on: task, timeout: timeout, format: format, report: report, log: log)
+            }
+            return (outcome, Task.isCancelled)
+        }
+        if let refusal = outcome.refusal { return (outcome.task, "the solver skipped the task (\(refusal))") }
+        if !outcome.isSettled {
+            log(
+                "The solver and the challenger were stopped early, so a deposit may still be in the court. If a claim "
+                    + "was submitted, run `\(place.command("task close \(task.id)"))` after its challenge "
+                    + "period to return the deposit and pay the reward.")
+        }
+        // 128 plus the number of SIGINT.
+        if isInterrupted { throw ExitCode(130) }
+        return (outcome.task, nil)
+    }
+
+    private func settings(of role: Role, key: AccountKey) -> CourtAgentSettings {
+        var settings = CourtAgentSettings(key: key)
+        switch role {
+        case .solver: settings.solving = CourtAgentSettings.Solving()
+        case .cheater: settings.solving = CourtAgentSettings.Solving(lieAt: { $0 / 2 })
+        case .challenger: settings.parts = parts
+        }
+        return settings
+    }
+
+    private func work(
         on task: MarketTask, timeout: Duration, format: ResultFormat, report: @escaping @Sendable (MarketTask) -> Void,
         log: @escaping @Sendable (String) -> Void
     ) async throws(ChainError) -> Outcome {
-        let workers = ["solver", "challenger"].enumerated().map { position, role in
+        let workers = roles.enumerated().map { position, role in
             // Consecutive tasks get different accounts, so that concurrent commands do not compete for nonces.
-            let key = keys[((Int(clamping: task.id - 1) % keys.count) * Self.workerCount + position) % keys.count]
-            let prefixed: @Sendable (String) -> Void = { log("\(role): \($0)") }
-            var worker = CourtAgentSettings(key: key, solving: position == 0 ? CourtAgentSettings.Solving() : nil)
+            let key = keys[((Int(clamping: task.id - 1) % keys.count) * roles.count + position) % keys.count]
+            let prefixed: @Sendable (String) -> Void = { log("\(role.rawValue): \($0)") }
+            var worker = settings(of: role, key: key)
             (worker.onlyTask, worker.stepsMax, worker.format) = (task.id, task.stepsMax, format)
             return CourtDaemon(worker, nodes: market.chain.addresses, log: prefixed, warn: prefixed)
         }
@@ -82,19 +132,24 @@ struct TaskWorkers: Sendable {
             start { () throws(ChainError) in
                 .followed(try await market.follow(task, timeout: timeout, report: report))
             }
-            for worker in workers { start { () throws(ChainError) in .workerEnded(try await worker.run()) } }
+            for (role, worker) in zip(roles, workers) {
+                start { () throws(ChainError) in
+                    if role == .solver, roles.contains(.cheater) { try await market.waitForClaim(on: task) }
+                    return .workerEnded(try await worker.run())
+                }
+            }
             start {
                 await pause(timeout)
                 return .timedOut
             }
-            return await Self.collect(from: &group, Outcome(task: task))
+            return await collect(from: &group, Outcome(task: task))
         }.get()
     }
 
-    private static func collect(
+    private func collect(
         from group: inout TaskGroup<Result<Event, ChainError>>, _ initial: Outcome
     ) async -> Result<Outcome, ChainError> {
-        var (outcome, running, failure) = (initial, workerCount + 1, ChainError?.none)
+        var (outcome, running, failure) = (initial, roles.count + 1, ChainError?.none)
         while let event = await group.next() {
             running -= 1
             switch event {

@@ -41,9 +41,7 @@ struct TruebitDemo: Sendable {
     init(
         _ folder: NetworkFolder, executable: String, basePort: Int, narrator: DemoNarrator
     ) async throws {
-        question = try TaskQuestion(
-            module: ShippedFile.compiled("dogecoin", "module"), named: "the Dogecoin header check",
-            input: ShippedFile.compiled("dogecoin", "header"))
+        question = try TaskQuestion.dogecoinHeader()
         var wishes = Up.Wishes()
         (wishes.rangers, wishes.blockTime, wishes.basePort) = (1, Self.blockTime, basePort)
         // The demo measures its own challenger, so the ranger must not step in if that one is slow.

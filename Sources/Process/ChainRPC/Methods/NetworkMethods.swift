@@ -31,8 +31,8 @@ func networkMethods(_ network: any NetworkService, commanding isCommanding: Bool
     let command = RPCMethod(
         "testnet_command",
         "Runs a `firetower` command with its arguments: inject, partition, delay, heal, pause, resume, kill, stop, "
-            + "start, load, `add validator NODE`, `up --child NAME` or `task market`. exitCode is null if the command "
-            + "is still running when the request times out.",
+            + "start, load, `add validator NODE`, `up --child NAME`, `task market` or `task dispute`. exitCode is "
+            + "null if the command is still running when the request times out.",
         [.required("words", .words)], result: "object: exitCode, text",
         .asking { arguments, writer throws(RPCError) in
             let words = try arguments.read(0, commandWords)
@@ -62,8 +62,10 @@ private let commands: [String] = [
 private let options: [String] = [
     "--node", "--height", "--level", "--round", "--seed", "--jitter", "--tps", "--kind", "--duration",
 ]
-/// The only form in which each of these commands is accepted. An argument in capitals is any name.
-private let fixedForms: [[String]] = [["add", "validator", "NODE"], ["up", "--child", "NAME"], ["task", "market"]]
+/// The only forms in which each of these commands is accepted. An argument in capitals is any name.
+private let fixedForms: [[String]] = [
+    ["add", "validator", "NODE"], ["up", "--child", "NAME"], ["task", "market"], ["task", "dispute"],
+]
 private let wordsMax = 256
 
 private func commandWords(_ value: JSONValue) throws(ArgumentError) -> [String] {
@@ -79,9 +81,12 @@ private func commandWords(_ value: JSONValue) throws(ArgumentError) -> [String] 
     guard commands.contains(words[0]) else {
         throw ArgumentError("the command must be one of \(commands.joined(separator: ", "))")
     }
-    let name = words[0]
-    if let form = fixedForms.first(where: { $0[0] == name }) {
-        guard fits(words, form) else { throw ArgumentError("expected the form \(form.joined(separator: " "))") }
+    let forms: [[String]] = fixedForms.filter { $0[0] == words[0] }
+    if !forms.isEmpty {
+        guard forms.contains(where: { fits(words, $0) }) else {
+            throw ArgumentError(
+                "expected the form \(forms.map { $0.joined(separator: " ") }.joined(separator: " or "))")
+        }
     } else if words.contains(where: { $0.hasPrefix("-") && !options.contains($0) }) {
         throw ArgumentError("unsupported option: expected one of \(options.joined(separator: ", "))")
     }
