@@ -1,13 +1,12 @@
 #!/usr/bin/env python3
-"""Clicks the dashboard's controls and steps through a demo, on networks of its own.
+"""Clicks the dashboard's controls, on networks of its own.
 
     controls.py --program .build/release/node
 """
 
 import argparse
-import json
 
-from dashboard import PICTURES, Dashboard, Network, open_overview
+from dashboard import Dashboard, Network, open_overview
 from nodes import expect
 
 RECIPIENT = "0x00000000000000000000000000000000000A11cE"
@@ -25,29 +24,6 @@ def payment_is_sent(page, network):
     page.fill("#amount", "0.25")
     page.act("pay")
     expect(network.nodes["cn1"].eth.get_balance(RECIPIENT) == 25 * 10**16, "the payment has not arrived")
-
-
-def step(page, position, action):
-    page.press(f"#demo[data-step='{position}'] button[data-action='{action}']")
-    page.wait_for_success(action)
-
-
-def court_demo_runs(page, network):
-    page.go("controls")
-    page.press("button[data-demo=truebit]")
-    step(page, 0, "post")
-    step(page, 1, "cheat")
-    page.find("#headline[data-kind=dispute][data-state=resolved][data-subjects='account 3']")
-    page.picture(PICTURES / "demo.png")
-    step(page, 2, "solve")
-
-    def task():
-        return json.loads(network.run("task", "list", "--json"))[0]
-
-    page.wait("the end of the challenge period", lambda: task()["state"] == "upheld")
-    step(page, 3, "close")
-    expect(task()["output"] == "0x" + b"hello".hex(), f"the result is wrong: {task()}")
-    page.press("#demo[data-step='4'] button")
 
 
 def load_is_generated(page, network):
@@ -122,9 +98,8 @@ def nothing_can_be_clicked(page, _):
 
 
 SERIES = [
-    ({"rangers": 1, "blockTime": "250ms", "rangersChallenge": True},
-     [payment_is_sent, court_demo_runs, theme_is_kept, load_is_generated, child_chain_is_added,
-      parent_fault_is_respected]),
+    ({"rangers": 1, "blockTime": "250ms"},
+     [payment_is_sent, theme_is_kept, load_is_generated, child_chain_is_added, parent_fault_is_respected]),
     ({"rangers": 1}, [validator_is_readmitted, idle_chain_gets_its_fault]),
     ({"council": 1, "rangers": 0, "allowFaultInjection": False}, [nothing_can_be_clicked]),
 ]

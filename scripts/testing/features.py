@@ -24,6 +24,7 @@ FEATURES = {
     ],
     "court": ["CourtTests", "WasmTests", "court-tasks", "court-dogecoin", "court-market", "court-files"],
     "dashboard": ["RPCTests.PageTests", "dashboard-incidents", "dashboard-controls"],
+    "demos": ["dashboard-court", "dashboard-demos"],
     "economy": [
         "EconomyTests", "SimulatorTests.ClaimTests", "ProcessTests.Processes/`A network with an economy`",
         "economy-clients",

@@ -132,6 +132,7 @@ class Plan:
         # Short epochs, so that a client sees one end and gets its stake back.
         economy = '{"economy": {"epochLength": 20, "withdrawalDelay": 10}}'
         no_tips = '{"council": 1, "rangers": 1, "limits": {"poolTipMin": 0}}'
+        demos = "Tests/Clients/page_demos.py"
         # `roots` checks the blocks that the scripts before it filled, and `page` breaks the chain on purpose.
         web3 = ["web3_transfers", "vyper_erc20", "shuffled", "pool", "web3_tools", "web3_websocket", "roots", "page"]
         bridge, frameworks = "Tests/Clients/bridge_command.py", "Tests/Clients/frameworks.py"
@@ -140,6 +141,8 @@ class Plan:
             client("court-tasks", STEPS, "run_court_client", "tasks", installs=["chromium"]),
             client("dashboard-incidents", *with_program("Tests/Clients/incidents.py"), installs=["chromium"]),
             client("dashboard-controls", *with_program("Tests/Clients/controls.py"), installs=["chromium"]),
+            client("dashboard-court", *with_program(demos, "court"), installs=["chromium"]),
+            client("dashboard-demos", *with_program(demos, "faults", "economy", "child_chains"), installs=["chromium"]),
             client("klaytn-tools", STEPS, "run_clients", no_tips, "klaytn_tools"),
             client("child-chain-clients", STEPS, "run_child_chain_clients"),
             client("bridge-contracts", STEPS, "run_bridge_client"),

@@ -4,7 +4,7 @@ import { code, el } from "./dom.js";
 import { redraw } from "./events.js";
 import { hex, messageOf, now, number } from "./format.js";
 import { haltReport, network, poll, respondingNodes } from "./network.js";
-import { call, callAt, connection, disconnect } from "./rpc.js";
+import { callAt, connection, disconnect } from "./rpc.js";
 
 /**
  * @typedef {object} Action
@@ -101,21 +101,39 @@ function requireSoundChain() {
   if (haltReport()) throw new Error("The chain has a proven fault, so no transaction is final until it is recovered.");
 }
 
+/** @typedef {{from: string, to?: string, value?: bigint, data?: string, gas?: string}} Transaction */
+
 /**
- * Sends a transaction from a development account, and returns its receipt if it succeeds.
- * @param {{from: string, to: string, value?: bigint, data?: string}} transaction
+ * Sends a transaction from a development account, and returns its receipt.
+ * @param {Transaction} transaction @param {string} url A node of any chain.
  */
-export async function transact({ value = 0n, ...fields }) {
+export async function include({ value = 0n, ...fields }, url = connection.url) {
   requireSoundChain();
-  const hash = await call("eth_sendTransaction", { ...fields, value: hex(value) });
+  const hash = await callAt(url, ["eth_sendTransaction", { ...fields, value: hex(value) }]);
   for (const deadline = now() + receiptSeconds; now() < deadline; await sleep(receiptInterval)) {
-    const receipt = await call("eth_getTransactionReceipt", hash);
+    const receipt = await callAt(url, ["eth_getTransactionReceipt", hash]);
     requireSoundChain();
-    if (receipt?.status === "0x0") throw new Error(`Transaction ${hash} has failed.`);
     if (receipt) return receipt;
   }
   throw new Error(`Transaction ${hash} is still pending after ${receiptSeconds} seconds.`);
 }
+
+/**
+ * Like `include`, but throws if the transaction fails.
+ * @param {Transaction} transaction @param {string} [url]
+ */
+export async function transact(transaction, url) {
+  const receipt = await include(transaction, url);
+  if (receipt.status === "0x0") throw new Error(`Transaction ${receipt.transactionHash} has failed.`);
+  return receipt;
+}
+
+/**
+ * The command that sends the same transaction with Foundry.
+ * @param {Transaction} transaction @param {string} call A function's signature and arguments, or calldata.
+ */
+export const castCommand = ({ from, to, value }, call, url = connection.url) =>
+  `cast send ${to} ${call} ${value ? `--value ${value} ` : ""}--unlocked --from ${from} --rpc-url ${url}`;
 
 /**
  * Runs an action and shows its result. Returns whether it has succeeded.

@@ -1,29 +1,23 @@
-// The Chains view, and the incidents, controls and demo of child chains.
+// The Chains view, and the incidents of child chains.
 
-import { calldata } from "./abi.js";
-import { actionButton, commandAction, runCommand, signingObstacle, transact } from "./actions.js";
 import { notFound } from "./cache.js";
 import { drawChainTree } from "./chain-diagram.js";
 import { eventEntries } from "./chain-events.js";
 import { chains, messagesBetween } from "./chain-tree.js";
 import { systemAddress } from "./contracts.js";
 import { drawCall } from "./decoded.js";
-import { card, chip, comparison, el, facts, field, heading, link, table } from "./dom.js";
+import { card, chip, comparison, el, facts, heading, link, table } from "./dom.js";
 import { register } from "./extensions.js";
-import { grouped, klay, list, now, number, pebPerKlay, plural } from "./format.js";
+import { grouped, klay, list, now, number, plural } from "./format.js";
 import { accountLink, transactionLink } from "./names.js";
 import { network } from "./network.js";
-import { callAt, connection } from "./rpc.js";
 
 /** @typedef {import("./chain-tree.js").Chain} Chain */
 /** @typedef {import("./chain-tree.js").Message} Message */
 /** @typedef {import("./extensions.js").Entry} Entry */
-/** @typedef {import("./actions.js").Action} Action */
 
 const messagesMax = 30;
 const faultsPerChainMax = 10;
-const injectionTimeout = 30_000;
-const depositAmount = 5n * pebPerKlay;
 
 /**
  * The dashboard of a chain, relative to this one.
@@ -198,61 +192,6 @@ function drawChains(parts) {
   ];
 }
 
-const form = { name: "shop" };
-const ownChildren = () => chains.get(network.chainId)?.children.filter(({ record }) => !record.frozen) ?? [];
-const noChild = "There is no child chain yet.";
-
-/** @returns {Action} */
-function addChildAction() {
-  const action = commandAction("Add", "up", "--child", form.name);
-  const isValid = /^\w[\w.-]{0,63}$/.test(form.name);
-  return {
-    ...action,
-    run: () => runCommand(["up", "--child", form.name]).then(() => `The child chain ${form.name} is running or starting.`),
-    obstacle: action.obstacle || (!isValid && "A name consists of letters, digits, dots, hyphens and underscores."),
-  };
-}
-
-/** @param {Chain} [child] @returns {Action} */
-function depositAction(child) {
-  const [[account], mailbox] = [network.accounts, systemAddress("Mailbox") ?? ""];
-  const signature = "send(uint64,address,uint64,bytes)";
-  return {
-    id: `deposit ${child?.id}`,
-    label: `Send ${klay(depositAmount)} to ${child?.name ?? "the child"}`,
-    command:
-      `cast send ${mailbox} '${signature}' ${child?.id ?? "CHAIN"} ${account} 0 0x --value ${depositAmount} ` +
-      `--unlocked --from ${account} --rpc-url ${connection.url}`,
-    obstacle: signingObstacle() || (!child && noChild),
-    run: () =>
-      transact({
-        from: account,
-        to: mailbox,
-        value: depositAmount,
-        data: calldata(signature, child?.id, account, 0, "0x"),
-      }).then(() => "The message was sent."),
-  };
-}
-
-/** @param {Chain} [child] @returns {Action} */
-const forgeAction = (child) => ({
-  id: `forge ${child?.id}`,
-  label: `Forge KLAY on ${child?.name ?? "the child"}`,
-  obstacle: !child?.url && noChild,
-  command: `firetower inject hidden-mint --child ${child?.name ?? "NAME"}`,
-  async run() {
-    const { exitCode, text } = await callAt(
-      child?.url ?? "",
-      ["testnet_command", ["inject", "hidden-mint"]],
-      injectionTimeout,
-    );
-    if (number(exitCode)) throw new Error(text);
-    return text.split("\n")[0];
-  },
-});
-
-const canHaveChildren = () => Boolean(systemAddress("ChainRegistry"));
-
 register({
   views: [{ path: "chains", title: "Chains", draw: drawChains, isAvailable: () => chains.size > 0 }],
   entries: () => [...chains.values()].flatMap(entriesOf),
@@ -260,36 +199,4 @@ register({
     [...chains.values()]
       .filter(({ record }) => record?.rangers.includes(address))
       .map(({ name }) => `a ranger of ${name}`)[0],
-  controls: () =>
-    canHaveChildren() &&
-    card(
-      "children",
-      "Child chains",
-      el(
-        "div",
-        { class: "fields" },
-        field("child-name", "Name of a new child chain", form.name, (value) => (form.name = value)),
-      ),
-      actionButton(addChildAction()),
-      ownChildren().map((child) => [actionButton(depositAction(child)), actionButton(forgeAction(child))]),
-    ),
-  demo: {
-    name: "service-chain",
-    title: "Child chains: a deposit, a forgery and the rollback",
-    isAvailable: canHaveChildren,
-    steps: [
-      { text: "Start a child chain with its own council and rangers.", href: "#/", action: addChildAction },
-      {
-        text: "A cross-chain message deposits KLAY on the child.",
-        href: "#/chains",
-        action: () => depositAction(ownChildren().at(-1)),
-      },
-      {
-        text: "A quorum of the child forges KLAY. A ranger proves it to the parent, which rolls the child back.",
-        href: "#/",
-        action: () => forgeAction(ownChildren().at(-1)),
-      },
-      { text: "After the rollback, the deposits are unchanged and the council's stake is smaller.", href: "#/chains" },
-    ],
-  },
 });

@@ -10,7 +10,16 @@ import { bytesOfHex, grouped, klay, plural, short, unique } from "./format.js";
 import { chainLog } from "./logs.js";
 import { accountLink, partyName } from "./names.js";
 import { network } from "./network.js";
-import { closeAction, market, postAction, readTask, readTasks, sample, solveAction } from "./task-market.js";
+import {
+  closeAction,
+  disputeAction,
+  market,
+  postAction,
+  readTask,
+  readTasks,
+  sample,
+  solveAction,
+} from "./task-market.js";
 
 /** @typedef {import("./logs.js").ChainEvent} ChainEvent */
 /**
@@ -224,7 +233,9 @@ register({
         "The sample task runs a program that returns its input. " +
           "Rangers refute a false result, unless the manifest turns that off.",
       ),
-      [postAction(), solveAction(false), solveAction(true), closeAction()].map((action) => actionButton(action)),
+      [postAction(), solveAction(false), solveAction(true), closeAction(), disputeAction()].map((action) =>
+        actionButton(action),
+      ),
       el(
         "div",
         { class: "action" },
@@ -237,7 +248,7 @@ register({
     ),
   demo: {
     name: "truebit",
-    title: "Court: a false result is refuted, and a correct one is paid",
+    title: "Court: a false result is replayed, a correct one is paid, and another is bisected",
     isAvailable,
     steps: [
       { text: "A task owner offers 1 KLAY for the result of a program.", href: "#/court", action: postAction },
@@ -255,6 +266,11 @@ register({
         text: "After the challenge period, the task is upheld and the solver is paid.",
         href: "#/court",
         action: closeAction,
+      },
+      {
+        text: "A run of millions of steps is too long to replay. The parties bisect it until one step is left.",
+        href: "#/court",
+        action: disputeAction,
       },
     ],
   },

@@ -1,7 +1,7 @@
 // The task market's contract: reading its tasks, and posting and solving a sample task.
 
 import { calldata } from "./abi.js";
-import { commandObstacle, runCommand, signingObstacle, transact } from "./actions.js";
+import { commandAction, commandObstacle, runCommand, signingObstacle, transact } from "./actions.js";
 import { declare, readContract, systemAddress } from "./contracts.js";
 import { hexOfBytes, number, pebPerKlay, range } from "./format.js";
 import { followedContracts } from "./logs.js";
@@ -155,6 +155,18 @@ export const solveAction = (isHonest) => ({
       data,
     });
     return `The solver claims that the result of task ${id} is “${output}”.`;
+  },
+});
+
+/** @returns {Action} */
+export const disputeAction = () => ({
+  ...commandAction("Play a bisection game", "task", "dispute"),
+  async run() {
+    const before = (await readTasks())[0]?.id ?? 0;
+    await runCommand(["task", "dispute"]);
+    const [task] = await readTasks();
+    if ((task?.id ?? 0) <= before) throw new Error("The task has not been posted yet.");
+    return `Task ${task.id} was posted. The Court view shows its game.`;
   },
 });
 

@@ -1,6 +1,5 @@
 // The Economy view: stakes and rewards over time, and slashing.
 
-import { actionButton } from "./actions.js";
 import { load, whenLoaded } from "./cache.js";
 import { eventEntries } from "./chain-events.js";
 import { sparkline, tile } from "./charts.js";
@@ -9,18 +8,17 @@ import { card, columns, comparison, el, heading, hint, link, svg, table } from "
 import { register } from "./extensions.js";
 import { faults } from "./faults.js";
 import { grouped, hex, klay, list, listWithVerb, number, pebPerKlay, plural, range, unique } from "./format.js";
-import { injectAction } from "./injection.js";
 import { chainLog } from "./logs.js";
 import { accountLink, blockLink, nodeLink, nodeName, partyName } from "./names.js";
-import { network, respondingNodes } from "./network.js";
-import { call, callAt, tryCall } from "./rpc.js";
+import { network } from "./network.js";
+import { call, tryCall } from "./rpc.js";
 
 const stakeSamples = 30;
 const epochsMax = 12;
 const paymentsMax = 8;
 const refreshSeconds = 2;
 
-const isAvailable = () => "economy" in network.modules;
+export const isAvailable = () => "economy" in network.modules;
 
 /**
  * By field of economy_contributions.
@@ -253,19 +251,6 @@ const drawEconomy = ([epoch]) => [
   ),
 ];
 
-/** @returns {import("./actions.js").Action} */
-function drillAction() {
-  const node = respondingNodes().find(({ address }) => network.council.has(address));
-  return {
-    id: "drill",
-    label: "Hold a drill",
-    command: `firetower drill ${node?.name ?? ""}`,
-    obstacle: !node && "No validator is running.",
-    run: () =>
-      callAt(node?.url ?? "", ["testnet_drill"]).then(() => `${node?.name} will send the rangers an invalid block.`),
-  };
-}
-
 register({
   views: [{ path: "economy", title: "Economy", draw: drawEconomy, isAvailable }],
   entries: () => [
@@ -281,31 +266,4 @@ register({
       ({ node, from, value }) => `${partyName(from)} staked ${klay(value, 2)} with ${nodeName(node)}`,
     ),
   ],
-  controls: () =>
-    isAvailable() &&
-    card(
-      "drill",
-      "Test the rangers",
-      hint("In a drill, a validator sends the rangers an invalid block on purpose, and discloses that afterwards."),
-      actionButton(drillAction()),
-    ),
-  demo: {
-    name: "economy",
-    title: "Economy: stakes, a drill and a slashing",
-    isAvailable,
-    steps: [
-      { text: "Each validator has a stake, and each epoch pays those who contribute.", href: "#/economy" },
-      {
-        text: "A drill tests which rangers really check blocks. It costs the validator nothing.",
-        href: "#/",
-        action: drillAction,
-      },
-      {
-        text: "A validator votes twice. A ranger submits the proof, and the validator loses its stake.",
-        href: "#/",
-        action: () => injectAction("Vote twice", "double-commit"),
-      },
-      { text: "After the slashing, see the lost stake and the reporter's reward.", href: "#/economy" },
-    ],
-  },
 });
