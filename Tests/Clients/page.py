@@ -192,11 +192,12 @@ def fee_payer_is_named(page, node):
     sent = node.ask("klay_sendTransactionAsFeePayer", {"feePayer": payer, "senderRawTransaction": signed["raw"]})
     page.go(f"tx/{sent}")
     page.find(f"#fee-payer a[href='#/address/{payer.lower()}']")
+    node.receipt(sent)
 
 
 def views_keep_up(page, node, account):
     """A transaction waits for an earlier one. An open view shows when it is sealed, and the list keeps both."""
-    nonce = node.eth.get_transaction_count(account.address)
+    nonce = node.eth.get_transaction_count(account.address, "pending")
     fields = {"to": account.address, "value": 1, "gas": 21000, "chainId": node.eth.chain_id} | fees(node)
     earlier, later = (account.sign_transaction(fields | {"nonce": nonce + step}) for step in range(2))
     node.eth.send_raw_transaction(later.raw_transaction)
