@@ -108,10 +108,8 @@ extension Processes {
                 let far = ["testnet", "inject", "double-commit", "--height", "+200", "--wait", "10s"]
                 func order() async throws -> NodeProgram.Job {
                     let job = try NodeProgram.Job(far + ["--dir", network.folder.path])
-                    try await until("the fault is ordered") {
-                        try await network.call(network.node("cn1"), "testnet_injections").items?.last?["status"]
-                            == "waiting"
-                    }
+                    // The command prints this line once every node has the injection.
+                    try await until("the fault is scheduled") { try job.output().contains("double-commit at block") }
                     return job
                 }
                 let calledOff = try await order()

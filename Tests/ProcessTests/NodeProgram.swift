@@ -90,6 +90,9 @@ enum NodeProgram {
             if process.isRunning { kill(process.processIdentifier, SIGKILL) }
         }
 
+        /// What it has written to standard output so far.
+        func output() throws -> String { try folder.text("out") }
+
         /// What it has written to standard error so far.
         func errors() throws -> String { try folder.text("err") }
 
