@@ -1,6 +1,6 @@
 import ABI
 import Chain
-import ChainClient
+import ChainAccess
 import Configuration
 import Primitives
 
