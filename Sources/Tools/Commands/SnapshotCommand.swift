@@ -81,6 +81,7 @@ struct RestoreSnapshotCommand: AsyncParsableCommand {
             if to != nil { try Snapshots(options.folder).forgetUnstarted(target) }
             throw error
         }
+        for hook in Feature.installed.compactMap(\.afterUp) { try await hook(network, false) }
         try await ChildStarter(executable: try program.path(), movesPorts: to != nil).start(below: network, report: say)
         say("restored \(name) at block \(height): \(network.record.nodes.first?.url ?? "")")
     }

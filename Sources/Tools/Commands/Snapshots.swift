@@ -7,6 +7,12 @@ import NodeHost
 import Primitives
 import Storage
 
+#if canImport(Glibc)
+    import Glibc
+#else
+    import Darwin
+#endif
+
 /// Whole networks at a moment of their past, each a folder like the network's own in `.testnet/snapshots`.
 struct Snapshots {
     let folder: NetworkFolder
@@ -85,10 +91,33 @@ struct Snapshots {
             try files.copyItem(atPath: "\(folder.path)/\(file)", toPath: "\(target)/\(file)")
         }
         try files.copyItem(atPath: folder.recordPath, toPath: "\(target)/\(Self.recordName)")
+        try copyServices(of: folder, to: target)
         for (name, child) in folder.children where try Self.canRollBack(child) {
             _ = try copyTree(child, to: "\(target)/\(NetworkFolder.childrenName)/\(name)")
         }
         return heights.min() ?? 0
+    }
+
+    /// Services store before they send, so files that are copied while all are paused agree with each other. They are
+    /// newer than the copy of the chain, as after a rollback.
+    private func copyServices(of folder: NetworkFolder, to target: String) throws {
+        let running = folder.services.filter { $0.state == .running }
+        defer { for service in running { service.identity?.send(SIGCONT) } }
+        for service in running { service.identity?.send(SIGSTOP) }
+        let deadline = ContinuousClock.now + NodeProcess.stopDeadline
+        while let late = running.first(where: { $0.state == .running }) {
+            guard .now < deadline else {
+                throw TestnetError.operation("cannot save the snapshot", reason: "\(late.name) cannot be paused")
+            }
+            usleep(1_000)
+        }
+        for service in folder.services {
+            let (source, copy) = (folder.directory(of: service.name), "\(target)/\(service.name)")
+            try files.createDirectory(atPath: copy, withIntermediateDirectories: true)
+            for name in try files.contentsOfDirectory(atPath: source) where !["pid", "log"].contains(name) {
+                try files.copyItem(atPath: "\(source)/\(name)", toPath: "\(copy)/\(name)")
+            }
+        }
     }
 
     /// Whether the parent of this child chain accepts the new era that a restored copy starts.
@@ -198,7 +227,10 @@ struct Snapshots {
         let old = "\(draft.path)/old"
         try files.createDirectory(atPath: old, withIntermediateDirectories: false)
         let names = try files.contentsOfDirectory(atPath: draft.path).filter { $0 != "old" }
-        let leaving = ((try? target.record())?.nodes ?? []).map(\.name) + [NetworkFolder.childrenName]
+        let leaving: [String] =
+            ((try? target.record())?.nodes ?? []).map(\.name) + target.services.map(\.name) + [
+                NetworkFolder.childrenName
+            ]
         for name in Set(names + leaving).sorted() where files.fileExists(atPath: "\(target.path)/\(name)") {
             try files.moveItem(atPath: "\(target.path)/\(name)", toPath: "\(old)/\(name)")
         }

@@ -1,6 +1,16 @@
 internal import Configuration
 
 extension NetworkFolder {
+    /// The processes that features run beside the nodes, such as channel nodes. They stop with the network, and its
+    /// snapshots include their directories.
+    package var services: [NodeProcess] {
+        System.names(in: path).filter { System.exists("\(directory(of: $0))/\(Self.serviceMarker)") }
+            .map { NodeProcess($0, in: self) }
+    }
+
+    /// The name of a file in the directory of each service.
+    package static let serviceMarker = "service"
+
     /// Stops every node that was started from this folder, also where the folder has been deleted since, and those of all
     /// chains below.
     ///
@@ -19,6 +29,7 @@ extension NetworkFolder {
 
     private func stopNodes(_ report: (String) -> Void) async throws(TestnetError) {
         let network = try LocalNetwork(self)
+        for service in services where service.state != .stopped { report(try await service.stop().text(service.name)) }
         for (node, end) in try await network.down() { report(end.text(node.name)) }
         try await endStrays(report)
     }

@@ -42,13 +42,16 @@ public struct NodeProcess: Sendable {
     public var log: LogTail { LogTail(path: folder.logPath(of: name)) }
 
     /// Starts `node run` unless it runs already.
-    package func start(executable: String) throws(TestnetError) -> ProcessIdentity {
+    ///
+    /// - Parameter command: For a service: the command that has `run` as its subcommand.
+    package func start(executable: String, command: [String] = []) throws(TestnetError) -> ProcessIdentity {
         if let identity, identity.state != .stopped { return identity }
         // What it said before a crash is not what it does now.
         System.removeFile(folder.progressPath(of: name))
         let config = System.absolute(folder.configPath(of: name))
         let id = try Spawn.detached(
-            executable: executable, arguments: ["run", "--config", config], log: folder.logPath(of: name))
+            executable: executable, arguments: command + ["run", "--config", config],
+            log: folder.logPath(of: name))
         guard let identity = ProcessIdentity(running: id) else { throw .died(node: name, log: log) }
         try configured { () throws(ConfigurationError) in
             try SettingsFile.write(
