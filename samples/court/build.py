@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Regenerates the compiled contracts and programs in configs/court and configs/bridge, which the executable embeds.
+"""Regenerates the compiled contracts and programs in configs, which the executable embeds.
 
-    python samples/court/build.py [court|bridge]
+    python samples/court/build.py [court|bridge|channels]
 
 Run it after changing one of their sources. It needs Vyper 0.4.3; the court's files also need clang and wasm-ld.
 """
@@ -11,6 +11,7 @@ import json
 import pathlib
 import subprocess
 import tempfile
+from collections.abc import Callable
 from typing import Any
 
 from vyper import compile_code
@@ -18,6 +19,8 @@ from vyper import compile_code
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 COMPILED = REPOSITORY / "configs/court"
 BRIDGE = REPOSITORY / "configs/bridge/contracts.json"
+CHANNELS = REPOSITORY / "configs/channels/contracts.json"
+CHANNEL_FORMATS = dict.fromkeys(["SecretRegistry", "TokenNetwork", "WrappedKLAY"], "bytecode")
 # The wrapped tokens are deployed as blueprints (ERC-5202), from which the bridge creates one for each token.
 BRIDGE_FORMATS = {
     "BridgeDeployer": "bytecode", "TokenBridge": "bytecode", "TwinCollectible": "blueprint_bytecode",
@@ -40,10 +43,18 @@ def market() -> dict[str, Any]:
     return compile_code(source, output_formats=["abi", "bytecode"])
 
 
+def creation_codes(formats: dict[str, str]) -> dict[str, str]:
+    """Any change of a contract's code moves it to a new address."""
+    sources = {name: (REPOSITORY / f"contracts/{name}.vy").read_text(encoding="utf-8") for name in formats}
+    return {name: compile_code(sources[name], output_formats=[form])[form] for name, form in formats.items()}
+
+
 def bridge() -> dict[str, str]:
-    """The creation code of each contract. Any change of it moves the bridge to a new address."""
-    sources = {name: (REPOSITORY / f"contracts/{name}.vy").read_text(encoding="utf-8") for name in BRIDGE_FORMATS}
-    return {name: compile_code(sources[name], output_formats=[form])[form] for name, form in BRIDGE_FORMATS.items()}
+    return creation_codes(BRIDGE_FORMATS)
+
+
+def channels() -> dict[str, str]:
+    return creation_codes(CHANNEL_FORMATS)
 
 
 def dogecoin() -> dict[str, str]:
@@ -58,9 +69,11 @@ def dogecoin() -> dict[str, str]:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("only", nargs="?", choices=["court", "bridge"], help="regenerate only this directory of configs")
+    parser.add_argument("only", nargs="?", choices=["court", "bridge", "channels"], help="a directory of configs")
     only = parser.parse_args().only
-    for path, make in ((COMPILED / "dogecoin.json", dogecoin), (COMPILED / "TaskMarket.json", market), (BRIDGE, bridge)):
+    makers: dict[pathlib.Path, Callable[[], dict[str, Any]]] = {
+        COMPILED / "dogecoin.json": dogecoin, COMPILED / "TaskMarket.json": market, BRIDGE: bridge, CHANNELS: channels}
+    for path, make in makers.items():
         if only in (None, path.parent.name):
             path.write_text(json.dumps(make(), indent=1) + "\n", encoding="utf-8")
             print("wrote", path.relative_to(REPOSITORY))

@@ -19,9 +19,11 @@ public struct ShippedFile: Sendable {
             text: text)
     }
 
-    private static func isCompiled(_ path: String) -> Bool { path.hasPrefix("court/") || path.hasPrefix("bridge/") }
+    private static func isCompiled(_ path: String) -> Bool {
+        ["court/", "bridge/", "channels/"].contains(where: path.hasPrefix)
+    }
 
-    /// The bytes under `key` in a file of `configs/court` or `configs/bridge`, where compiled contracts and programs are.
+    /// The bytes under `key` in a file of `configs` that holds compiled contracts or programs.
     public static func compiled(
         _ name: String, _ key: String, in directory: String = "court"
     ) throws(ConfigurationError) -> Bytes {
