@@ -1,0 +1,216 @@
+import ABI
+import Chain
+package import ChainAccess
+package import Primitives
+
+/// Reads the chain for a channel node, and sends its transactions. It stores nothing, and may be killed at any time.
+package struct ChannelChainAgent: Sendable {
+    private struct Attempt: Sendable {
+        var transaction: PendingTransaction.ID?
+        /// The call is not sent again before the facts are from this block.
+        var notBefore: Height = 0
+        var failures = 0
+    }
+
+    /// What its transactions have cost since it started.
+    package private(set) var gasSpent: UInt256 = 0
+
+    private let account: Address
+    private let contracts: ChannelContracts
+    private var sender: TransactionSender
+    private var attempts: [DueCall.Purpose: Attempt] = [:]
+    private var facts = ChainFacts()
+    /// The block that `facts` are from.
+    private var head: BlockSummary?
+
+    /// Partners race for some calls, and the loser's fails. A call that fails this often is reported.
+    private static let failuresUntilWarning = 4
+
+    package init(_ settings: ChannelSettings) {
+        (account, contracts, sender) = (settings.account, settings.contracts, TransactionSender(key: settings.key))
+    }
+
+    // MARK: Reading
+
+    /// - Parameter locks: The node's `heldLocks`.
+    package mutating func read(on chain: some ChainView, locks: [HashLock]) async throws(ChainError) -> ChainFacts {
+        // Results first, so that the facts are not older than they are.
+        for (id, result) in try await sender.update(on: chain) {
+            guard let purpose = attempts.first(where: { $0.value.transaction == id })?.key else { continue }
+            attempts[purpose]?.transaction = nil
+            if case .included(let receipt) = result {
+                attempts[purpose]?.notBefore = receipt.height
+                gasSpent += UInt256(receipt.gasUsed) * receipt.gasPrice
+            }
+            if result.failure != nil { attempts[purpose]?.failures += 1 }
+        }
+        let latest = try await chain.head()
+        var new = facts
+        if latest != head {
+            var first: Height = head.map { $0.height + 1 } ?? 0
+            if let head, try await chain.summary(of: .height(head.height)) != head {
+                (new, first) = (ChainFacts(), 0)
+                for purpose in attempts.keys { attempts[purpose]?.notBefore = 0 }
+            }
+            try await readBlocks(from: first, through: latest, into: &new, on: chain)
+        } else if !locks.contains(where: { facts.secrets[$0.secrethash] == nil && facts.now.hasReached($0.expiration) })
+        {
+            return facts
+        }
+        try await readSecrets(of: locks, into: &new, on: chain)
+        // Otherwise a rollback may have come between two of the requests.
+        guard try await chain.summary(of: .height(latest.height)) == latest else {
+            throw .unavailable(reason: "the chain was rolled back while it was read")
+        }
+        (facts, head) = (new, latest)
+        return new
+    }
+
+    private func readBlocks(
+        from first: Height, through last: BlockSummary, into facts: inout ChainFacts, on chain: some ChainView
+    ) async throws(ChainError) {
+        let block = BlockID.height(last.height)
+        facts.now = ChannelMoment(block: last.height, second: last.timestamp)
+        facts.balance = try await chain.balance(of: account, at: block)
+        for contract in [contracts.registry, contracts.token, contracts.network].dropFirst(facts.deployedCount) {
+            guard try await !chain.code(of: contract, at: block).isEmpty else { return }
+            facts.deployedCount += 1
+        }
+        let logs = try await chain.allLogs(
+            matching: LogQuery(contract: contracts.network, topics: []), in: first...last.height)
+        for log in logs {
+            do throws(ABIError) { try apply(log, to: &facts.channels) } catch {
+                throw .malformed("cannot decode an event of the token network: \(error)")
+            }
+        }
+        let changed = Set(logs.compactMap { $0.topics.dropFirst().first.map { ChannelID(UInt256($0)) } })
+        for id in changed.sorted() { try await complete(id, in: &facts, on: chain) }
+        facts.wrapped = try await chain.read(ChannelABI.balanceOf, account, of: contracts.token, at: block)
+    }
+
+    private func apply(_ log: ChainLog, to channels: inout [ChannelID: ChannelFacts]) throws(ABIError) {
+        let (topics, data) = (log.topics, log.data)
+        if let (id, one, other) = try ChannelABI.opened.decode(topics: topics, data: data) {
+            channels[ChannelID(id)] = ChannelFacts(
+                first: ChannelFacts.Side(account: one), second: ChannelFacts.Side(account: other))
+        } else if let (id, participant, total) = try ChannelABI.deposited.decode(topics: topics, data: data) {
+            channels[ChannelID(id)]?[participant].deposit = total
+        } else if let (id, participant, total) = try ChannelABI.withdrawn.decode(topics: topics, data: data) {
+            channels[ChannelID(id)]?[participant].withdrawn = total
+            channels[ChannelID(id)]?[participant].payout = total
+        } else if let (id, closer, nonce, _) = try ChannelABI.closed.decode(topics: topics, data: data),
+            let partner = channels[ChannelID(id)]?.partner(of: closer)
+        {
+            channels[ChannelID(id)]?.state = .closed
+            channels[ChannelID(id)]?.closer = closer
+            channels[ChannelID(id)]?[partner].nonce = nonce.asUInt64 ?? .max
+        } else if let (id, closer, nonce, _) = try ChannelABI.updated.decode(topics: topics, data: data) {
+            channels[ChannelID(id)]?[closer].nonce = nonce.asUInt64 ?? .max
+        } else if let (id, one, first, _, other, second, _) = try ChannelABI.settled.decode(topics: topics, data: data)
+        {
+            // A cooperative settlement repeats the totals of its withdrawals.
+            let wasClosed = channels[ChannelID(id)]?.state == .closed
+            channels[ChannelID(id)]?.state = .settled
+            if wasClosed { pay([(one, first), (other, second)], from: &channels[ChannelID(id)]) }
+            if one != account, other != account { channels[ChannelID(id)] = nil }
+        } else if let (id, receiver, sender, _, earned, rest) = try ChannelABI.unlocked.decode(
+            topics: topics, data: data)
+        {
+            pay([(receiver, earned), (sender, rest)], from: &channels[ChannelID(id)])
+        }
+    }
+
+    private func pay(_ payouts: [(Address, UInt256)], from channel: inout ChannelFacts?) {
+        for (participant, amount) in payouts { channel?[participant].payout += amount }
+    }
+
+    /// Reads what the events do not say.
+    private func complete(_ id: ChannelID, in facts: inout ChainFacts, on chain: some ChainView)
+        async throws(ChainError)
+    {
+        guard var channel = facts.channels[id], let partner = channel.partner(of: account) else { return }
+        let block = BlockID.height(facts.now.block)
+        if channel.state == .closed {
+            let deadline = try await chain.read(ChannelABI.settleableAfter, id.number, of: contracts.network, at: block)
+            channel.settleableAt = ChannelMoment(packed: deadline).advanced(by: 1)
+        } else if channel.state == .settled {
+            let sides = try await chain.read(
+                ChannelABI.participantInfo, each: [(id.number, account, partner), (id.number, partner, account)],
+                of: contracts.network, at: block)
+            (channel[account].escrow, channel[partner].escrow) = (sides[0].6, sides[1].6)
+        }
+        facts.channels[id] = channel
+    }
+
+    private func readSecrets(
+        of locks: [HashLock], into facts: inout ChainFacts, on chain: some ChainView
+    ) async throws(ChainError) {
+        var secrets: [Hash32: ChainFacts.Registration] = [:]
+        for lock in locks { secrets[lock.secrethash] = facts.secrets[lock.secrethash] ?? .absent }
+        let unknown: [Hash32] = facts.deployedCount == 0 ? [] : secrets.filter { $0.value == .absent }.keys.sorted()
+        for start in stride(from: 0, to: unknown.count, by: Self.callsPerRequestMax) {
+            let hashes = Array(unknown[start...].prefix(Self.callsPerRequestMax))
+            let moments = try await chain.read(
+                ChannelABI.revealMoment, each: hashes, of: contracts.registry, at: .height(facts.now.block))
+            for (hash, packed) in zip(hashes, moments) where !packed.isZero {
+                let moment = ChannelMoment(packed: packed)
+                let query = LogQuery(contract: contracts.registry, topics: [[ChannelABI.revealed.topic], [hash]])
+                guard let log = try await chain.logs(matching: query, in: moment.block...moment.block).first,
+                    log.data.count == 32
+                else { throw .malformed("block \(moment.block) does not have the secret of \(hash)") }
+                secrets[hash] = .present(secret: Hash32(log.data), at: moment)
+            }
+        }
+        facts.secrets = secrets
+    }
+
+    private static let callsPerRequestMax = 100
+
+    // MARK: Sending
+
+    /// Submits those of the node's `dueCalls` that are not pending already.
+    ///
+    /// - Returns: The calls that keep failing, and why.
+    package mutating func submit(
+        _ calls: [DueCall], on chain: some ChainView
+    ) async throws(ChainError) -> [(purpose: DueCall.Purpose, reason: String)] {
+        let due = Set(calls.map(\.purpose))
+        attempts = attempts.filter { $0.value.transaction != nil || due.contains($0.key) }
+        var warnings: [(purpose: DueCall.Purpose, reason: String)] = []
+        for call in calls {
+            var attempt = attempts[call.purpose] ?? Attempt()
+            guard attempt.transaction == nil, facts.now.block >= attempt.notBefore else { continue }
+            do throws(ChainError) {
+                if let next = try await nextStep(of: call, on: chain) {
+                    attempt.transaction = try await sender.submit(next, on: chain)
+                } else {
+                    attempt.notBefore = facts.now.block + 1
+                }
+            } catch {
+                guard !error.isUnavailable else { throw error }
+                attempt.notBefore = facts.now.block + 1
+                attempt.failures += 1
+                if attempt.failures >= Self.failuresUntilWarning { warnings.append((call.purpose, error.description)) }
+            }
+            attempts[call.purpose] = attempt
+        }
+        return warnings
+    }
+
+    /// A rollback may also have removed the CREATE2 proxy. Its creator must be funded, and its transaction sent again.
+    ///
+    /// - Returns: Nil if the node must wait for that transaction.
+    private func nextStep(of due: DueCall, on chain: some ChainView) async throws(ChainError) -> ContractCall? {
+        let proxy = contracts.proxy
+        guard case .deploy = due.purpose, try await chain.code(of: proxy.own, at: .latest).isEmpty else {
+            return due.call
+        }
+        let cost: UInt256 = proxy.creation.maxFeePerGas * UInt256(proxy.creation.gasLimit)
+        let missing = cost.reduced(by: try await chain.balance(of: proxy.creator))
+        guard missing.isZero else { return ContractCall(to: proxy.creator, value: missing) }
+        do throws(ChainError) { try await chain.submit(proxy.creation) } catch {
+            guard error.rejection == .alreadyKnown else { throw error }
+        }
+        return nil
+    }
+}
