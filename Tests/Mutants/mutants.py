@@ -29,7 +29,7 @@ SWITCH = f"""#if canImport(Glibc)
 /// The number of the planted bug that is in force; 0: none.
 let plantedBug: Int = unsafe getenv("{VARIABLE}").flatMap {{ unsafe Int(String(cString: $0)) }} ?? 0
 """
-SIMULATED = {"seeds": [], "conspiracies": ["--conspiracy"], "combined": ["--combined"]}
+SIMULATED = {"seeds": [], "conspiracies": ["--conspiracy"], "combined": ["--combined"], "channels": ["--channels"]}
 # Nothing that ends takes so long.
 PATIENCE = 1_200
 

@@ -47,6 +47,7 @@ run_simulations() {
     # Networks with agents take far longer than the others.
     "$program" simulate --count "$(((count + 49) / 50))" --jobs "$jobs" --quiet --child-chains
     "$program" simulate --count "$(((count + 49) / 50))" --jobs "$jobs" --quiet --court
+    "$program" simulate --count "$(((count + 4) / 5))" --jobs "$jobs" --quiet --channels
     "$program" simulate --count "$(((count + 9) / 10))" --jobs "$jobs" --quiet --combined
 }
 

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ChannelAgents
 import Configuration
 import Lab
 import Launcher
@@ -44,6 +45,9 @@ struct SimulateCommand: AsyncParsableCommand {
 
     @Flag(help: "Simulate solvers and challengers that work on tasks, with crashes and a cheating solver.")
     var court = false
+
+    @Flag(help: "Simulate payment channels, with crashes, cheats, lost messages and rollbacks.")
+    var channels = false
 
     @Flag(
         help: "Simulate any combination of features and operations, such as rollbacks, drills and forged child blocks.")
@@ -96,11 +100,13 @@ struct SimulateCommand: AsyncParsableCommand {
         guard !(family && (small || reachAll)) else {
             throw ValidationError("--shrink and --require-coverage cannot be combined with --child-chains")
         }
-        guard !court || !(conspiracy || honest || family || small || reachAll || scenario != nil) else {
+        let others = conspiracy || honest || family || small || reachAll || scenario != nil
+        guard !(court || channels) || !(others || (court && channels)) else {
             throw ValidationError(
-                "--court can only be combined with --seed, --count, --jobs, --trace, --fail-fast and --quiet")
+                "--\(court ? "court" : "channels") can only be combined with --seed, --count, --jobs, --trace, "
+                    + "--fail-fast and --quiet")
         }
-        guard !combined || !(conspiracy || honest || family || court || small || scenario != nil) else {
+        guard !combined || !(conspiracy || honest || family || court || channels || small || scenario != nil) else {
             throw ValidationError(
                 "--combined can only be used with --seed, --count, --jobs, --trace, --fail-fast, --require-coverage "
                     + "and --quiet")
@@ -115,6 +121,9 @@ struct SimulateCommand: AsyncParsableCommand {
     func run() async throws {
         if let file = scenario { return try runLab(file) }
         let marketCode = court || combined ? try ShippedFile.compiled("TaskMarket", "bytecode") : []
+        let contracts = try ChannelContracts(timeout: Simulation.channelSettlementTimeout) {
+            try ShippedFile.compiled("contracts", $0, in: "channels")
+        }
         let series = Series(command: self)
         let clock = ContinuousClock()
         let start = clock.now
@@ -122,7 +131,7 @@ struct SimulateCommand: AsyncParsableCommand {
             for _ in 0..<jobs {
                 group.addTask {
                     while let seed = series.next() {
-                        let report = await simulate(seed, marketCode: marketCode)
+                        let report = await simulate(seed, marketCode: marketCode, contracts)
                         series.add(report, at: clock.now - start)
                     }
                 }
@@ -136,7 +145,7 @@ struct SimulateCommand: AsyncParsableCommand {
         }
         guard tally.failed.isEmpty else {
             say("failed seeds: \(tally.failed.map { "\($0.seed)" }.joined(separator: " "))")
-            if !small, !first, !family, !court, !combined {
+            if !small, !first, !family, !court, !channels, !combined {
                 tally.failed.prefix(Self.smallMax).forEach { explain($0.seed) }
             }
             throw ExitCode(1)
@@ -144,8 +153,12 @@ struct SimulateCommand: AsyncParsableCommand {
         guard !reachAll || tally.isCovered else { throw ExitCode(1) }
     }
 
-    private func simulate(_ seed: Seed, marketCode: Bytes) async -> SimulationReport {
-        if combined { return await Simulation.runCombined(seed: seed, marketCode: marketCode, keepsTrace: trace) }
+    private func simulate(_ seed: Seed, marketCode: Bytes, _ contracts: ChannelContracts) async -> SimulationReport {
+        if channels { return await Simulation.runChannels(seed: seed, contracts: contracts, keepsTrace: trace) }
+        if combined {
+            return await Simulation.runCombined(
+                seed: seed, marketCode: marketCode, contracts: contracts, keepsTrace: trace)
+        }
         if court { return await Simulation.runCourt(seed: seed, marketCode: marketCode, keepsTrace: trace) }
         if family { return await Simulation.runChildChains(seed: seed, keepsTrace: trace) }
         return Simulation.run(scenario(seed), keepsTrace: trace, keepsNotes: trace)
@@ -183,7 +196,7 @@ struct SimulateCommand: AsyncParsableCommand {
     private var kind: String {
         let flags = [
             (conspiracy, "collusion"), (honest, "honest"), (family, "child-chains"), (court, "court"),
-            (combined, "combined"),
+            (channels, "channels"), (combined, "combined"),
         ]
         return flags.filter(\.0).map { " --\($1)" }.joined()
     }

@@ -59,6 +59,10 @@ extension Oracle {
         case depositLost(move: UInt64, by: Address)
         /// A task or a dispute did not end.
         case courtStalled(String)
+        /// An honest channel node has lost money, or the result of a payment is not what has happened.
+        case channelLoss(String)
+        /// A payment or a channel did not end, or a payment failed although it had a route.
+        case channelStalled(String)
         /// Too much happened: something is looping.
         case endless(steps: Int)
 
@@ -111,6 +115,8 @@ extension Oracle {
             case .falseResult(let task): "court: the false result of task \(task) became final"
             case .depositLost(let move, let owner): "deposits: honest \(owner.short) lost its deposit on move \(move)"
             case .courtStalled(let reason): "court liveness: \(reason)"
+            case .channelLoss(let reason): "channel safety: \(reason)"
+            case .channelStalled(let reason): "channel liveness: \(reason)"
             case .badDisk(let machine, let why): "disks: \(machine): \(why)"
             case .endless(let steps): "liveness: still busy after \(steps.counted("step"))"
             }

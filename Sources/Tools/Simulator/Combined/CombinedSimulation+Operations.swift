@@ -127,7 +127,7 @@ extension CombinedSimulation {
         for level in worlds.indices { worlds[level].restore(snapshot.worlds[level], at: now) }
         offences = snapshot.offences
         await startLinks()
-        restartCourtAgents()
+        restartOutsideAgents()
         (operations.started, operations.recoveryTime) = ([], nil)
         // It ends with `up`.
         operations.registering = links.map(\.level)

@@ -1,5 +1,6 @@
 import Chain
 import ChainAccess
+import ChannelAgents
 import ChildChainAgents
 import ChildChainContracts
 import CourtAgents
@@ -21,6 +22,7 @@ struct CombinedSimulation: Sendable {
     var operations: OperationState
     var generator: SeededGenerator
     private(set) var court: (owner: TaskOwner, parties: CourtParties, jobs: SimulatedJobRunner)?
+    private var channels: ChannelParties?
     private(set) var now = Duration.zero
     /// By chain, as of the last audit.
     private(set) var totals: [ChainTotals] = []
@@ -39,13 +41,19 @@ struct CombinedSimulation: Sendable {
     /// A chain without a new block for this long is reported as stalled.
     private static let stallTime = Duration.seconds(3)
 
-    private init(_ plan: CombinedPlan, marketCode: Bytes, keepsTrace: Bool) async {
+    private init(_ plan: CombinedPlan, marketCode: Bytes, _ contracts: ChannelContracts?, keepsTrace: Bool) async {
         (self.plan, operations) = (plan, OperationState(plan))
         generator = SeededGenerator(seed: plan.seed.value ^ 0x0b5)
+        let contracts = plan.has(.channels) ? contracts : nil
+        channels = contracts.map {
+            ChannelParties($0, isCalm: false, drawingFrom: SeededGenerator(seed: plan.seed.value))
+        }
         for scenario in plan.chains {
             let genesis =
                 worlds.isEmpty
-                ? SimulatedNetwork.rootGenesis(council: scenario.council, features: plan.features)
+                ? SimulatedNetwork.rootGenesis(
+                    council: scenario.council, features: plan.features,
+                    extra: contracts.map(ChannelParties.genesisAccounts) ?? [])
                 : SimulatedNetwork.childGenesis(
                     council: scenario.council, below: worlds.map(\.genesis), features: plan.features)
             var world = World(scenario, on: SimulatedNetwork.Origin(genesis, hasElectedCouncil: true))
@@ -70,10 +78,13 @@ struct CombinedSimulation: Sendable {
         }
     }
 
-    /// - Parameter marketCode: The creation code of contracts/TaskMarket.vy, for a plan with the court.
-    static func run(_ plan: CombinedPlan, marketCode: Bytes = [], keepsTrace: Bool = false) async -> CombinedSimulation
-    {
-        var run = await CombinedSimulation(plan, marketCode: marketCode, keepsTrace: keepsTrace)
+    /// - Parameters:
+    ///   - marketCode: The creation code of contracts/TaskMarket.vy, for a plan with the court.
+    ///   - contracts: For a plan with channels.
+    static func run(
+        _ plan: CombinedPlan, marketCode: Bytes = [], contracts: ChannelContracts? = nil, keepsTrace: Bool = false
+    ) async -> CombinedSimulation {
+        var run = await CombinedSimulation(plan, marketCode: marketCode, contracts, keepsTrace: keepsTrace)
         while run.violation == nil {
             await run.step()
             guard !run.isBusy else { continue }
@@ -106,6 +117,7 @@ struct CombinedSimulation: Sendable {
         }
         for index in links.indices { await links[index].step(in: &worlds, at: now) }
         await stepCourt()
+        await stepChannels()
     }
 
     // MARK: Users
@@ -146,10 +158,18 @@ struct CombinedSimulation: Sendable {
         self.court = court
     }
 
+    private mutating func stepChannels() async {
+        guard var parties = channels.take() else { return }
+        await parties.step(in: &worlds[0], isBusy: isBusy) { $0.clientView() }
+        if !isBusy, let view = worlds[0].clientView() { report(parties.violation(on: view)) }
+        channels = parties
+    }
+
     /// Ends the agents that run outside the nodes. They start again by themselves.
-    mutating func restartCourtAgents() {
+    mutating func restartOutsideAgents() {
         court?.owner.restart()
         court?.parties.killAll()
+        channels?.restartAll()
     }
 
     // MARK: Invariants
@@ -195,6 +215,7 @@ struct CombinedSimulation: Sendable {
     /// What the run is still waiting for, as the violation that it becomes at the timeout. Nil if nothing.
     private var unfinished: Oracle.Violation? {
         if let found = undelivered ?? court?.parties.unfinished.map(Oracle.Violation.courtStalled) { return found }
+        if let waiting = channels?.unfinished { return .channelStalled(waiting) }
         guard probed.hasArrived, probed.at > operations.lastDisturbance else {
             let checks = links.compactMap { $0.health(in: worlds, at: now) }
             let reason = checks.lazy.compactMap { $0.findings.first(where: \.isProblem)?.message ?? $0.inconclusive }

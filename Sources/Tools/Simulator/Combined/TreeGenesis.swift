@@ -41,7 +41,7 @@ extension SimulatedNetwork {
     private static let gasPriceMax: UInt256 = 100_000_000_000
     private static let tip: UInt256 = 1_000_000_000
 
-    static func rootGenesis(council count: Int, features: [SimulatedFeature]) -> Genesis {
+    static func rootGenesis(council count: Int, features: [SimulatedFeature], extra: [GenesisAccount] = []) -> Genesis {
         var rules = treeRules(chainID: chainID, root: nil, features: features)
         rules.hasCourt = features.contains(.court)
         if features.contains(.economy) {
@@ -49,7 +49,7 @@ extension SimulatedNetwork {
             economy.epochLength = 20
             (rules.economy, rules.pocFund) = (economy, SystemAddress.contributions)
         }
-        let accounts = TreeAccounts.funded + (rules.hasCourt ? CourtNetwork.fundedAccounts : [])
+        let accounts = TreeAccounts.funded + (rules.hasCourt ? CourtNetwork.fundedAccounts : []) + extra
         return genesis(members: votingMembers(count), rules, accounts)
     }
 

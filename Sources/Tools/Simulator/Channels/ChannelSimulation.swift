@@ -1,0 +1,70 @@
+import Chain
+package import ChannelAgents
+import Primitives
+
+extension Simulation {
+    private static let channelInterval = Duration.milliseconds(250)
+    private static let channelBusyPhase = Duration.seconds(18)
+    private static let channelTimeout = Duration.seconds(300)
+
+    /// The settlement timeout that simulated contracts must have.
+    package static let channelSettlementTimeout = ChannelParties.timeout
+
+    /// Runs the channel nodes that ship on a chain that halts and rolls back, until every channel is paid out.
+    package static func runChannels(seed: Seed, contracts: ChannelContracts, keepsTrace: Bool = false) async
+        -> SimulationReport
+    {
+        var generator = SeededGenerator(seed: seed.value ^ 0xc4a_22e1)
+        let isCalm = generator.chance(10)
+        var world = channelWorld(drawChannelScenario(seed, isCalm: isCalm, &generator), contracts: contracts)
+        world.keepsTrace = keepsTrace
+        var parties = ChannelParties(contracts, isCalm: isCalm, drawingFrom: SeededGenerator(seed: generator.next()))
+        var now = Duration.zero
+        // In percent of the steps of the busy phase.
+        let rollbackRate: UInt64 = isCalm ? 0 : generator.oneOf([0, 2, 4])
+        while world.oracle.violation == nil {
+            if now < channelBusyPhase, generator.chance(rollbackRate) {
+                world.decide(at: 0, back: generator.pick(1...12), keepsTransactions: generator.chance(25))
+            }
+            now += channelInterval
+            _ = world.run(until: now)
+            world.now = now
+            await parties.step(in: &world, isBusy: now < channelBusyPhase) { $0.view() }
+            guard now >= channelBusyPhase, let view = world.view() else { continue }
+            if let violation = parties.violation(on: view) { world.oracle.report(violation) }
+            guard let unfinished = parties.unfinished else { break }
+            if now >= channelTimeout { world.oracle.report(.channelStalled(unfinished)) }
+        }
+        return SimulationReport(
+            scenario: world.scenario, violation: world.oracle.violation,
+            height: Height(world.oracle.sealedBlocks.count),
+            digest: world.digest, trace: world.trace, faultsRecorded: world.oracle.faults.count, world: world)
+    }
+
+    static func channelWorld(_ scenario: SimulatedScenario, contracts: ChannelContracts) -> World {
+        let rules = ChainRules(
+            chainID: SimulatedNetwork.chainID, pocFund: SimulatedNetwork.address("poc"),
+            kirFund: SimulatedNetwork.address("kir"))
+        let genesis = SimulatedNetwork.genesis(
+            council: scenario.council, rules, ChannelParties.genesisAccounts(contracts))
+        var world = World(scenario, on: SimulatedNetwork.Origin(genesis))
+        world.keepsNotes = false
+        return world
+    }
+
+    /// One validator is enough, because the combined simulation has channels on larger councils.
+    private static func drawChannelScenario(
+        _ seed: Seed, isCalm: Bool, _ generator: inout SeededGenerator
+    ) -> SimulatedScenario {
+        var scenario = SimulatedScenario(seed: seed)
+        (scenario.council, scenario.rangers, scenario.transfers) = (1, 0, 0)
+        (scenario.safetyPhase, scenario.blockTime) = (channelBusyPhase, .seconds(1))
+        guard !isCalm else { return scenario }
+        if generator.chance(20) {
+            // Longer than any timeout in seconds.
+            let halt = Accident.Kind.powerCut(machine: 0, lasting: .seconds(generator.oneOf([2, 10, 45])))
+            scenario.accidents.append(Accident(halt, at: .milliseconds(generator.pick(5_000...17_000))))
+        }
+        return scenario
+    }
+}
