@@ -84,6 +84,7 @@ let featureRules: [Target] = [
     pure(
         "CourtAgents",
         uses: ["Primitives", "Health", "Crypto", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts"]),
+    pure("ChannelAgents", uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess"]),
 ]
 
 // The assembly of a chain from its genesis and its features.
@@ -190,6 +191,12 @@ let featureServices: [Target] = [
             "ChildChainContracts", "ChildChainAgents", "RPCServer", "EthRPC", "ChainRPC",
             "Configuration", "ChainClient", "NodeHost", .logging,
         ]),
+    shell(
+        "ChannelService",
+        uses: [
+            "Primitives", "Health", "Crypto", "JSON", "Chain", "ChainAccess", "ChannelAgents", "Network", "Storage",
+            "RPCServer", "Configuration", "ChainClient", "NodeHost", .nio, .nioPosix, .nioHTTP1,
+        ]),
 ]
 
 // Many nodes, simulated or as processes, what befalls them, and the program that people start.
@@ -201,8 +208,8 @@ let tools: [Target] = [
         uses: [
             "Primitives", "Health", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs",
             "Wasm", "ChainAccess", "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents",
-            "ChildChainContracts", "ChildChainAgents", "CourtContracts", "CourtAgents", "SystemContracts", "Consensus",
-            "Ranger", "Node", "Misconduct", "Lab",
+            "ChildChainContracts", "ChildChainAgents", "CourtContracts", "CourtAgents", "ChannelAgents",
+            "SystemContracts", "Consensus", "Ranger", "Node", "Misconduct", "Lab",
         ]),
     // Reads the scenario files of the lab.
     shell("Scenarios", uses: ["Primitives", "JSON", "FaultProofs", "Configuration", "Lab"]),
@@ -238,10 +245,10 @@ let tools: [Target] = [
         "Commands",
         uses: [
             "Primitives", "Health", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals",
-            "Calls", "FaultProofs", "ChainAccess", "NativeCalls", "SystemContracts", "Node", "Misconduct", "Storage",
-            "Page", "RPCServer", "CallDecoding", "EthRPC", "ChainRPC", "Follower", "Configuration", "ChainClient",
-            "NodeHost", "Lab", "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples",
-            .nio, .nioPosix, .logging, .arguments,
+            "Calls", "FaultProofs", "ChainAccess", "NativeCalls", "ChannelAgents", "SystemContracts", "Node",
+            "Misconduct", "Storage", "Page", "RPCServer", "CallDecoding", "EthRPC", "ChainRPC", "Follower",
+            "Configuration", "ChainClient", "NodeHost", "Lab", "Simulator", "Scenarios", "ClientProfiles", "Launcher",
+            "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging, .arguments,
         ]),
 ]
 
@@ -278,13 +285,22 @@ let featureCommands: [Target] = [
             "Configuration", "ChainClient", "NodeHost", "CourtService", "Scenarios", "Launcher", "LabRunner",
             "Commands", .arguments,
         ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
+
+    shell(
+        "ChannelCommands",
+        uses: [
+            "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "ChannelAgents", "Configuration", "ChainClient",
+            "ChannelService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
+        ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
 ]
 
 // The executable, with the list of its features.
 let executable: [Target] = [
     program(
         "NodeCommand", in: "Sources/NodeCommand",
-        uses: ["Commands", "EconomyCommands", "ChildChainCommands", "BridgeCommands", "CourtCommands"])
+        uses: [
+            "Commands", "EconomyCommands", "ChildChainCommands", "BridgeCommands", "CourtCommands", "ChannelCommands",
+        ])
 ]
 
 // What several tests share.
@@ -412,6 +428,7 @@ let tests: [Target] = [
             "CourtContracts", "CourtAgents", "SystemContracts", "Misconduct", "Configuration", "Simulator",
             "SampleChain", "WasmCases", "CourtCases",
         ]),
+    tests("ChannelTests", uses: ["Primitives", "Crypto", "ChannelAgents", "Configuration", "Simulator"]),
     tests("HealthTests", uses: ["Primitives", "Health", "EconomyAgents", "ChildChainAgents", "CourtAgents"]),
     tests("ConsensusTests", uses: ["Primitives", "Crypto", "Chain", "Consensus"]),
     tests(
@@ -452,8 +469,8 @@ let tests: [Target] = [
     tests(
         "SimulatorTests",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts", "Consensus",
-            "Ranger", "Node", "Misconduct", "Configuration", "Lab", "Simulator",
+            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "ChannelAgents", "SystemContracts",
+            "Consensus", "Ranger", "Node", "Misconduct", "Configuration", "Lab", "Simulator",
         ]),
     tests(
         "LauncherTests",
@@ -571,11 +588,13 @@ extension [SwiftSetting] {
         if module == "EVM" { release += ["-Xllvm", "-combiner-store-merging=false"] }
         // These wait for nodes or people, and optimizing would make their build four times as long.
         let waiting = ["Configuration", "ClientProfiles", "Lab", "Scenarios", "Launcher", "LabRunner", "Examples"]
-        if waiting.contains(module) || module.hasSuffix("Commands") || module.hasSuffix("Service") {
+        // A channel node handles thousands of messages a second.
+        let isIdleService = module.hasSuffix("Service") && module != "ChannelService"
+        if waiting.contains(module) || module.hasSuffix("Commands") || isIdleService {
             release += ["-Onone"]
         }
         // Little time is spent in these, and less code is compiled sooner.
-        let small = ["ChainAccess", "ChainClient", "ChainRPC", "Follower", "Misconduct", "NodeHost"]
+        let small = ["ChainAccess", "ChainClient", "ChainRPC", "Follower", "Misconduct", "NodeHost", "ChannelService"]
         if small.contains(module) || module.hasSuffix("Agents") { release += ["-Osize"] }
         #if arch(x86_64)
             if module == "Accelerated" { always += ["-Xcc", "-mbmi", "-Xcc", "-mbmi2", "-Xcc", "-mavx2"] }

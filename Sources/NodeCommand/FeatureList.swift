@@ -1,8 +1,9 @@
 import BridgeCommands
+import ChannelCommands
 import ChildChainCommands
 import Commands
 import CourtCommands
 import EconomyCommands
 
 /// The features of the program. This list and Package.swift are the only places outside a feature's folder that name it.
-let features: [Feature] = [.economy, .childChains, .bridge, .court]
+let features: [Feature] = [.economy, .childChains, .bridge, .court, .channels]

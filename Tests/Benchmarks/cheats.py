@@ -58,9 +58,9 @@ def median_ms(times: int, work: Callable[[], object], before: Callable[[], objec
     return statistics.median(taken) * 1_000
 
 
-def durable_write_ms(folder: str, times: int) -> float:
+def durable_write_ms(folder: str, times: int, before: Callable[[], object] = lambda: None) -> float:
     with pathlib.Path(folder, "probe").open("ab", buffering=0) as file:
-        return median_ms(times, lambda: (file.write(bytes(128)), os.fsync(file.fileno())))
+        return median_ms(times, lambda: (file.write(bytes(128)), os.fsync(file.fileno())), before)
 
 
 def measure_latency(network: Network, rpc: Client, times: int, blocks: int) -> None:

@@ -143,6 +143,8 @@ class Plan:
             client("dashboard-controls", *with_program("Tests/Clients/controls.py"), installs=["chromium"]),
             client("dashboard-court", *with_program(demos, "court"), installs=["chromium"]),
             client("dashboard-demos", *with_program(demos, "faults", "economy", "child_chains"), installs=["chromium"]),
+            client("channel-nodes", *with_program("Tests/Clients/channels.py"), installs=["chromium"]),
+            client("channel-contracts", *with_program("Tests/Clients/channel_contracts.py")),
             client("klaytn-tools", STEPS, "run_clients", no_tips, "klaytn_tools"),
             client("child-chain-clients", STEPS, "run_child_chain_clients"),
             client("bridge-contracts", STEPS, "run_bridge_client"),

@@ -173,6 +173,12 @@ public final class RPCClient: Sendable {
         return reasons.compactMap(\.string)
     }
 
+    /// A request to a server that has an HTTP API instead of JSON-RPC: a POST if it has a body, and otherwise a GET.
+    package func request(path: String, body: JSONTree?) async throws(RPCClientError) -> (status: Int, body: JSONTree) {
+        let answer = try await exchange(ServerQuestion(body: body?.json() ?? [], report: path))
+        return (answer.status, JSONTree(try document(try content(of: answer))))
+    }
+
     /// Some servers answer with an error of JSON-RPC and a status to match. The first says more.
     private func document(answering request: ByteBuffer) async throws(RPCClientError) -> JSONValue {
         let answer = try await exchange(ServerQuestion(body: Bytes(request.readableBytesView)))

@@ -302,7 +302,7 @@ package func interruptible<Value: Sendable, Failure: Error>(
 }
 
 /// Throws unless the value of the option `name` is absent or within `range`.
-func checkOption<Value: Comparable>(_ value: Value?, _ range: ClosedRange<Value>, _ name: String) throws {
+package func checkOption<Value: Comparable>(_ value: Value?, _ range: ClosedRange<Value>, _ name: String) throws {
     guard let value, !range.contains(value) else { return }
     throw ValidationError("--\(name): expected \(range.lowerBound) to \(range.upperBound), found \(value)")
 }

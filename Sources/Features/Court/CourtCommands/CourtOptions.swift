@@ -140,20 +140,6 @@ struct ResultFormatOptions: ParsableArguments {
     var format: ResultFormat { text ? .text : .hex }
 }
 
-/// An amount on the command line: "500", "0.25".
-struct KLAYArgument: ExpressibleByArgument {
-    let peb: UInt256
-
-    init(_ peb: UInt256) { self.peb = peb }
-
-    init?(argument: String) {
-        guard let peb = UInt256(typedKLAY: argument) else { return nil }
-        self.peb = peb
-    }
-
-    var defaultValueDescription: String { peb.formattedKLAY }
-}
-
 extension ParsableArguments {
     func require(_ found: UInt64?, of option: String, in range: ClosedRange<UInt64>) throws {
         guard let found, !range.contains(found) else { return }

@@ -69,9 +69,9 @@ final class HTTPConnection: ChannelInboundHandler {
         let question = exchange.question
         var headers = headers
         headers.add(name: "Content-Length", value: String(question.body.count))
+        let method: HTTPMethod = question.report != nil && question.body.isEmpty ? .GET : .POST
         let head = HTTPRequestHead(
-            version: .http1_1, method: question.report == nil ? .POST : .GET, uri: question.report ?? address.target,
-            headers: headers)
+            version: .http1_1, method: method, uri: question.report ?? address.target, headers: headers)
         context.write(wrapOutboundOut(.head(head)), promise: nil)
         context.write(wrapOutboundOut(.body(.byteBuffer(ByteBuffer(bytes: question.body)))), promise: nil)
         context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)

@@ -31,8 +31,8 @@ func networkMethods(_ network: any NetworkService, commanding isCommanding: Bool
     let command = RPCMethod(
         "testnet_command",
         "Runs a `firetower` command with its arguments: inject, partition, delay, heal, pause, resume, kill, stop, "
-            + "start, load, `add validator NODE`, `up --child NAME`, `task market` or `task dispute`. exitCode is "
-            + "null if the command is still running when the request times out.",
+            + "start, load, `add validator NODE`, `up --child NAME`, `task market`, `task dispute`, `channel up`, "
+            + "`channel pay NODE NODE KLAY` or `channel inject FAULT`. exitCode is null if the command is still running when the request times out.",
         [.required("words", .words)], result: "object: exitCode, text",
         .asking { arguments, writer throws(RPCError) in
             let words = try arguments.read(0, commandWords)
@@ -57,6 +57,7 @@ func networkMethods(_ network: any NetworkService, commanding isCommanding: Bool
 /// The commands that change a running network and nothing else.
 private let commands: [String] = [
     "inject", "partition", "delay", "heal", "pause", "resume", "kill", "stop", "start", "load", "add", "up", "task",
+    "channel",
 ]
 /// Other options name files, programs or other networks.
 private let options: [String] = [
@@ -65,6 +66,7 @@ private let options: [String] = [
 /// The only forms in which each of these commands is accepted. An argument in capitals is any name.
 private let fixedForms: [[String]] = [
     ["add", "validator", "NODE"], ["up", "--child", "NAME"], ["task", "market"], ["task", "dispute"],
+    ["channel", "up"], ["channel", "pay", "NODE", "NODE", "KLAY"], ["channel", "inject", "FAULT"],
 ]
 private let wordsMax = 256
 

@@ -1,0 +1,200 @@
+import ArgumentParser
+import Chain
+import ChainAccess
+import ChainClient
+import ChannelAgents
+import ChannelService
+import Commands
+import Configuration
+import FoundationEssentials
+import JSON
+import Launcher
+import Primitives
+
+struct ChannelCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "channel", abstract: "Run payment channels: pay off chain, directly or over hubs.",
+        groupedSubcommands: [
+            CommandGroup(
+                name: "Payment",
+                subcommands: [
+                    ChannelStatusCommand.self, ChannelPayCommand.self, ChannelInvoiceCommand.self,
+                    ChannelOpenCommand.self,
+                    ChannelDepositCommand.self, ChannelWithdrawCommand.self, ChannelCloseCommand.self,
+                ]),
+            CommandGroup(
+                name: "Node",
+                subcommands: [
+                    ChannelUpCommand.self, ChannelDownCommand.self, ChannelAddCommand.self, ChannelStartCommand.self,
+                    ChannelKillCommand.self, ChannelInjectCommand.self, ChannelRunCommand.self,
+                ]),
+        ])
+}
+
+/// What all channel commands have.
+struct ChannelOptions: ParsableArguments {
+    @Flag(help: "Print JSON.")
+    var json = false
+    @OptionGroup var folder: FolderOptions
+
+    func fleet() throws -> ChannelFleet {
+        ChannelFleet(network: try folder.network(), executable: try ThisProgram.path())
+    }
+
+    func print(_ document: JSONTree, or text: @autoclosure () -> String) {
+        if json { sayJSON(document) } else { say(text()) }
+    }
+
+    func printStatus(of fleet: ChannelFleet) async throws {
+        let overview = try await ChannelOverview(of: fleet)
+        print(overview.json, or: overview.lines.joined(separator: "\n"))
+    }
+}
+
+struct ChannelUpCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "up", abstract: "Start channel nodes beside a running network.",
+        discussion: """
+            The first time, it deploys the contracts and starts the users alice and bob, the hubs hub1 and hub2, and the \
+            watchtower tower. Each user gets a channel with each hub, with 100 KLAY on each side. Later it starts the \
+            nodes that exist.
+            """)
+
+    @Option(help: ArgumentHelp("The settlement timeout, in blocks and in seconds (default: 80).", valueName: "number"))
+    var timeout: UInt64?
+    @Flag(help: "Start only the watchtower. Use `channel add` and `channel open` to build your own topology.")
+    var empty = false
+    @OptionGroup var options: ChannelOptions
+
+    func validate() throws { try checkOption(timeout, ChannelContracts.timeouts, "timeout") }
+
+    func run() async throws {
+        let fleet = try options.fleet()
+        guard !fleet.network.runningNodes.isEmpty else { throw fleet.network.isDown }
+        let existing = try fleet.settlementTimeout()
+        if let existing, let timeout, existing != timeout {
+            throw ValidationError("--timeout: the existing channel nodes have \(existing), which cannot be changed")
+        }
+        let chosen: UInt64 = existing ?? timeout ?? ChannelContracts.defaultTimeout
+        if existing == nil, !empty {
+            try await fleet.startDefaultTopology(timeout: chosen)
+        } else {
+            try await fleet.deployContracts(timeout: chosen)
+            if existing == nil {
+                try fleet.create("tower", role: .watchtower, fee: ForwardingFee(flat: 0, rate: 0), timeout: chosen)
+            }
+            try await fleet.start(fleet.nodes)
+        }
+        try await options.printStatus(of: fleet)
+    }
+}
+
+struct ChannelDownCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "down", abstract: "Stop all channel nodes until the next `channel up`. Their channels stay open.")
+
+    @OptionGroup var options: ChannelOptions
+
+    func run() async throws {
+        let fleet = try options.fleet()
+        var lines: [String] = []
+        for node in try fleet.nodes {
+            try node.setDisabled(true)
+            lines.append(try await fleet.process(node).stop().text(node.name))
+        }
+        options.print(
+            ["stopped": .array(try fleet.nodes.map { .string($0.name) })],
+            or: lines.isEmpty ? "there are no channel nodes" : lines.joined(separator: "\n"))
+    }
+}
+
+extension ChannelRole: ExpressibleByArgument {}
+
+struct ChannelAddCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(commandName: "add", abstract: "Create and start a channel node.")
+
+    @Argument(help: "A name in lower case.")
+    var name: String
+    @Option(help: "What the node does.")
+    var role = ChannelRole.user
+    @Option(help: ArgumentHelp("Its development account (default: one that no channel node has).", valueName: "number"))
+    var account: Int?
+    @Option(help: ArgumentHelp("What a hub keeps of each payment that it forwards.", valueName: "KLAY"))
+    var flatFee = KLAYArgument(0)
+    @Option(help: ArgumentHelp("What a hub keeps besides, in millionths of the amount.", valueName: "number"))
+    var feeRate: UInt64 = 4_000
+    @OptionGroup var options: ChannelOptions
+
+    func validate() throws { try checkOption(feeRate, 0...ForwardingFee.rateMax, "fee-rate") }
+
+    func run() async throws {
+        let fleet = try options.fleet()
+        guard let timeout = try fleet.settlementTimeout() else {
+            throw TestnetError.operation(
+                "there are no channel nodes", reason: "run \(fleet.network.command("channel up"))")
+        }
+        try fleet.create(
+            name, role: role, fee: ForwardingFee(flat: flatFee.peb, rate: feeRate), account: account, timeout: timeout)
+        try await fleet.start([fleet.node(name)])
+        try await options.printStatus(of: fleet)
+    }
+}
+
+struct ChannelStartCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "start", abstract: "Start a channel node that has stopped.")
+
+    @Argument(help: "The name of a channel node.")
+    var node: String
+    @OptionGroup var options: ChannelOptions
+
+    func run() async throws {
+        let fleet = try options.fleet()
+        try await fleet.start([fleet.node(node)])
+        options.print(try await fleet.client(node).status(), or: "\(node) is running")
+    }
+}
+
+struct ChannelKillCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(commandName: "kill", abstract: "Kill a channel node (SIGKILL).")
+
+    @Argument(help: "The name of a channel node.")
+    var node: String
+    @OptionGroup var options: ChannelOptions
+
+    func run() async throws {
+        let fleet = try options.fleet()
+        let wasRunning = try await fleet.process(fleet.node(node)).kill() == .killed
+        options.print(["killed": .bool(wasRunning)], or: wasRunning ? "\(node) was killed" : "\(node) was not running")
+    }
+}
+
+struct ChannelRunCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "run", abstract: "Run a channel node in the foreground, as `channel start` does in the background."
+    )
+
+    @Option(
+        help: ArgumentHelp("The node's configuration, such as .testnet/channel-alice/config.json.", valueName: "file"))
+    var config: String
+
+    /// A node that takes longer is replaced by another, because a deadline may be near.
+    private static let requestTimeout = Duration.seconds(2)
+
+    func run() async throws {
+        guard let folder = ChannelNodeFolder(configPath: System.absolute(config)) else {
+            throw ValidationError("--config: expected the config.json in a directory named channel-NAME")
+        }
+        let network = try LocalNetwork(NetworkFolder(folder.network))
+        let genesisHash = try network.genesis().hash
+        let allowsFaults = try network.record.nodes.allSatisfy {
+            try NodeConfiguration(file: network.folder.configPath(of: $0.name)).allowFaultInjection
+        }
+        try await interruptible {
+            try await ChannelHost.run(
+                folder, on: network.chainClient(timeout: Self.requestTimeout), genesisHash: genesisHash,
+                allowsFaults: allowsFaults
+            ) { say("\(Date().formatted(.iso8601)) \(folder.name): \($0)") }
+        }
+    }
+}

@@ -1,0 +1,76 @@
+import ChannelService
+package import Commands
+import Configuration
+import JSON
+import LabRunner
+import Launcher
+import Scenarios
+
+extension Feature {
+    /// Payment channels, after Raiden.
+    package static var channels: Feature {
+        var feature = Feature(
+            node: { ChannelMonitor.nodeExtension(for: $0) },
+            commands: [FeatureCommand(ChannelCommand.self, in: "Channel")],
+            demos: [
+                Demo(
+                    "channels",
+                    summary:
+                        "Wi-Fi is paid by the second; a hub dies, and a watchtower answers a cheat. About a minute."
+                ) {
+                    try await ChannelDemo($0).run()
+                }
+            ])
+        feature.afterUp = { network, _ in
+            try await ChannelFleet(network: network, executable: try ThisProgram.path()).resume()
+        }
+        feature.scenarioActions = [ChannelFaultAction.self]
+        feature.scenarioConditions = [NoChannelLossCondition.self]
+        feature.dashboardFiles = embeddedFiles
+        return feature
+    }
+}
+
+/// Does what `channel inject --wait` does, after `channel up` if necessary. It fails if nobody notices.
+struct ChannelFaultAction: ScenarioAction {
+    static let name = "channel-fault"
+    static let keys = ["fault"]
+
+    private let fault: ChannelFault
+
+    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
+        guard let fault = ChannelFault(rawValue: try field["fault"].string()) else {
+            throw field["fault"].fault("one of \(ChannelFault.allCases.map(\.rawValue).joined(separator: ", "))")
+        }
+        self.fault = fault
+    }
+
+    var description: String { "inject the channel fault \(fault.rawValue)" }
+
+    func perform(on network: ScenarioNetwork) async throws {
+        let fleet = ChannelFleet(network: network.root, executable: network.executable)
+        if try fleet.nodes.isEmpty { try await fleet.startDefaultTopology(timeout: ChannelFleet.shortTimeout) }
+        var run = ChannelFaultRun(fault, in: fleet)
+        _ = try await run.inject()
+        network.note(try await run.awaitOutcome())
+    }
+}
+
+/// The latest channel fault has cost no honest node anything but gas.
+struct NoChannelLossCondition: ScenarioCondition {
+    static let name = "no-channel-loss"
+    static let keys: [String] = []
+
+    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
+        guard !outline.earlier(ChannelFaultAction.self).isEmpty else {
+            throw field["see"].fault("a step \"channel-fault\" before this expectation")
+        }
+    }
+
+    var description: String { "no honest channel node loses money" }
+
+    func problem(on network: ScenarioNetwork) async throws -> String? {
+        guard let outcome = network.notes(ChannelFaultOutcome.self).last else { return "no fault has had an outcome" }
+        return outcome.honestLoss == nil ? nil : outcome.lines.joined(separator: "; ")
+    }
+}

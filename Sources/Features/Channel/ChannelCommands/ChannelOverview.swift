@@ -1,0 +1,63 @@
+import Chain
+import ChainAccess
+import ChannelAgents
+import ChannelService
+import JSON
+import Launcher
+import Primitives
+
+/// The state of all channel nodes, for people and as JSON.
+struct ChannelOverview {
+    private var reports: [ChannelNodeReport] = []
+    private let hint: String
+
+    init(of fleet: ChannelFleet) async throws {
+        hint = "there are no channel nodes: run \(fleet.network.command("channel up"))"
+        for node in try fleet.nodes {
+            reports.append(try await ChannelNodeReport(of: node, isRunning: fleet.process(node).state == .running))
+        }
+    }
+
+    var json: JSONTree { .array(reports.map(\.json)) }
+
+    var lines: [String] {
+        guard !reports.isEmpty else { return [hint] }
+        var nodes = Table("node", "role", "state", "account balance", "API")
+        var channels = Table("channel", "state", "can send", "can receive", "locked", "net", "watchtower")
+        var findings: [String] = []
+        for report in reports {
+            let status = report.status
+            nodes.add(
+                report.name, report.role.rawValue, status == nil ? "down" : "running",
+                status?.amount("balance").formattedKLAY ?? "", status == nil ? "" : report.url ?? "")
+            for channel in status?["channels"]?.items ?? [] {
+                let protection =
+                    channel["protected"] == true ? "up to date" : channel["protected"] == false ? "behind" : "none"
+                channels.add(
+                    cells: ["\(report.name) > \(channel["partner"]?.text ?? "")", channel["state"]?.text ?? ""]
+                        + ["spendable", "receivable", "locked"].map { channel.amount($0).formattedKLAY }
+                        + [channel.signedKLAY("net"), protection])
+            }
+            for finding in status?["findings"]?.items ?? [] {
+                findings.append("\(report.name): \(finding["message"]?.text ?? ""). \(finding["advice"]?.text ?? "")")
+            }
+        }
+        return [nodes.lines, channels.lines.count > 1 ? channels.lines : [], findings].filter { !$0.isEmpty }
+            .joined(separator: [""]).map { $0 }
+    }
+
+    static func text(ofPayment payment: JSONTree) -> String {
+        let (amount, target) = (payment.amount("amount").formattedKLAY, payment["target"]?.text ?? "")
+        let reasons: [String] = payment["failures"]?.items?.compactMap { $0["message"]?.text } ?? []
+        guard payment["status"] != "pending" else { return "the payment of \(amount) to \(target) is still pending" }
+        guard payment["status"] == "succeeded" else {
+            return "could not pay \(amount) to \(target): \(reasons.joined(separator: "; "))"
+        }
+        let hubs = payment.strings("route").dropLast()
+        let route =
+            hubs.isEmpty
+            ? "directly"
+            : "over \(hubs.joined(separator: " and ")), for a fee of \(payment.amount("fee").formattedKLAY)"
+        return "paid \(amount) to \(target) \(route)" + (reasons.isEmpty ? "" : " (\(reasons.joined(separator: "; ")))")
+    }
+}

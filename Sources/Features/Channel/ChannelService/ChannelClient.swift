@@ -1,0 +1,67 @@
+package import ChainAccess
+import ChainClient
+package import ChannelAgents
+package import JSON
+import Primitives
+
+/// Asks one channel node through its HTTP API.
+package struct ChannelClient: Sendable {
+    package let folder: ChannelNodeFolder
+    private let timeout: Duration
+
+    /// - Parameter timeout: The default is longer than a node lets a payment's request wait.
+    package init(_ folder: ChannelNodeFolder, timeout: Duration = .seconds(40)) {
+        (self.folder, self.timeout) = (folder, timeout)
+    }
+
+    /// A POST if there is a body, and otherwise a GET.
+    ///
+    /// - Throws: `.unavailable` if the node does not respond, and `.failed` if it refuses.
+    @discardableResult
+    package func request(_ path: String, _ body: JSONTree? = nil) async throws(ChainError) -> JSONTree {
+        let answer: JSONTree
+        do {
+            guard let endpoint = try folder.endpoints()?.api else {
+                throw ChainError.unavailable(reason: "it has never run")
+            }
+            answer = try await RPCClient(endpoint, timeout: timeout).request(path: path, body: body).body
+        } catch {
+            throw .unavailable(reason: "the channel node \(folder.name): \(error)")
+        }
+        guard let message = answer["error"]?["message"]?.text else { return answer }
+        throw .failed("\(folder.name) refuses", reason: message)
+    }
+
+    /// - Throws: Also if another node has taken the port.
+    package func status() async throws(ChainError) -> JSONTree {
+        let status = try await request("/v1/status")
+        guard status["name"]?.text == folder.name else {
+            throw .unavailable(reason: "another program has the port of the channel node \(folder.name)")
+        }
+        return status
+    }
+}
+
+/// What is known about one channel node from outside.
+package struct ChannelNodeReport: Sendable {
+    package let name: String
+    package let role: ChannelRole
+    package let url: String?
+    /// Nil if the node does not respond.
+    package let status: JSONTree?
+
+    private static let timeout = Duration.seconds(2)
+
+    package init(of folder: ChannelNodeFolder, isRunning: Bool = true) async throws {
+        (name, role, url) = (folder.name, try folder.configuration().role, try folder.endpoints()?.url)
+        // That it does not respond is the result.
+        status = isRunning ? try? await ChannelClient(folder, timeout: Self.timeout).status() : nil
+    }
+
+    package var json: JSONTree {
+        [
+            "name": .string(name), "role": .string(role.rawValue), "url": url.map(JSONTree.string) ?? .null,
+            "status": status ?? .null,
+        ]
+    }
+}

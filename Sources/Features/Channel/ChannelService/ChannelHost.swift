@@ -1,0 +1,220 @@
+import ChainAccess
+package import ChainClient
+import ChannelAgents
+import Configuration
+package import Crypto
+import JSON
+import NIOCore
+import NIOPosix
+package import Network
+package import Primitives
+
+/// A running channel node: performs the decisions of a `ChannelNode` on links, disk, chain and clock.
+///
+/// Everything but the reading of the chain happens on one thread. The inputs of one turn of its event loop share one
+/// durable write.
+package actor ChannelHost {
+    nonisolated let loop: any EventLoop
+    package nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe loop.executor.asUnownedSerialExecutor() }
+
+    private let folder: ChannelNodeFolder
+    private let records: ChannelLog
+    private let log: @Sendable (String) -> Void
+    private let start = ContinuousClock.now
+    private var node: ChannelNode
+    private var links: ChannelLinks?
+    private var api: ChannelAPI
+    private var isFlushScheduled = false
+    private var hasChainFault = false
+    /// Why the node has ended by itself. Nothing is sent from then on.
+    private var failure: String?
+
+    private static let tickInterval = Duration.milliseconds(100)
+    private static let faultInterval = Duration.seconds(1)
+    private static let ticksPerScan = 5
+
+    private init(
+        _ folder: ChannelNodeFolder, _ settings: ChannelSettings, allowsFaults: Bool,
+        log: @escaping @Sendable (String) -> Void
+    ) throws {
+        do { records = try ChannelLog(path: folder.logPath) } catch {
+            throw ChainError.failed(
+                "cannot open the log of \(folder.name): \(error)",
+                reason: "if it is damaged, move \(folder.logPath)* away and see \"A lost log\" in docs/channels.md")
+        }
+        (self.folder, self.log, loop) = (folder, log, MultiThreadedEventLoopGroup.singleton.next())
+        node = ChannelNode(settings, store: records, seed: NodeKey().secret, now: 0)
+        api = ChannelAPI(name: folder.name, allowsFaults: allowsFaults, log: log)
+    }
+
+    /// Runs until it is cancelled.
+    ///
+    /// - Throws: If it cannot start, or cannot go on safely.
+    package static func run(
+        _ folder: ChannelNodeFolder, on chain: ChainClient, genesisHash: Hash32, allowsFaults: Bool,
+        log: @escaping @Sendable (String) -> Void
+    ) async throws {
+        let settings = try folder.settings(chainID: chain.chainID)
+        let host = try ChannelHost(folder, settings, allowsFaults: allowsFaults, log: log)
+        let earlier = try folder.endpoints()
+        // Nodes of other chains or token networks fail the TLS handshake.
+        let domain = keccak256(genesisHash.bytes + settings.contracts.network.bytes)
+        let (network, link) = try await onPort(earlier?.link.port) { try await host.listen(on: $0, domain: domain) }
+        let (server, api) = try await onPort(earlier?.api.port) {
+            try await ChannelHTTPHandler.listen(on: $0, for: host)
+        }
+        try folder.publish(ChannelNodeFolder.Endpoints(link: link, api: api))
+        log("\(settings.role.rawValue) \(settings.account), API at http://\(api)")
+        await withTaskGroup { group in
+            group.addTask { await host.keepTime() }
+            group.addTask { await host.followChain(chain, agent: ChannelChainAgent(settings)) }
+            group.addTask { await host.watchForFaults(at: chain.addresses) }
+            await group.next()
+            group.cancelAll()
+        }
+        await network.shutdown()
+        try await server.close()
+        if let failure = await host.failure { throw ChainError.failed("\(folder.name) has stopped", reason: failure) }
+    }
+
+    /// Tries the earlier port, and takes any other if that fails.
+    private static func onPort<Value>(_ port: Int?, _ listen: (Int) async throws -> Value) async throws -> Value {
+        if let port, let value = try? await listen(port) { return value }
+        return try await listen(0)
+    }
+
+    private func listen(on port: Int, domain: Hash32) async throws -> (PeerNetwork, Endpoint) {
+        let key = NodeKey()
+        var limits = NetworkLimits()
+        (limits.frameBytesMax, limits.reservedForCouncil) = (ChannelLinks.frameBytesMax, 0)
+        let configuration = NetworkConfiguration(
+            key: key, genesisHash: domain, listen: Endpoint(host: ChannelNodeFolder.host, port: port), limits: limits)
+        let network = PeerNetwork(configuration: configuration, eventLoop: loop, events: self)
+        links = ChannelLinks(network, node.book.settings, key: key.publicKey.address)
+        return (network, try await network.start())
+    }
+
+    // MARK: Inputs
+
+    /// Passes the node the time before an input, and has its effects performed at the end of this turn of the loop.
+    private func beginInput() {
+        node.advanceClock(to: UInt64((ContinuousClock.now - start).milliseconds))
+        guard !isFlushScheduled else { return }
+        isFlushScheduled = true
+        loop.execute { self.assumeIsolated { $0.flush() } }
+    }
+
+    private func keepTime() async {
+        var ticks = 0
+        while !Task.isCancelled, failure == nil {
+            beginInput()
+            if ticks.isMultiple(of: Self.ticksPerScan) { scanFolders() }
+            ticks += 1
+            node.tick()
+            api.expireWaits(&node)
+            flush(includingDeferred: true)
+            await pause(Self.tickInterval)
+        }
+    }
+
+    /// Finds the nodes that were added or have moved. Of two nodes, the one with the later name connects.
+    private func scanFolders() {
+        do {
+            for other in try ChannelNodeFolder.all(in: folder.network).prefix(ChannelNodeFolder.nodesMax) {
+                let account = try api.account(named: other.name) ?? other.configuration().account
+                api.names[account] = other.name
+                guard other.name < folder.name, !node.book.isLinked(account), let endpoints = try other.endpoints()
+                else { continue }
+                links?.connect(to: endpoints.link)
+            }
+        } catch {
+            api.warn("cannot find the other nodes: \(error.readableDescription)")
+        }
+    }
+
+    @concurrent
+    private nonisolated func followChain(_ chain: ChainClient, agent: ChannelChainAgent) async {
+        var agent = agent
+        while !Task.isCancelled {
+            do throws(ChainError) {
+                let facts = try await agent.read(on: chain, locks: await heldLocks)
+                let calls = await observe(facts, gasSpent: agent.gasSpent)
+                for (purpose, reason) in try await agent.submit(calls, on: chain) {
+                    await warn("a transaction keeps failing (\(purpose.name)): \(reason)")
+                }
+            } catch {
+                if !Task.isCancelled { await warn("cannot use the chain: \(error)") }
+            }
+            await pause(Self.tickInterval)
+        }
+    }
+
+    /// Validators that have sealed an invalid block go on, and the node may be reading one of them.
+    private func watchForFaults(at nodes: [RPCAddress]) async {
+        while !Task.isCancelled {
+            hasChainFault = await ChainClient.hasHalted(at: nodes, within: Self.faultInterval)
+            await pause(Self.faultInterval)
+        }
+    }
+
+    private var heldLocks: [HashLock] { node.heldLocks }
+
+    private func warn(_ text: String) { api.warn(text) }
+
+    private func observe(_ facts: ChainFacts, gasSpent: UInt256) -> [DueCall] {
+        beginInput()
+        api.gasSpent = gasSpent
+        guard !hasChainFault else { return [] }
+        node.observe(facts)
+        let calls = node.dueCalls()
+        flush()
+        return failure == nil ? calls : []
+    }
+
+    func handle(_ request: ChannelRequest, _ responder: ChannelResponder) {
+        beginInput()
+        api.handle(request, responder, &node)
+    }
+
+    // MARK: Effects
+
+    private func flush(includingDeferred: Bool = false) {
+        isFlushScheduled = false
+        guard failure == nil else { return }
+        let effects = node.takeEffects(includingDeferred: includingDeferred)
+        failure = effects.damage.map { "\(folder.logPath) is damaged: \($0)" }
+        do { if failure == nil { try records.commit(effects.writes) } } catch { failure = "\(error)" }
+        if node.book.hasDisappeared { failure = failure ?? "the injected fault `disappear` has occurred" }
+        guard failure == nil else { return }
+        links?.send(effects.messages)
+        api.publish(effects.events, &node)
+    }
+}
+
+extension ChannelHost: NetworkEvents {
+    package nonisolated func peerConnected(_ peer: PeerID, key: NodePublicKey, remote: Endpoint, isInbound: Bool) {
+        assumeIsolated { $0.links?.greet(peer, key: key.address, dialed: isInbound ? nil : remote) }
+    }
+
+    package nonisolated func received(_ frame: Bytes, from peer: PeerID) {
+        assumeIsolated { host in
+            host.beginInput()
+            host.links?.receive(frame, from: peer, &host.node)
+        }
+    }
+
+    package nonisolated func peerDisconnected(_ peer: PeerID, reason: DisconnectReason) {
+        assumeIsolated { host in
+            host.beginInput()
+            host.links?.remove(peer, &host.node)
+        }
+    }
+
+    package nonisolated func connectFailed(to endpoint: Endpoint, reason: DisconnectReason) {
+        assumeIsolated { $0.links?.noteFailure(of: endpoint) }
+    }
+}
+
+extension DueCall.Purpose {
+    fileprivate var name: Substring { "\(self)".prefix { $0 != "(" } }
+}

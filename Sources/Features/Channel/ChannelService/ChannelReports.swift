@@ -1,0 +1,231 @@
+import Chain
+import ChannelAgents
+package import JSON
+import NIOHTTP1
+package import Primitives
+
+/// What a channel node says about itself in JSON, and its latest events.
+struct ChannelReports {
+    struct Record {
+        let id: UInt64
+        /// In milliseconds since 1970.
+        let time: UInt64
+        let event: ChannelEvent
+        /// Whether it is logged, and kept apart from the routine events.
+        let isNotable: Bool
+    }
+
+    let name: String
+    var names: [Address: String] = [:]
+    private var counts: [ChannelEvent.Kind: UInt64] = [:]
+    private var notable: [Record] = []
+    private var latest: [Record] = []
+    private var lastID: UInt64 = 0
+
+    static let states = ["opening", "open", "restoring", "closing", "closed", "unlocking", "settled"]
+    private static let notableMax = 64
+    private static let latestMax = 1_024
+    private static let paymentsShown = 16
+    private static let routine: [ChannelEvent.Kind] = [.paymentSucceeded, .paymentReceived, .paymentForwarded]
+    /// A peer can cause any number of these. Only the first, second, fourth and so on are notable.
+    private static let frequent: [ChannelEvent.Kind] = [.messageRejected, .lockExpired]
+    /// In milliseconds: how long one report of a used-up quota stands for the following ones.
+    private static let quotaReportGap: UInt64 = 1_000
+
+    init(name: String) { self.name = name }
+
+    func name(of account: Address) -> String { names[account] ?? account.hex }
+    private func party(_ account: Address) -> JSONTree { .string(name(of: account)) }
+
+    // MARK: Events
+
+    mutating func record(_ event: ChannelEvent, at time: UInt64) -> Record {
+        counts[event.kind, default: 0] += 1
+        // Identifiers start at the time, so that they also rise across a restart.
+        lastID = max(lastID + 1, time * 1_000)
+        var isNotable = !Self.routine.contains(event.kind)
+        if Self.frequent.contains(event.kind) { isNotable = counts[event.kind]?.nonzeroBitCount == 1 }
+        if event.kind == .quotaReached, let last = notable.last(where: { $0.event == event }) {
+            isNotable = time > last.time + Self.quotaReportGap
+        }
+        let record = Record(id: lastID, time: time, event: event, isNotable: isNotable)
+        if isNotable { notable = notable.suffix(Self.notableMax - 1) + [record] }
+        latest.append(record)
+        if latest.count == 2 * Self.latestMax { latest.removeFirst(Self.latestMax) }
+        return record
+    }
+
+    private func json(_ record: Record) -> JSONTree {
+        let event = record.event
+        var fields: [String: JSONTree] = [
+            "id": .count(record.id), "time": .count(record.time), "kind": .string(event.kind.rawValue),
+            "message": .string("\(name) \(event.text(naming: name(of:)))"),
+        ]
+        (fields["peer"], fields["client"]) = (event.peer.map(party), event.client.map(party))
+        (fields["amount"], fields["fee"]) = (event.amount.map(JSONTree.peb), event.fee.map(JSONTree.peb))
+        // A peer chooses the identifiers of its payments, and may choose one that is no JSON integer.
+        fields["payment"] = event.payment.flatMap { InvoiceCode.identifiers.contains($0) ? .count($0) : nil }
+        fields["hop"] = event.failure.map { party($0.hop) }
+        fields["reason"] = (event.failure.map { "\($0.reason)" } ?? event.rejection?.rawValue).map(JSONTree.string)
+        return .object(fields)
+    }
+
+    func streamText(of record: Record) -> String {
+        let data = String(decoding: json(record).json(), as: UTF8.self)
+        return "id: \(record.id)\nevent: \(record.event.kind.rawValue)\ndata: \(data)\n\n"
+    }
+
+    func streamText(after id: UInt64) -> String { ":\n\n" + latest.filter { $0.id > id }.map(streamText(of:)).joined() }
+
+    // MARK: Objects
+
+    func payment(_ payment: ChannelPayment) -> JSONTree {
+        let failures: [JSONTree] = payment.failures.map {
+            ["hop": party($0.hop), "reason": .string("\($0.reason)"), "message": .string($0.text(naming: name(of:)))]
+        }
+        let status: JSONTree =
+            payment.status == .pending ? "pending" : payment.status == .failed ? "failed" : "succeeded"
+        return [
+            "id": .count(payment.id), "status": status, "target": party(payment.target), "amount": .peb(payment.amount),
+            "fee": .peb(payment.fee), "route": .array(payment.route.map(party)), "failures": .array(failures),
+        ]
+    }
+
+    func invoice(_ invoice: ChannelInvoice, of node: ChannelNode) -> JSONTree {
+        let code = InvoiceCode(target: node.book.settings.account, amount: invoice.amount, id: invoice.id)
+        return [
+            "id": .count(invoice.id), "invoice": .string(code.description), "amount": .peb(invoice.amount),
+            "memo": .string(invoice.memo), "paid": .bool(invoice.payer != nil),
+            "payer": invoice.payer.map(party) ?? .null,
+        ]
+    }
+
+    private func state(of index: Int, in book: ChannelBook) -> String {
+        let channel = book.channels[index]
+        guard let chain = book.onChain(index) else {
+            return channel.sent.deposit.isZero && channel.received.deposit.isZero ? "opening" : "restoring"
+        }
+        let isShort =
+            chain[book.settings.account].deposit < channel.sent.deposit
+            || chain[channel.partner].deposit < channel.received.deposit
+        return switch chain.state {
+        case .open: isShort ? "restoring" : channel.closure == .none ? "open" : "closing"
+        case .closed: "closed"
+        case .settled: chain.isFinished ? "settled" : "unlocking"
+        }
+    }
+
+    func channel(_ index: Int, of node: ChannelNode) -> JSONTree {
+        let book = node.book
+        let (channel, chain, result) = (book.channels[index], book.onChain(index), book.result(of: index))
+        let (own, isOpen) = (
+            chain?[book.settings.account], chain?.state == .open && channel.closure == .none && !channel.hasLostLog
+        )
+        let net = result.gained >= result.lost ? "\(result.gained - result.lost)" : "-\(result.lost - result.gained)"
+        let isPending =
+            own?.deposit ?? 0 < channel.dueDeposit || book.isWithdrawing(from: index) || !channel.outbox.isEmpty
+        return [
+            "id": .string(channel.id.hash.hex), "partner": party(channel.partner),
+            "state": .string(state(of: index, in: book)),
+            "usable": .bool(book.isUsable(index)), "deposit": .peb(own?.deposit ?? 0),
+            "partnerDeposit": .peb(chain?[channel.partner].deposit ?? 0), "withdrawn": .peb(own?.withdrawn ?? 0),
+            "spendable": .peb(isOpen ? book.spendable(in: index) : 0),
+            "receivable": .peb(isOpen ? book.spendable(in: index, byPartner: true) : 0),
+            "locked": .peb(chain?.isFinished == true ? 0 : channel.sent.proof.balance.locked), "net": .string(net),
+            "locks": .integer(
+                chain?.isFinished == true ? 0 : Int64(channel.sent.locks.count + channel.received.locks.count)),
+            "nonce": .count(channel.sent.proof.nonce), "partnerNonce": .count(channel.received.proof.nonce),
+            "pending": .bool(isPending && (chain?.state ?? .open) == .open), "logLost": .bool(channel.hasLostLog),
+            "protected": node.isProtected(channel).map { .bool($0 || chain?.state == .settled) } ?? .null,
+        ]
+    }
+
+    func status(of node: ChannelNode, gasSpent: UInt256) -> JSONTree {
+        let (book, settings) = (node.book, node.book.settings)
+        let payments = latest.reversed().lazy.filter { $0.event.kind == .paymentSucceeded }.prefix(Self.paymentsShown)
+        return [
+            "name": .string(name), "role": .string(settings.role.rawValue), "account": .address(settings.account),
+            "tokenNetwork": .address(settings.contracts.network), "block": .count(book.facts.now.block),
+            "ready": .bool(book.isCurrent), "balance": .peb(book.facts.balance), "wrapped": .peb(book.facts.wrapped),
+            "gasSpent": .peb(gasSpent), "watched": .integer(Int64(node.watchCount)),
+            "peers": .array(names.filter { book.isLinked($0.key) }.values.sorted().map(JSONTree.string)),
+            "pendingPayments": .integer(Int64(node.pendingPaymentCount)),
+            "counts": .object(Dictionary(uniqueKeysWithValues: counts.map { ($0.key.rawValue, .count($0.value)) })),
+            "channels": .array(book.channels.indices.map { channel($0, of: node) }),
+            "events": .array(notable.map(json)),
+            "payments": .array(payments.reversed().map(json)), "findings": .array(findings(of: book)),
+        ]
+    }
+
+    private func findings(of book: ChannelBook) -> [JSONTree] {
+        func finding(_ code: String, _ message: String, _ advice: String) -> JSONTree {
+            ["code": .string(code), "message": .string(message), "advice": .string(advice)]
+        }
+        guard book.isCurrent else {
+            return [
+                finding(
+                    "channel.chainUnavailable", "the node cannot read the chain, or that has a proven fault",
+                    "It makes no payments until the chain can be used again.")
+            ]
+        }
+        return book.channels.indices.compactMap { index in
+            let (partner, state) = (name(of: book.channels[index].partner), state(of: index, in: book))
+            if state == "restoring" {
+                return finding(
+                    "channel.restoring", "a rollback has removed a deposit from the channel with \(partner)",
+                    "Keep both nodes running. Each makes its deposit again.")
+            }
+            if state == "closing", book.channels[index].closure == .final, !book.isLinked(book.channels[index].partner)
+            {
+                return finding(
+                    "channel.closeWaiting", "the channel with \(partner) is not closed while \(partner) is offline",
+                    "Start \(partner), or run `firetower channel close \(name) \(partner) --force`.")
+            }
+            guard book.channels[index].hasLostLog, state != "settled" else { return nil }
+            return finding(
+                "channel.logLost",
+                "the node has lost its log of the channel with \(partner), and signs no payments in it",
+                "Run `firetower channel close \(name) \(partner)` while \(partner) is online.")
+        }
+    }
+}
+
+extension ChannelRefusal {
+    var status: HTTPResponseStatus {
+        switch self {
+        case .invalidAmount, .invalidPartner: .badRequest
+        case .noChannel: .notFound
+        case .chainUnavailable, .limitReached: .serviceUnavailable
+        default: .conflict
+        }
+    }
+
+    var message: String {
+        switch self {
+        case .invalidAmount: "expected an amount of at least 1 peb, and a total of at most 2^128 peb"
+        case .invalidPartner: "expected an account other than the node's own and the zero address"
+        case .wrongRole: "a watchtower has no channels"
+        case .chainUnavailable: "the node cannot read the chain, or that has a proven fault"
+        case .noChannel: "the node has no channel with this partner"
+        case .channelExists: "the node already has a channel with this partner that is not settled"
+        case .channelNotOpen: "the channel is not open"
+        case .partnerUnreachable:
+            "the partner is offline. Only a forced close works without it, and it then needs its watchtower"
+        case .insufficientFunds(let available): "only \(available.formattedKLAY) is available"
+        case .withdrawalPending: "an earlier withdrawal is still pending"
+        case .logLost: "the node has lost its log of this channel, so it can only close it"
+        case .conflictingPayment: "this id belongs to a payment with another target or amount"
+        case .limitReached(let limit): "the limit of \(limit.grouped) is exceeded"
+        }
+    }
+}
+
+extension JSONTree {
+    package static func peb(_ amount: UInt256) -> JSONTree { .string(amount.description) }
+    package static func count(_ number: UInt64) -> JSONTree { .integer(Int64(clamping: number)) }
+    static func refusal(_ code: String, _ message: String) -> JSONTree {
+        ["error": ["code": .string(code), "message": .string(message)]]
+    }
+
+    static func address(_ address: Address) -> JSONTree { .string(address.hex) }
+}

@@ -1,0 +1,254 @@
+#!/usr/bin/env python3
+"""Uses payment channels on real processes, together with crashes, rollbacks, snapshots and the dashboard.
+
+    channels.py --program .build/release/node [--kills N]
+"""
+
+import argparse
+import http.client
+import itertools
+import json
+import random
+import runpy
+import subprocess
+import sys
+import threading
+import time
+from pathlib import Path
+
+from dashboard import PICTURES, Dashboard, Network
+from nodes import Difference, expect
+
+SAMPLE = Path(__file__).resolve().parents[2] / "samples/channels/quotes.py"
+request = runpy.run_path(SAMPLE)["request"]
+KLAY = 10**18
+NAMES = ["alice", "bob", "hub1", "hub2", "tower"]
+identifiers = itertools.count(1)
+
+
+class Channels:
+    def __init__(self, network):
+        self.network, self.chain = network, network.nodes["cn1"]
+
+    def run(self, *words, code=0):
+        process = self.network.start("channel", *words, "--json")
+        output, errors = process.communicate()
+        expect(process.returncode == code, f"{words}: exit code {process.returncode}: {output}{errors}")
+        return json.loads(output or "null")
+
+    def nodes(self):
+        return {node["name"]: node for node in self.run("status")}
+
+    def channels(self):
+        return {(name, channel["partner"]): channel
+                for name, node in self.nodes().items() for channel in (node["status"] or {"channels": []})["channels"]}
+
+    def nets(self):
+        """By node, once no payment is on its way and both ends of every channel agree."""
+        def at_rest():
+            channels = self.channels()
+            return len(channels) == 8 and all(
+                one["state"] in ("open", "settled") and not one["pending"] and one["usable"] == (one["state"] == "open")
+                and int(one["net"]) == -int(channels[partner, name]["net"])
+                for (name, partner), one in channels.items()) and channels
+
+        channels = self.chain.wait("the channels come to rest", at_rest)
+        return {name: sum(int(one["net"]) for (owner, _), one in channels.items() if owner == name) for name in NAMES}
+
+    def wait_for_nets(self, **expected):
+        def are_reached():
+            nets = self.nets()
+            return all(nets[name] == net for name, net in expected.items())
+
+        self.chain.wait(f"the results {expected}", are_reached)
+
+
+def commands_pay(channels):
+    paid = channels.run("pay", "alice", "BOB", "1", "--id", 77)
+    expect((paid["route"], paid["fee"]) == (["hub1", "bob"], str(KLAY * 4 // 996)), paid)
+    expect(channels.run("pay", "alice", "bob", "1", "--id", 77) == paid, "the same id gives another result")
+    channels.run("pay", "alice", "bob", "2", "--id", 77, code=1)
+    invoice = channels.run("invoice", "bob", "0.5", "--memo", "<b>tea</b>")["invoice"]
+    for _ in range(2):
+        channels.run("pay", "alice", invoice)
+    expect(channels.run("pay", "hub2", invoice, code=1)["failures"][0]["reason"] == "invoicePaid", "it is paid twice")
+    failed = channels.run("pay", "alice", "bob", "100", code=1)
+    expect({(one["hop"], one["reason"]) for one in failed["failures"]} == {("alice", "insufficientBalance")}, failed)
+    channels.wait_for_nets(bob=3 * KLAY // 2)
+    expect(channels.run("withdraw", "bob", "hub1", "101")["spendable"] == str(KLAY // 2), "the withdrawal is not deducted")
+    expect(channels.run("deposit", "bob", "hub1", "50")["deposit"] == str(150 * KLAY), "the deposit has not risen")
+    for words in (["withdraw", "bob", "hub1", "99"], ["open", "alice", "hub1", "1"], ["pay", "tower", "bob", "1"],
+                  ["pay", "alice", "carol", "1"], ["deposit", "alice", "hub1", "1,000,000"], ["add", "bob"]):
+        channels.run(*words, code=1)
+
+
+def api_is_described_and_guarded(channels):
+    url = channels.nodes()["alice"]["url"]
+    schemas = request(f"{url}/openapi.json")[1]["components"]["schemas"]
+    stream = http.client.HTTPConnection(url.removeprefix("http://"), timeout=60)
+    stream.request("GET", "/v1/events")
+    events = stream.getresponse()
+    _, payment = request(f"{url}/v1/payments", {"target": "hub2", "amount": "5"})
+    event = next(found for line in events if line.startswith(b"data: ")
+                 if (found := json.loads(line[6:]))["kind"] == "paymentSucceeded")
+    stream.close()
+    expect((event["payment"], event["amount"]) == (payment["id"], "5"), event)
+    status, invoice = request(f"{url}/v1/status")[1], request(f"{url}/v1/invoices", {"amount": "1"})[1]
+    for name, value in {"Status": status, "Channel": status["channels"][0], "Payment": payment, "Invoice": invoice,
+                        "Event": event}.items():
+        schema = schemas[name]
+        expect(set(schema["required"]) <= set(value) <= set(schema["properties"]), f"{name} is not as described: {value}")
+    good = json.dumps({"target": "hub2", "amount": "5"})
+    for code, body, headers in [
+            (403, good, {"Origin": "https://example.org"}), (403, good, {"Host": "example.org"}), (400, "{", {}),
+            (400, '{"target": "hub2", "amount": "0"}', {}), (400, '{"target": "hub2", "ammount": "5"}', {}),
+            (400, '{"invoice": "klay:0x12"}', {}), (413, " " * 20_000, {})]:
+        connection = http.client.HTTPConnection(url.removeprefix("http://"), timeout=60)
+        connection.request("POST", "/v1/payments", body, headers)
+        expect(connection.getresponse().status == code, f"expected {code} for {body[:50]} with {headers}")
+        connection.close()
+    expect(channels.channels()["alice", "hub2"]["net"] == "-5", "a refused request has paid")
+
+
+def sample_sells_a_quote(channels):
+    nodes, before = channels.nodes(), channels.nets()["bob"]
+    with subprocess.Popen([sys.executable, SAMPLE, "serve", nodes["bob"]["url"], "--port", "0"], stdout=subprocess.PIPE,
+                          stderr=subprocess.DEVNULL, text=True) as server:
+        try:
+            port = server.stdout.readline().split()[-1]
+            subprocess.run([sys.executable, SAMPLE, "buy", nodes["alice"]["url"], "--port", port], check=True)
+            offer = request(f"http://127.0.0.1:{port}/")[1]
+            expect(request(f"http://127.0.0.1:{port}/{offer['id']}")[0] == 402, "an unpaid invoice buys a quote")
+        finally:
+            server.kill()
+    channels.wait_for_nets(bob=before + KLAY // 100)
+
+
+def rollback_costs_nothing(channels):
+    """It goes back to before the contracts."""
+    before = channels.nets()
+    channels.chain.ask("evm_revert", channels.snapshot)
+    channels.chain.wait("the nodes notice", lambda: all(
+        node["status"]["counts"].get("channelRolledBack") for name, node in channels.nodes().items() if name != "tower"))
+    channels.wait_for_nets(**before)
+    expect(channels.channels()["bob", "hub1"]["deposit"] == str(150 * KLAY), "a deposit was not made again")
+
+
+def snapshot_includes_the_nodes(channels):
+    before = channels.nets()
+    channels.network.run("snapshot", "save", "earlier")
+    channels.run("pay", "alice", "bob", "3")
+    channels.network.run("snapshot", "restore", "earlier")
+    expect(channels.nets() == before, "the restored nodes have other balances")
+    channels.network.run("down")
+    expect(not any(node["status"] for node in channels.nodes().values()), "`down` has left a channel node running")
+    channels.network.run("up")
+    channels.wait_for_nets(**before)
+
+
+def kills_lose_nothing(channels):
+    """Clients repeat each request until they have its result, while nodes are killed."""
+    before, is_over, paid = channels.nets(), threading.Event(), {"alice": 0, "bob": 0}
+    urls = {name: node["url"] for name, node in channels.nodes().items()}
+    fees = dict(paid)
+
+    def keep_paying(payer, target):
+        while not is_over.is_set():
+            body, status = {"target": target, "amount": "1000", "id": 1000 + next(identifiers)}, None
+            while status not in (200, 422):
+                time.sleep(0.005)
+                try:
+                    status, payment = request(f"{urls[payer]}/v1/payments", body)
+                except (OSError, http.client.HTTPException):
+                    urls[payer] = channels.nodes()[payer]["url"]
+            if status == 200:
+                paid[payer] += 1000
+                fees[payer] += int(payment["fee"])
+
+    payers = [threading.Thread(target=keep_paying, args=pair, daemon=True) for pair in (("alice", "bob"), ("bob", "alice"))]
+    for payer in payers:
+        payer.start()
+    choices = random.Random(1)
+    for _ in range(channels.kills):
+        time.sleep(choices.uniform(0.02, 0.3))
+        name = choices.choice(NAMES)
+        channels.run("kill", name)
+        channels.run("start", name)
+    is_over.set()
+    for payer in payers:
+        payer.join(60)
+    expect(min(paid.values()) > 0 and not any(payer.is_alive() for payer in payers), f"payments are stuck after {paid}")
+    channels.wait_for_nets(
+        alice=before["alice"] + paid["bob"] - paid["alice"] - fees["alice"],
+        bob=before["bob"] + paid["alice"] - paid["bob"] - fees["bob"])
+    nets = channels.nets()
+    expect(all(nets[hub] >= before[hub] for hub in ("hub1", "hub2")), f"a hub has lost money: {before}, then {nets}")
+    print(f"{channels.kills} kills during {sum(paid.values()) // 1000} payments: every balance is exact")
+
+
+def dashboard_shows_them(channels):
+    with Dashboard() as page:
+        page.open(f"{channels.network.url}/#/controls")
+        page.act("channel pay alice bob 1")
+        page.go("channels")
+        page.find("#channel-payments tbody tr")
+        page.wait("four channels", lambda: page.count(".channel[data-state=open]") == 4)
+        page.picture(PICTURES / "channels.png")
+        channels.run("kill", "hub2")
+        page.find(".party.down[data-name=hub2]")
+        page.find("#health[data-findings='channel.down hub2']")
+        expect(channels.network.health() == ("degraded", {"channel.down hub2"}), channels.network.health())
+        page.go("")
+        page.expect_first_screen("channel-down")
+        channels.run("start", "hub2")
+        page.expect_clean_console()
+
+
+def lost_log_is_reported(channels):
+    """Bob's partner closes for him. What Bob has been paid is then on chain, and the payout takes the timeout."""
+    channels.run("pay", "hub2", "bob", "2")
+    channels.run("kill", "bob")
+    for file in (channels.network.directory / ".testnet/channel-bob").glob("channels.sqlite*"):
+        file.unlink()
+    channels.run("start", "bob")
+    channels.chain.wait("the finding", lambda: "channel.logLost bob" in channels.network.health()[1])
+    expect(channels.run("pay", "bob", "hub2", "1", code=1)["failures"][0]["reason"] == "logLost", "bob still pays")
+    net = int(channels.channels()["hub2", "bob"]["net"])
+    channels.run("close", "bob", "hub2", "--no-wait")
+    channels.chain.wait("bob's answer", lambda: channels.nodes()["bob"]["status"]["counts"].get("closeAnswered"))
+    channels.chain.ask("hardhat_mine", "0x200")
+    channels.chain.ask("evm_increaseTime", 500)
+    settled = channels.run("close", "bob", "hub2")
+    expect(int(settled["net"]) == -net, f"expected {-net}, found {settled}")
+
+
+def faulty_chain_is_not_trusted(channels):
+    channels.network.run("inject", "wrong-state-root", "--wait", "30s")
+    channels.run("close", "alice", "hub1", code=1)
+    channels.chain.wait("the nodes stop", lambda: not any(node["status"]["ready"] for node in channels.nodes().values()))
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--program", required=True)
+    parser.add_argument("--kills", type=int, default=10)
+    options = parser.parse_args()
+    with Network(options.program, council=1, rangers=1, blockTime="250ms") as network:
+        channels = Channels(network)
+        channels.kills, channels.snapshot = options.kills, channels.chain.ask("evm_snapshot")
+        channels.run("up")
+        for check in (commands_pay, api_is_described_and_guarded, sample_sells_a_quote, rollback_costs_nothing,
+                      snapshot_includes_the_nodes, kills_lose_nothing, dashboard_shows_them, lost_log_is_reported,
+                      faulty_chain_is_not_trusted):
+            start = time.monotonic()
+            try:
+                check(channels)
+            except Difference as difference:
+                logs = sorted(network.directory.glob(".testnet/channel-*/log"))
+                lines = [line for log in logs for line in log.read_text(encoding="utf-8").splitlines()[-12:]]
+                sys.exit("\n".join([f"{check.__name__}: {difference}", network.run("channel", "status"), *lines]))
+            print(f"{check.__name__}: {time.monotonic() - start:.0f} s", flush=True)
+
+
+if __name__ == "__main__":
+    main()
