@@ -92,7 +92,7 @@ extension ChannelBook {
 
     // MARK: Transactions
 
-    /// The secrets that must go on chain: those of locks that are about to expire, or whose channel is being closed.
+    /// The secrets that must be registered: those of locks that are about to expire, or whose channel is being closed.
     var secretsToRegister: [Hash32] {
         channels.indices.filter { onChain($0)?.isFinished != true }.flatMap { index in
             channels[index].received.locks.compactMap { held in

@@ -64,7 +64,7 @@ package struct ChainFacts: Sendable {
         now.hasReached(lock.expiration) && secrets[lock.secrethash] != nil && claimingSecret(of: lock) == nil
     }
 
-    /// Whether a secret must go on chain now.
+    /// Whether a secret must be registered now.
     ///
     /// - Parameter isOverdue: Whether the lock would normally have been paid by now. One clock is then reason enough.
     func needsRegistration(_ known: KnownSecret, margin: UInt64, isOverdue: Bool) -> Bool {

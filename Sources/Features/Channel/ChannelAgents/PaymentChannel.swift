@@ -158,7 +158,7 @@ package struct PaymentChannel: Sendable {
     package var closure = Closure.none
     /// Whether the two withdrawals are a cooperative settlement.
     var hasSettlement = false
-    /// Whether the node may have signed or received proofs that it no longer has.
+    /// Whether the node may have signed or received proofs that are missing from its log.
     package var hasLostLog = false
     var session = Session()
 

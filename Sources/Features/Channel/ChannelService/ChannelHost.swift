@@ -49,7 +49,7 @@ package actor ChannelHost {
 
     /// Runs until it is cancelled.
     ///
-    /// - Throws: If it cannot start, or cannot go on safely.
+    /// - Throws: If it cannot start, or cannot continue safely.
     package static func run(
         _ folder: ChannelNodeFolder, on chain: ChainClient, genesisHash: Hash32, allowsFaults: Bool,
         log: @escaping @Sendable (String) -> Void
@@ -149,7 +149,7 @@ package actor ChannelHost {
         }
     }
 
-    /// Validators that have sealed an invalid block go on, and the node may be reading one of them.
+    /// Validators that have sealed an invalid block continue, and the node may be reading one of them.
     private func watchForFaults(at nodes: [RPCAddress]) async {
         while !Task.isCancelled {
             hasChainFault = await ChainClient.hasHalted(at: nodes, within: Self.faultInterval)
