@@ -155,6 +155,18 @@ import Testing
         #expect(ranger.refusal(of: misplaced)?.contains("can only be injected into a ranger") == true)
     }
 
+    @Test(arguments: [
+        Vote(kind: .proposal, height: 1, round: 0, block: keccak256([1])),
+        Vote(kind: .prepare, height: 1, round: 0, block: keccak256([1])),
+        Vote(kind: .commit, height: 1, round: 0, block: keccak256([1])),
+        Vote(kind: .roundChange, height: 1, round: 1, block: .zero),
+        Vote(kind: .roundChange, height: 1, round: 2, block: keccak256([1]), preparedRound: 1),
+    ])
+    func `a lying ranger can forge a contradiction of any vote`(vote: Vote) {
+        let genuine = SignedVote(vote: vote, validator: .zero, signature: NodeSignature(r: .zero, s: .zero))
+        #expect(genuine.contradiction(to: Slander.forgery(of: genuine, seed: 1)) != nil)
+    }
+
     @Test func `a block has room for one fault, and a fork takes up its height`() throws {
         var node = try node()
         func order(_ fault: Injection.Fault, _ level: Injection.Level, _ height: Height, round: UInt64 = 0) -> Injection

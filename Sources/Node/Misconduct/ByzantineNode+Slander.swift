@@ -11,6 +11,15 @@ struct Slander {
     let proof: FaultProof
     let ends: Duration
     var told: Set<PeerNumber> = []
+
+    /// A well-formed vote that contradicts `genuine` and has its signature.
+    static func forgery(of genuine: SignedVote, seed: UInt64) -> SignedVote {
+        var other: Vote = genuine.vote
+        other.block = keccak256(Bytes("forged \(seed)".utf8))
+        // A round change names a block only together with the round in which that was prepared.
+        if other.kind == .roundChange { other.preparedRound = other.preparedRound ?? 0 }
+        return SignedVote(vote: other, validator: genuine.validator, signature: genuine.signature)
+    }
 }
 
 // A ranger that accuses the honest.
@@ -33,9 +42,7 @@ extension ByzantineNode {
     /// Accuses an honest validator: a genuine vote beside a forged one. Returns whether there was one to begin with.
     mutating func lie(seed: UInt64) -> Bool {
         guard let genuine = forgeable else { return false }
-        var other = genuine.vote
-        other.block = keccak256(Bytes("forged \(seed)".utf8))
-        let forged = SignedVote(vote: other, validator: genuine.validator, signature: genuine.signature)
+        let forged: SignedVote = Slander.forgery(of: genuine, seed: seed)
         guard
             let proof = proveContradiction(genuine, forged)?.inEra(of: node.eras.continuation(at: genuine.vote.height))
         else { return false }
