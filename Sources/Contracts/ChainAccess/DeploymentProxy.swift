@@ -41,5 +41,12 @@ package struct DeploymentProxy: Sendable {
         return Address(truncating: UInt256(keccak256(Bytes(parts.joined()))))
     }
 
+    /// The transfer that lets the creator pay for `creation`. Nil if it has enough.
+    package func funding(on chain: some ChainView) async throws(ChainError) -> ContractCall? {
+        let cost: UInt256 = creation.maxFeePerGas * UInt256(creation.gasLimit)
+        let balance: UInt256 = try await chain.balance(of: creator)
+        return balance < cost ? ContractCall(to: creator, value: cost - balance) : nil
+    }
+
     package func call(deploying code: Bytes) -> ContractCall { ContractCall(to: own, data: Self.salt + code) }
 }

@@ -19,8 +19,7 @@ extension DeploymentProxy {
     }
 
     private func install(on chain: ChainClient, from payer: AccountKey) async throws(ChainError) {
-        let (cost, balance) = (creation.maxFeePerGas * UInt256(creation.gasLimit), try await chain.balance(of: creator))
-        if balance < cost { try await chain.send(ContractCall(to: creator, value: cost - balance), from: payer) }
+        if let transfer = try await funding(on: chain) { try await chain.send(transfer, from: payer) }
         do throws(ChainError) {
             // Without the key, this transaction cannot go through a `TransactionSender`.
             try await chain.submit(creation)

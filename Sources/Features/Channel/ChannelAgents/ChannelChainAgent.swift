@@ -205,9 +205,7 @@ package struct ChannelChainAgent: Sendable {
         guard case .deploy = due.purpose, try await chain.code(of: proxy.own, at: .latest).isEmpty else {
             return due.call
         }
-        let cost: UInt256 = proxy.creation.maxFeePerGas * UInt256(proxy.creation.gasLimit)
-        let missing = cost.reduced(by: try await chain.balance(of: proxy.creator))
-        guard missing.isZero else { return ContractCall(to: proxy.creator, value: missing) }
+        if let transfer = try await proxy.funding(on: chain) { return transfer }
         do throws(ChainError) { try await chain.submit(proxy.creation) } catch {
             guard error.rejection == .alreadyKnown else { throw error }
         }
