@@ -7,17 +7,20 @@ public struct PageFile: Sendable {
     public let contentType: String
     public let bytes: [UInt8]
 
-    /// The core's files and the features'. "features.js" imports the latter, so that each can register its views.
+    /// The core's files and the features'. "features.js" imports the features' modules, so that each can register its
+    /// views, and "diagrams.css" ends with their styles.
     public static var all: [PageFile] {
         let added: [PageFile] = featureFiles.withLock { $0 }
-        let imports: String = added.map { "import \"./\($0.name)\";\n" }.joined()
-        let core: [PageFile] = embeddedFiles.map { file in
-            PageFile(name: file.path, text: file.path == "features.js" ? file.text + imports : file.text)
-        }
-        return core + added
+        let modules: [PageFile] = added.filter { !$0.name.hasSuffix(".css") }
+        let styles: [PageFile] = added.filter { $0.name.hasSuffix(".css") }
+        let endings: [String: String] = [
+            "features.js": modules.map { "import \"./\($0.name)\";\n" }.joined(),
+            "diagrams.css": String(decoding: styles.flatMap(\.bytes), as: UTF8.self),
+        ]
+        return embeddedFiles.map { PageFile(name: $0.path, text: $0.text + endings[$0.path, default: ""]) } + modules
     }
 
-    /// Sets the features' JavaScript modules, whose names must be unique. Call it before a server starts.
+    /// Sets the features' JavaScript modules and style sheets, whose names must be unique. Call it before a server starts.
     public static func install(_ modules: [(path: String, text: String)]) {
         let files: [PageFile] = modules.map { PageFile(name: $0.path, text: $0.text) }
         featureFiles.withLock { $0 = files }

@@ -32,7 +32,8 @@ func networkMethods(_ network: any NetworkService, commanding isCommanding: Bool
         "testnet_command",
         "Runs a `firetower` command with its arguments: inject, partition, delay, heal, pause, resume, kill, stop, "
             + "start, load, `add validator NODE`, `up --child NAME`, `task market`, `task dispute`, `channel up`, "
-            + "`channel pay NODE NODE KLAY` or `channel inject FAULT`. exitCode is null if the command is still running when the request times out.",
+            + "`channel pay NODE NODE KLAY` or `channel inject FAULT`. exitCode is null if the command is still "
+            + "running when the request times out.",
         [.required("words", .words)], result: "object: exitCode, text",
         .asking { arguments, writer throws(RPCError) in
             let words = try arguments.read(0, commandWords)

@@ -91,7 +91,7 @@ function drawGraph() {
       const [x, y] = places.get(name) ?? [0, 0];
       return svg(
         "g",
-        { class: `party ${role} ${status ? "" : "down"}`, "data-name": name },
+        { class: `channel-node ${role} ${status ? "" : "down"}`, "data-name": name },
         svg("circle", { cx: x, cy: y, r: radius }),
         svg("text", { x, y }, name),
         svg("text", { x, y: y + radius + 11, class: "caption" }, status ? role : `${role}, down`),
