@@ -7,6 +7,11 @@ extension Simulation {
     private static let channelBusyPhase = Duration.seconds(18)
     private static let channelTimeout = Duration.seconds(300)
 
+    /// While channels are opened, while payments run, or while channels are closed and settled.
+    private static let channelRollbacks: [(times: Range<Duration>, depthMax: UInt64)] = [
+        (.zero ..< .seconds(18), 12), (.seconds(10) ..< .seconds(18), 12), (.seconds(15) ..< .seconds(26), 24),
+    ]
+
     /// The settlement timeout that simulated contracts must have.
     package static let channelSettlementTimeout = ChannelParties.timeout
 
@@ -20,17 +25,20 @@ extension Simulation {
         world.keepsTrace = keepsTrace
         var parties = ChannelParties(contracts, isCalm: isCalm, drawingFrom: SeededGenerator(seed: generator.next()))
         var now = Duration.zero
-        // In percent of the steps of the busy phase.
+        // In percent of the steps.
         let rollbackRate: UInt64 = isCalm ? 0 : generator.oneOf([0, 2, 4])
+        let rollbacks: (times: Range<Duration>, depthMax: UInt64) = generator.oneOf(channelRollbacks)
+        let end: Duration = rollbackRate == 0 ? channelBusyPhase : rollbacks.times.upperBound
         while world.oracle.violation == nil {
-            if now < channelBusyPhase, generator.chance(rollbackRate) {
-                world.decide(at: 0, back: generator.pick(1...12), keepsTransactions: generator.chance(25))
+            if rollbacks.times.contains(now), generator.chance(rollbackRate) {
+                world.decide(
+                    at: 0, back: generator.pick(1...rollbacks.depthMax), keepsTransactions: generator.chance(25))
             }
             now += channelInterval
             _ = world.run(until: now)
             world.now = now
             await parties.step(in: &world, isBusy: now < channelBusyPhase) { $0.view() }
-            guard now >= channelBusyPhase, let view = world.view() else { continue }
+            guard now >= end, let view = world.view() else { continue }
             if let violation = parties.violation(on: view) { world.oracle.report(violation) }
             guard let unfinished = parties.unfinished else { break }
             if now >= channelTimeout { world.oracle.report(.channelStalled(unfinished)) }
