@@ -78,8 +78,41 @@ def commands_pay(channels):
     expect(channels.run("withdraw", "bob", "hub1", "101")["spendable"] == str(KLAY // 2), "the withdrawal is not deducted")
     expect(channels.run("deposit", "bob", "hub1", "50")["deposit"] == str(150 * KLAY), "the deposit has not risen")
     for words in (["withdraw", "bob", "hub1", "99"], ["open", "alice", "hub1", "1"], ["pay", "tower", "bob", "1"],
-                  ["pay", "alice", "carol", "1"], ["deposit", "alice", "hub1", "1,000,000"], ["add", "bob"]):
+                  ["pay", "alice", "carol", "1"], ["deposit", "alice", "hub1", "1,000,000"], ["add", "bob"],
+                  ["open", "alice", "tower", "1"]):
         channels.run(*words, code=1)
+
+
+def start_ends_a_fault(channels):
+    request(f"{channels.nodes()['hub1']['url']}/v1/faults", {"fault": "disappear"})
+    channels.run("start", "hub1")
+    expect(channels.run("pay", "bob", "alice", "0.1")["route"] == ["hub1", "alice"], "hub1 has disappeared")
+
+
+def stopped_tower_protects_nothing(channels):
+    channels.run("kill", "tower")
+    channels.chain.wait("no protection", lambda: not any(one["protected"] for one in channels.channels().values()))
+    channels.run("start", "tower")
+    channels.chain.wait("protection", lambda: all(one["protected"] for one in channels.channels().values()))
+
+
+def child_reset_waits_for_its_channels(channels):
+    child = ("--child", "shop")
+    channels.network.run("up", *child, "--council", "1", "--rangers", "1", "--block-time", "250ms")
+    channels.run("up", "--empty", *child)
+    for name in ("alice", "bob"):
+        channels.run("add", name, *child)
+
+    def balance():
+        return int(channels.run("status", *child)[0]["status"]["balance"])
+
+    channels.chain.wait("the deposits of the child chain", lambda: balance() > 2 * KLAY)
+    channels.run("open", "alice", "bob", "1", *child)
+    reset = channels.network.start("reset", *child)
+    reset.communicate()
+    expect(reset.returncode == 1 and balance() > KLAY, "the reset was not refused, or has emptied a node's account")
+    channels.run("close", "alice", "bob", *child)
+    channels.network.run("reset", *child)
 
 
 def api_is_described_and_guarded(channels):
@@ -195,7 +228,7 @@ def dashboard_shows_them(channels):
         page.wait("four channels", lambda: page.count(".channel[data-state=open]") == 4)
         page.picture(PICTURES / "channels.png")
         channels.run("kill", "hub2")
-        page.find(".party.down[data-name=hub2]")
+        page.find(".channel-node.down[data-name=hub2]")
         page.find("#health[data-findings='channel.down hub2']")
         expect(channels.network.health() == ("degraded", {"channel.down hub2"}), channels.network.health())
         page.go("")
@@ -237,8 +270,9 @@ def main():
         channels = Channels(network)
         channels.kills, channels.snapshot = options.kills, channels.chain.ask("evm_snapshot")
         channels.run("up")
-        for check in (commands_pay, api_is_described_and_guarded, sample_sells_a_quote, rollback_costs_nothing,
-                      snapshot_includes_the_nodes, kills_lose_nothing, dashboard_shows_them, lost_log_is_reported,
+        for check in (commands_pay, api_is_described_and_guarded, start_ends_a_fault, stopped_tower_protects_nothing,
+                      sample_sells_a_quote, rollback_costs_nothing, snapshot_includes_the_nodes, kills_lose_nothing,
+                      dashboard_shows_them, child_reset_waits_for_its_channels, lost_log_is_reported,
                       faulty_chain_is_not_trusted):
             start = time.monotonic()
             try:

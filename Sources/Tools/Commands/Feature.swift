@@ -26,7 +26,8 @@ package struct Feature: Sendable {
     package var beforeCreate: (@Sendable (Up.Wishes, _ takenChainIDs: [UInt64]) async throws -> Up.Wishes)?
     /// Runs in `up` once the network produces blocks.
     package var afterUp: (@Sendable (LocalNetwork, _ isNew: Bool) async throws -> Void)?
-    /// Runs before `reset --child` deletes a chain, unless that is forced. If it throws, the chain is kept.
+    /// Runs before `reset --child` deletes a chain, unless that is forced. If it throws, the chain is kept. Later
+    /// features run first, because they may build on earlier ones.
     package var beforeChildReset: (@Sendable (NetworkFolder) async throws -> Void)?
     /// Health checks that need the launcher's view of a network. Those that a node can run belong in its `NodeExtension`.
     package var healthChecks: (@Sendable (LocalNetwork) async -> [HealthCheck])?
@@ -39,7 +40,7 @@ package struct Feature: Sendable {
     /// The steps and expectations that it adds to scenario files.
     package var scenarioActions: [any ScenarioAction.Type] = []
     package var scenarioConditions: [any ScenarioCondition.Type] = []
-    /// The JavaScript modules that it adds to the dashboard: the `embeddedFiles` of its folder `Dashboard`.
+    /// The JavaScript modules and style sheets that it adds to the dashboard: the `embeddedFiles` of its folder `Dashboard`.
     package var dashboardFiles: [(path: String, text: String)] = []
 
     package init(

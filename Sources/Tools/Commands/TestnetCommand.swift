@@ -280,7 +280,7 @@ struct ResetCommand: AsyncParsableCommand {
 
     func run() async throws {
         if options.child != nil, !now, try options.folder.holdsNetwork() {
-            for hook in Feature.installed.compactMap(\.beforeChildReset) { try await hook(options.folder) }
+            for hook in Feature.installed.compactMap(\.beforeChildReset).reversed() { try await hook(options.folder) }
         }
         try await options.folder.reset { say($0) }
     }

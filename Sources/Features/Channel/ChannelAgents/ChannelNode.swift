@@ -33,9 +33,9 @@ package struct ChannelNode: Sendable {
     package var pendingPaymentCount: Int { payer.pendingCount }
     package var watchCount: Int { watchtower.count }
 
-    /// Nil without a watchtower.
+    /// Whether the watchtower is online and has all that the node has received in the channel. Nil without a watchtower.
     package func isProtected(_ channel: PaymentChannel) -> Bool? {
-        book.settings.watchtower == nil ? nil : watchtowerClient.isProtected(channel)
+        book.settings.watchtower.map { book.isLinked($0) && watchtowerClient.isProtected(channel) }
     }
 
     /// - Parameter includingDeferred: Whether to write also what nothing depends on. Hosts do so after each tick.

@@ -142,7 +142,7 @@ struct ChannelAddCommand: AsyncParsableCommand {
 
 struct ChannelStartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "start", abstract: "Start a channel node that has stopped.")
+        commandName: "start", abstract: "Start a channel node that has stopped, or end its injected fault.")
 
     @Argument(help: "The name of a channel node.")
     var node: String
@@ -151,6 +151,7 @@ struct ChannelStartCommand: AsyncParsableCommand {
     func run() async throws {
         let fleet = try options.fleet()
         try await fleet.start([fleet.node(node)])
+        try await fleet.client(node).request("/v1/faults", ["fault": "none"])
         options.print(try await fleet.client(node).status(), or: "\(node) is running")
     }
 }

@@ -1,9 +1,14 @@
+import Chain
+import ChainAccess
+import ChainClient
+import ChannelAgents
 import ChannelService
 package import Commands
 import Configuration
 import JSON
 import LabRunner
 import Launcher
+import Primitives
 import Scenarios
 
 extension Feature {
@@ -24,10 +29,26 @@ extension Feature {
         feature.afterUp = { network, _ in
             try await ChannelFleet(network: network, executable: try ThisProgram.path()).resume()
         }
+        feature.beforeChildReset = { try await requireEmptyChannels(in: $0) }
         feature.scenarioActions = [ChannelFaultAction.self]
         feature.scenarioConditions = [NoChannelLossCondition.self]
         feature.dashboardFiles = embeddedFiles
         return feature
+    }
+}
+
+/// The reset would withdraw the KLAY that the nodes need for gas, and could not withdraw what their channels hold.
+private func requireEmptyChannels(in folder: NetworkFolder) async throws {
+    for child in folder.children { try await requireEmptyChannels(in: child.folder) }
+    let fleet = ChannelFleet(network: try LocalNetwork(folder), executable: try ThisProgram.path())
+    guard let timeout = try fleet.settlementTimeout(), !fleet.network.runningNodes.isEmpty else { return }
+    let token: Address = try ChannelContracts.shipped(timeout: timeout).token
+    let held: UInt256 = try await fleet.network.chainClient().balance(of: token)
+    guard held.isZero else {
+        throw TestnetError.operation(
+            "the child chain was not deleted, because payment channels hold \(held.formattedKLAY)",
+            reason:
+                "run \(fleet.network.command("channel close NODE PARTNER")) for each. To delete it anyway, add --force")
     }
 }
 

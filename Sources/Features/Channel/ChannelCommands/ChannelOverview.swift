@@ -25,14 +25,15 @@ struct ChannelOverview {
         var nodes = Table("node", "role", "state", "account balance", "API")
         var channels = Table("channel", "state", "can send", "can receive", "locked", "net", "watchtower")
         var findings: [String] = []
+        let isWatched: Bool = reports.contains { $0.role == .watchtower && $0.status != nil }
+        let protections: [JSONTree: String] = [true: "up to date", false: isWatched ? "behind" : "down"]
         for report in reports {
             let status = report.status
             nodes.add(
                 report.name, report.role.rawValue, status == nil ? "down" : "running",
                 status?.amount("balance").formattedKLAY ?? "", status == nil ? "" : report.url ?? "")
             for channel in status?["channels"]?.items ?? [] {
-                let protection =
-                    channel["protected"] == true ? "up to date" : channel["protected"] == false ? "behind" : "none"
+                let protection: String = channel["protected"].flatMap { protections[$0] } ?? "none"
                 channels.add(
                     cells: ["\(report.name) > \(channel["partner"]?.text ?? "")", channel["state"]?.text ?? ""]
                         + ["spendable", "receivable", "locked"].map { channel.amount($0).formattedKLAY }

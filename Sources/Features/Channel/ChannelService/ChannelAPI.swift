@@ -14,6 +14,7 @@ struct ChannelAPI {
     }
 
     var gasSpent: UInt256 = 0
+    var watchtowers: Set<Address> = []
     private let allowsFaults: Bool
     private var reports: ChannelReports
     private let log: @Sendable (String) -> Void
@@ -89,6 +90,7 @@ struct ChannelAPI {
         _ operation: ChannelOperation, of parameter: String, _ body: JSONField, _ node: inout ChannelNode
     ) throws -> JSONTree {
         let partner = try party(operation == .open ? body["partner"].string() : parameter)
+        guard operation != .open || !watchtowers.contains(partner) else { throw ChannelRefusal.wrongRole }
         switch operation {
         case .open: try node.open(with: partner, deposit: body["deposit"].present?.amount() ?? 0)
         case .deposit: try node.deposit(body["amount"].amount(), with: partner)
@@ -122,11 +124,11 @@ struct ChannelAPI {
     }
 
     private func inject(_ body: JSONField, _ node: inout ChannelNode) throws -> JSONTree {
-        guard allowsFaults else {
+        let name = try body["fault"].string()
+        guard allowsFaults || name == "none" else {
             throw Refusal(
                 status: .conflict, code: "faultsDisabled", message: "this network does not allow fault injection")
         }
-        let name = try body["fault"].string()
         if name == "jam" {
             let count = node.jam(try party(body["hub"].string()), toward: try party(body["target"].string()))
             return ["fault": .string(name), "locks": .integer(Int64(count))]

@@ -121,8 +121,7 @@ package actor ChannelHost {
     private func scanFolders() {
         do {
             for other in try ChannelNodeFolder.all(in: folder.network).prefix(ChannelNodeFolder.nodesMax) {
-                let account = try api.account(named: other.name) ?? other.configuration().account
-                api.names[account] = other.name
+                let account: Address = try api.account(named: other.name) ?? register(other)
                 guard other.name < folder.name, !node.book.isLinked(account), let endpoints = try other.endpoints()
                 else { continue }
                 links?.connect(to: endpoints.link)
@@ -130,6 +129,13 @@ package actor ChannelHost {
         } catch {
             api.warn("cannot find the other nodes: \(error.readableDescription)")
         }
+    }
+
+    private func register(_ other: ChannelNodeFolder) throws -> Address {
+        let configuration: ChannelNodeConfiguration = try other.configuration()
+        api.names[configuration.account] = other.name
+        if configuration.role == .watchtower { api.watchtowers.insert(configuration.account) }
+        return configuration.account
     }
 
     @concurrent
