@@ -25,6 +25,8 @@ package final class ParentLink: Sendable {
     /// The most important of the current problems.
     private let problem = Mutex<LinkMonitor.Problem?>(nil)
     private let start = ContinuousClock.now
+    /// Every node of the parent asks for this node's health, and the probe asks every one of them in turn.
+    private let faultProbe = SharedProbe<[UInt64]>()
 
     private typealias Link = (chains: ChainLineage<ChainClient>, genesis: LineageGenesis)
 
@@ -202,12 +204,20 @@ extension ParentLink {
             check.inconclusive = "the parent's node does not respond: \(error)"
             return check
         }
-        // The node in use may have signed the invalid block, so all are asked.
-        for ancestor in status.withLock({ $0.link?.chains.ancestors }) ?? []
-        where await ChainClient.hasHalted(at: ancestor.addresses, within: Self.faultProbeTimeout) {
-            check.findings.insert(monitor.withLock { $0.finding(faultOf: ancestor.chainID) }, at: 0)
+        for chainID in await faultProbe.result(of: { await self.haltedAncestors() }) {
+            check.findings.insert(monitor.withLock { $0.finding(faultOf: chainID) }, at: 0)
         }
         return check
+    }
+
+    /// The node in use may have signed the invalid block, so all are asked.
+    private func haltedAncestors() async -> [UInt64] {
+        var halted: [UInt64] = []
+        for ancestor in status.withLock({ $0.link?.chains.ancestors }) ?? []
+        where await ChainClient.hasHalted(at: ancestor.addresses, within: Self.faultProbeTimeout) {
+            halted.append(ancestor.chainID)
+        }
+        return halted
     }
 
     /// Samples the progress of the link. It runs apart from `run`, so that it notices if that loop hangs.
