@@ -48,11 +48,13 @@ export class EventLog {
     const filter = this.filter();
     // The system contracts' ABIs are needed to decode the events.
     if (!filter || !systemContracts.size) return;
-    const [head, known] = await Promise.all(
-      ["latest", hex(Math.max(0, this.last.height))].map((block) => callAt(url, ["eth_getHeaderByNumber", block])),
-    );
+    /** @param {string} block */
+    const header = (block) => callAt(url, ["eth_getHeaderByNumber", block]);
+    const head = await header("latest");
     if (head.hash === this.last.hash) return;
-    const [height, continues] = [number(head.number), known?.hash === this.last.hash];
+    const height = number(head.number);
+    const continues =
+      head.parentHash === this.last.hash || (await header(hex(Math.max(0, this.last.height))))?.hash === this.last.hash;
     const first = Math.max(continues ? this.last.height + 1 : 0, height - this.span + 1);
     if (first > height) return;
     const request = { ...filter, fromBlock: hex(first), toBlock: head.number };

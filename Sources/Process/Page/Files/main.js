@@ -26,7 +26,10 @@ import { assess, mainIncident } from "./timeline.js";
 /** @typedef {import("./extensions.js").View} View */
 
 /** Milliseconds between two drawings. The browser shares the machine with the nodes, so it draws rarely. */
-const drawInterval = 500;
+const drawIntervalMin = 500;
+const drawIntervalMax = 1000;
+/** The interval is this multiple of a drawing's duration, which rises when the machine is busy. */
+const drawSpacing = 80;
 /** For `responsiveSpan` milliseconds after loading or input, the requested data is shown sooner. */
 const responsiveInterval = 80;
 const responsiveSpan = 2000;
@@ -120,12 +123,14 @@ function draw() {
   document.title = [path && part("view").querySelector("h1")?.textContent, "Firetower"].filter(Boolean).join(" · ");
 }
 
-let [timer, drawnAt, inputAt] = [0, 0, performance.now()];
+let [timer, drawnAt, inputAt, drawInterval] = [0, 0, performance.now(), drawIntervalMin];
 
 function drawNow() {
   clearTimeout(timer);
   [timer, drawnAt] = [0, performance.now()];
   draw();
+  const wanted = drawSpacing * (performance.now() - drawnAt);
+  drawInterval = Math.min(drawIntervalMax, Math.max(drawIntervalMin, (drawInterval + wanted) / 2));
 }
 
 function drawAfterInput() {

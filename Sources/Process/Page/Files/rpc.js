@@ -1,7 +1,8 @@
-// JSON-RPC: a WebSocket to one node, which fails over to another, and HTTP requests to any node.
+// JSON-RPC: a WebSocket to one node, which fails over to another, and requests to any node.
 
 import { emit, redraw, RequestError } from "./events.js";
 import { messageOf } from "./format.js";
+import { overHttp, overIdleSocket } from "./transport.js";
 
 /** @typedef {[method: string, ...params: unknown[]]} Request */
 
@@ -70,7 +71,7 @@ export function call(method, ...params) {
 export const tryCall = (method, ...params) => call(method, ...params).catch(() => null);
 
 /**
- * Sends a batch by HTTP, and returns the response objects in the order of the requests.
+ * Sends a batch, and returns the response objects in the order of the requests.
  * @param {string} url @param {Request[]} requests @param {number} timeout @returns {Promise<any[]>}
  */
 async function post(url, requests, timeout) {
@@ -78,9 +79,8 @@ async function post(url, requests, timeout) {
   const abort = new AbortController();
   const timer = setTimeout(() => abort.abort(), timeout);
   try {
-    const headers = { "content-type": "application/json" };
     /** @type {any[]} */
-    const responses = await (await fetch(url, { method: "POST", headers, body, signal: abort.signal })).json();
+    const responses = await (timeout === httpTimeout ? overIdleSocket : overHttp)(url, body, abort.signal);
     return requests.map((_, id) => responses.find((response) => response.id === id));
   } catch (error) {
     const isTimeout = abort.signal.aborted;
