@@ -200,7 +200,7 @@ SERIES = {
     "features": (
         {"rangers": 1, "rangersChallenge": False, "economy": {"epochLength": 10, "claimDelay": 4}},
         [open_overview, forgery, drill, slashing, dispute]),
-    "large": ({"council": 22, "rangers": 10, "blockTime": "2s"}, [idle, partition, sealed_fault]),
+    "large": ({"council": 22, "rangers": 10, "blockTime": "2s"}, [idle, double_vote, partition, sealed_fault, banned_ranger]),
 }
 
 
