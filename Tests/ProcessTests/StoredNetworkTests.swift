@@ -108,6 +108,34 @@ extension Processes {
             for place in [child, parent] { await TestNetwork.remove(place) }
         }
 
+        /// Its channel nodes have made a direct payment, one over a hub, a withdrawal and a settlement.
+        @Test func `keeps its payment channels and their payments`() async throws {
+            let release = Release(commit: "66317a7", storeVersion: nil, isFixture: false)
+            let folder = try TemporaryFolder()
+            let place = NetworkFolder("\(folder.path)/net")
+            func run(_ words: String...) async throws -> NodeProgram.Run {
+                let run = try await NodeProgram.run(words + ["--dir", place.path])
+                try #require(run.succeeded, "\(run.testDescription)")
+                return run
+            }
+            do {
+                try Self.unpack(release, to: folder, place)
+                let expected = try Self.expected(release)
+                _ = try await run("up")
+                let status = try await run("channel", "up", "--json").json()
+                Self.expect(status, "the channel nodes", has: expected["status"])
+                let repeated = try await run("channel", "pay", "alice", "bob", "1", "--id", "7", "--json").json()
+                Self.expect(repeated, "the repeated payment", has: expected["payment"])
+                let closed = try await run("channel", "close", "alice", "hub1", "--json").json()
+                #expect(closed["state"] == "settled")
+                #expect(closed["net"] == "-1004016064257028112")
+            } catch {
+                await TestNetwork.remove(place)
+                throw error
+            }
+            await TestNetwork.remove(place)
+        }
+
         /// Every node gives the recorded answer to each recorded call, and rangers still have the recorded faults.
         private static func replay(_ recording: JSONTree, against network: TestNetwork) async throws {
             let answers = try #require(recording["answers"]?.items)
