@@ -1,4 +1,5 @@
-// What is known about the network's nodes. It is polled once a second while the dashboard is visible.
+// What is known about the network's nodes. It is polled once a second while the dashboard is visible, and half as
+// often under heavy load.
 
 import { emit, exclusive, on, redraw } from "./events.js";
 import { now, number } from "./format.js";
@@ -26,6 +27,9 @@ import { ask, call, connect, connection, disconnect, heartbeat, reachable, tryCa
 const pollInterval = 1000;
 /** Nodes that answer later are shown without waiting for them. */
 const pollWait = 400;
+/** The gas of 1,000 transfers. For `heavySeconds` after such a block, the nodes need the processors more. */
+const heavyGas = 21_000_000;
+const heavySeconds = 3;
 const healthSeconds = 3;
 /** A busy machine answers late, so a node counts as unreachable only after this many seconds of timeouts. */
 const silenceMax = 8;
@@ -283,9 +287,11 @@ export const poll = exclusive(async () => {
 });
 
 export function start() {
+  let [heavyUntil, ticks] = [0, 0];
   on("connected", () => readIdentity().then(poll, () => disconnect()));
   on("newHeads", (header) => {
     network.height = number(header.number);
+    if (number(header.gasUsed) >= heavyGas) heavyUntil = now() + heavySeconds;
     const own = network.nodes.find((node) => node.url === connection.url);
     const isCurrent = own?.status && number(own.status.clock.wentBackAt) === network.rolledBackAt;
     if (isCurrent) noteHeight(network.height, now());
@@ -293,6 +299,6 @@ export function start() {
   });
   on("faults", poll);
   document.addEventListener("visibilitychange", poll);
-  setInterval(poll, pollInterval);
+  setInterval(() => (++ticks % 2 === 0 || now() > heavyUntil) && poll(), pollInterval);
   connect();
 }
