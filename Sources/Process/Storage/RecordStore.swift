@@ -5,9 +5,6 @@ package final class RecordStore {
     private let database: Database
     private let reading, scanning, writing, deleting: Statement
 
-    /// SQLite then reuses its write-ahead log. Syncing a file that has grown takes up to half as long again.
-    private static let pagesPerCheckpoint = 128
-
     /// - Parameter version: Of the owner's records. A file with a higher one is refused and left alone.
     package init(path: String, version: Int) throws(StorageError) {
         database = try Database(path: path, mode: .owner)
@@ -18,7 +15,6 @@ package final class RecordStore {
         try database.execute(
             """
             PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA fullfsync = ON; PRAGMA user_version = \(version);
-            PRAGMA wal_autocheckpoint = \(Self.pagesPerCheckpoint);
             CREATE TABLE IF NOT EXISTS records(key BLOB PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID
             """)
         reading = try database.prepare("SELECT value FROM records WHERE key = ?1")
