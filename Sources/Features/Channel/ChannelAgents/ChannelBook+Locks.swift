@@ -122,7 +122,8 @@ extension ChannelBook {
 
     // MARK: Being paid
 
-    /// The target stores the secret. It confirms that only if it is sure to be able to claim the lock.
+    /// The target takes the secret only if it is sure to be able to claim the lock. If it registered the secret too late
+    /// for itself, the hubs could still claim theirs, and the payer would have paid for nothing.
     mutating func receive(secret: Hash32, of payment: UInt64, from peer: Address) throws(MessageRejection) {
         let secrethash = HashLock.secrethash(of: secret)
         for index in channels.indices {
@@ -139,7 +140,7 @@ extension ChannelBook {
             let isSafe =
                 isCurrent && isOpenOnChain(index) && channels[index].acceptsUpdates
                 && !facts.now.advanced(by: margin).hasReached(held.lock.expiration)
-            learn(secret, at: position, in: index, isPaid: isSafe)
+            if isSafe { learn(secret, at: position, in: index) }
             if channels[index].received.locks[position].state == .credited {
                 send(.secretConfirmation(payment: payment, secrethash: secrethash), to: peer)
             }
@@ -148,14 +149,13 @@ extension ChannelBook {
         throw .unknownLock
     }
 
-    private mutating func learn(_ secret: Hash32, at position: Int, in index: Int, isPaid: Bool) {
+    private mutating func learn(_ secret: Hash32, at position: Int, in index: Int) {
         let held = channels[index].received.locks[position]
         if held.secret == nil {
             channels[index].received.locks[position].secret = secret
             channels[index].received.locks[position].age = 0
             store(index)
         }
-        guard isPaid else { return }
         collect(held, secret: secret, in: index)
         if held.state == .requested {
             channels[index].received.locks[position].state = .credited
@@ -232,7 +232,7 @@ extension ChannelBook {
             guard held.state != .open, held.state != .refused, let secret = facts.claimingSecret(of: held.lock) else {
                 continue
             }
-            learn(secret, at: position, in: index, isPaid: true)
+            learn(secret, at: position, in: index)
         }
     }
 
