@@ -77,6 +77,24 @@ private let (alice, bob, hub1, hub2, hub3) = (0, 1, 2, 3, 4)
         #expect(try bench.isPaidOut(alice, bob))
     }
 
+    @Test func `a forced close waits for a deposit that a rollback removes, until it is forced again`() async throws {
+        var bench = try await ChannelBench(channels: [(bob, alice)])
+        let partner = bench.account(bob)
+        try bench.ask(alice) { try $0.deposit(500, with: partner) }
+        try await bench.pay(bob, alice, 100, id: 1, seconds: 3)
+        bench.network.stop(bob, for: 600_000)
+        try bench.ask(alice) { try $0.close(with: partner, force: true) }
+        bench.world.decide(at: 0, back: 8, keepsTransactions: false)
+        await bench.run(seconds: 15)
+        let (book, index) = try bench.channel(of: alice, with: bob)
+        #expect(book.onChain(index)?.state == .open)
+        #expect(book.onChain(index)?[partner].deposit == 0)
+        try bench.ask(alice) { try $0.close(with: partner, force: true) }
+        await bench.run(seconds: 45)
+        #expect(try bench.isPaidOut(alice, bob))
+        #expect(try bench.net(of: alice, with: bob) == 0)
+    }
+
     @Test func `a bad message is rejected with its reason and changes nothing`() async throws {
         var bench = try await ChannelBench(channels: [(alice, bob)])
         try await bench.pay(alice, bob, 7, id: 1)
@@ -163,7 +181,7 @@ private let (alice, bob, hub1, hub2, hub3) = (0, 1, 2, 3, 4)
     }
 
     /// Each of these has found a bug.
-    @Test(arguments: [150, 298, 1290] as [UInt64])
+    @Test(arguments: [150, 298, 1290, 2544] as [UInt64])
     func `a simulation ends with every channel paid out`(seed: UInt64) async throws {
         let report = await Simulation.runChannels(seed: Seed(seed), contracts: try ChannelBench.contracts())
         #expect(report.violation == nil, "replay with: firetower simulate --channels --seed \(seed) --trace")

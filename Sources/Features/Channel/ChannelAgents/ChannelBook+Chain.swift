@@ -52,7 +52,7 @@ extension ChannelBook {
         }
         if chain[account].nonce > channel.sent.proof.nonce { markLogLost(in: index) }
         if chain.state != .open, !channel.closure.isFinal {
-            setClosure(channel.closure == .forced ? .wasForced : .final, of: index)
+            setClosure([.forced, .abandoned].contains(channel.closure) ? .wasForced : .final, of: index)
         }
         if chain.state != .settled, !channel.session.isSynced { sendSync(in: index) }
     }
@@ -145,7 +145,7 @@ extension ChannelBook {
             return DueCall(
                 purpose: .close(channel.id), call: ContractCall(ChannelABI.cooperativeSettle, inputs, to: network))
         }
-        if channel.closure == .forced
+        if channel.closure == .abandoned || (channel.closure == .forced && hasAllDeposits(index))
             || (channel.closure.isFinal && !channel.hasLostLog && isReadyToClose(index)
                 && hasWaitedForPartner(in: index))
         {

@@ -93,6 +93,7 @@ extension ChannelBook {
         guard force || isLinked(channel.partner) else { throw .partnerUnreachable }
         if force {
             setClosure(.forced, of: index)
+            if !hasAllDeposits(index) { setClosure(.abandoned, of: index) }
         } else if channel.hasLostLog {
             // If the partner closes, this node and its watchtower can still submit the newest proof that either has.
             channels[index].session.wantsPartnerToClose = true

@@ -122,10 +122,12 @@ package struct PaymentChannel: Sendable {
         case draining
         /// The balances are final: a settlement is signed, or the channel is or was closed on chain.
         case final
-        /// It is closed on chain whether or not the partner is online.
+        /// It is closed on chain whether or not the partner is online, but not while a rollback has removed a deposit.
         case forced
         /// The chain has shown that. After a rollback it is forced again, once the deposits are back.
         case wasForced
+        /// The owner has forced it while a deposit was missing, and so gives up what the partner cannot pay.
+        case abandoned
 
         var isFinal: Bool { self == .final || self == .wasForced }
     }

@@ -173,7 +173,8 @@ struct ChannelReports {
             if state == "restoring" {
                 return finding(
                     "channel.restoring", "a rollback has removed a deposit from the channel with \(partner)",
-                    "Keep both nodes running. Each makes its deposit again.")
+                    "Keep both nodes running. Each makes its deposit again. A forced close before that forfeits what "
+                        + "\(partner) has paid.")
             }
             if state == "closing", book.channels[index].closure == .final, !book.isLinked(book.channels[index].partner)
             {

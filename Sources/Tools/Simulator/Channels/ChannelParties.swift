@@ -126,7 +126,7 @@ struct ChannelParties: Sendable {
             let (choice, force) = (generator.pick(0...5), generator.chance(30))
             let isAccepted = ask(member) { node throws(ChannelRefusal) in
                 switch choice {
-                case 0: try node.close(with: partner, force: force)
+                case 0: try node.close(with: partner, force: force && !node.book.lacksDeposit(with: partner))
                 case 1: try node.open(with: partner, deposit: amount)
                 case 2: try node.deposit(amount, with: partner)
                 default: try node.withdraw(amount, from: partner)
@@ -248,5 +248,14 @@ struct ChannelParties: Sendable {
     /// Checks the money once `unfinished` is nil, and the results of the payments at any time.
     func violation(on view: SimulatedChainView) -> Oracle.Violation? {
         audit.violation ?? (unfinished == nil ? audit.finalViolation(in: network, on: view) : nil)
+    }
+}
+
+extension ChannelBook {
+    /// The node then warns its owner that a forced close forfeits payments.
+    fileprivate func lacksDeposit(with partner: Address) -> Bool {
+        channels.indices.contains {
+            channels[$0].partner == partner && onChain($0)?.state == .open && !hasAllDeposits($0)
+        }
     }
 }
