@@ -51,6 +51,8 @@ let contracts: [Target] = [
     pure("Wasm", uses: ["Primitives", "Crypto"]),
     // What agents and commands see of a chain, and the sender of their transactions.
     pure("ChainAccess", uses: ["Primitives", "Crypto", "ABI", "Chain", "FaultProofs"]),
+    // What the nodes of off-chain protocols share: records, deadlines, and calls that follow from the chain's state.
+    pure("OffChain", uses: ["Primitives", "Crypto", "ChainAccess"]),
     // The machinery of native contracts: dispatch, gas, storage, logs, and what a feature adds to a chain.
     pure("NativeCalls", uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs"]),
     // Council votes, block rewards, cheat codes, and Klaytn's account keys and precompiles.
@@ -84,7 +86,7 @@ let featureRules: [Target] = [
     pure(
         "CourtAgents",
         uses: ["Primitives", "Health", "Crypto", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts"]),
-    pure("ChannelAgents", uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess"]),
+    pure("ChannelAgents", uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "OffChain"]),
 ]
 
 // The assembly of a chain from its genesis and its features.
@@ -168,6 +170,13 @@ let process: [Target] = [
             "Ranger", "Node", "Misconduct", "Network", "Storage", "RPCServer", "CallDecoding", "EthRPC", "ChainRPC",
             "Configuration", "ChainClient", .nio, .nioPosix, .logging,
         ]),
+    // What the processes of off-chain protocols share: directory, records on disk, HTTP API, health, rollbacks.
+    shell(
+        "ServiceHost",
+        uses: [
+            "Primitives", "Health", "Crypto", "JSON", "Chain", "Validation", "ChainAccess", "OffChain", "Storage",
+            "RPCServer", "EthRPC", "Configuration", "ChainClient", "NodeHost", .nio, .nioPosix, .nioHTTP1, .logging,
+        ]),
 ]
 
 // What features add to a running node: JSON-RPC methods and background agents.
@@ -194,8 +203,8 @@ let featureServices: [Target] = [
     shell(
         "ChannelService",
         uses: [
-            "Primitives", "Health", "Crypto", "JSON", "Chain", "ChainAccess", "ChannelAgents", "Network", "Storage",
-            "RPCServer", "Configuration", "ChainClient", "NodeHost", .nio, .nioPosix, .nioHTTP1,
+            "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "OffChain", "ChannelAgents", "Network",
+            "Configuration", "ChainClient", "NodeHost", "ServiceHost", .nio, .nioPosix, .nioHTTP1,
         ]),
 ]
 
@@ -207,7 +216,7 @@ let tools: [Target] = [
         "Simulator",
         uses: [
             "Primitives", "Health", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs",
-            "Wasm", "ChainAccess", "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents",
+            "Wasm", "ChainAccess", "OffChain", "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents",
             "ChildChainContracts", "ChildChainAgents", "CourtContracts", "CourtAgents", "ChannelAgents",
             "SystemContracts", "Consensus", "Ranger", "Node", "Misconduct", "Lab",
         ]),
@@ -245,10 +254,10 @@ let tools: [Target] = [
         "Commands",
         uses: [
             "Primitives", "Health", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals",
-            "Calls", "FaultProofs", "ChainAccess", "NativeCalls", "ChannelAgents", "SystemContracts", "Node",
-            "Misconduct", "Storage", "Page", "RPCServer", "CallDecoding", "EthRPC", "ChainRPC", "Follower",
-            "Configuration", "ChainClient", "NodeHost", "Lab", "Simulator", "Scenarios", "ClientProfiles", "Launcher",
-            "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging, .arguments,
+            "Calls", "FaultProofs", "ChainAccess", "NativeCalls", "SystemContracts", "Node", "Misconduct", "Storage",
+            "Page", "RPCServer", "CallDecoding", "EthRPC", "ChainRPC", "Follower", "Configuration", "ChainClient",
+            "NodeHost", "ServiceHost", "Lab", "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Load",
+            "LabRunner", "Examples", .nio, .nioPosix, .logging, .arguments,
         ]),
 ]
 
@@ -290,8 +299,9 @@ let featureCommands: [Target] = [
         "ChannelCommands",
         uses: [
             "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "ChannelAgents", "Configuration", "ChainClient",
-            "ChannelService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
+            "ServiceHost", "ChannelService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
         ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
+
 ]
 
 // The executable, with the list of its features.
@@ -300,6 +310,7 @@ let executable: [Target] = [
         "NodeCommand", in: "Sources/NodeCommand",
         uses: [
             "Commands", "EconomyCommands", "ChildChainCommands", "BridgeCommands", "CourtCommands", "ChannelCommands",
+           
         ])
 ]
 
@@ -469,8 +480,8 @@ let tests: [Target] = [
     tests(
         "SimulatorTests",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "ChannelAgents", "SystemContracts",
-            "Consensus", "Ranger", "Node", "Misconduct", "Configuration", "Lab", "Simulator",
+            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts", "Consensus",
+            "Ranger", "Node", "Misconduct", "Configuration", "Lab", "Simulator",
         ]),
     tests(
         "LauncherTests",
@@ -588,13 +599,14 @@ extension [SwiftSetting] {
         if module == "EVM" { release += ["-Xllvm", "-combiner-store-merging=false"] }
         // These wait for nodes or people, and optimizing would make their build four times as long.
         let waiting = ["Configuration", "ClientProfiles", "Lab", "Scenarios", "Launcher", "LabRunner", "Examples"]
-        // A channel node handles thousands of messages a second.
-        let isIdleService = module.hasSuffix("Service") && module != "ChannelService"
+        // These handle thousands of messages a second.
+        let busy = ["ServiceHost", "ChannelService"]
+        let isIdleService = module.hasSuffix("Service") && !busy.contains(module)
         if waiting.contains(module) || module.hasSuffix("Commands") || isIdleService {
             release += ["-Onone"]
         }
         // Little time is spent in these, and less code is compiled sooner.
-        let small = ["ChainAccess", "ChainClient", "ChainRPC", "Follower", "Misconduct", "NodeHost", "ChannelService"]
+        let small = ["ChainAccess", "ChainClient", "ChainRPC", "Follower", "Misconduct", "NodeHost", "OffChain"] + busy
         if small.contains(module) || module.hasSuffix("Agents") { release += ["-Osize"] }
         #if arch(x86_64)
             if module == "Accelerated" { always += ["-Xcc", "-mbmi", "-Xcc", "-mbmi2", "-Xcc", "-mavx2"] }

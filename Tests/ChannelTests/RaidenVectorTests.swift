@@ -87,7 +87,7 @@ import Testing
             guard vector.values["pendingLocks"] != nil else { continue }
             let locks = try vector.list("pendingLocks").map {
                 try HashLock(
-                    amount: $0.number("amount"), expiration: ChannelMoment(packed: $0.number("expiration")),
+                    amount: $0.number("amount"), expiration: ChainInstant(packed: $0.number("expiration")),
                     secrethash: $0.hash("secrethash"))
             }
             let balance = ChannelBalance(transferred: try message.number("transferred_amount"), locks: locks)

@@ -17,7 +17,7 @@ import time
 from pathlib import Path
 
 from dashboard import PICTURES, Dashboard, Network
-from nodes import Difference, expect
+from nodes import expect
 
 SAMPLE = Path(__file__).resolve().parents[2] / "samples/channels/quotes.py"
 request = runpy.run_path(SAMPLE)["request"]
@@ -31,10 +31,7 @@ class Channels:
         self.network, self.chain = network, network.nodes["cn1"]
 
     def run(self, *words, code=0):
-        process = self.network.start("channel", *words, "--json")
-        output, errors = process.communicate()
-        expect(process.returncode == code, f"{words}: exit code {process.returncode}: {output}{errors}")
-        return json.loads(output or "null")
+        return self.network.json("channel", *words, code=code)
 
     def nodes(self):
         return {node["name"]: node for node in self.run("status")}
@@ -157,12 +154,27 @@ def sample_sells_a_quote(channels):
     channels.wait_for_nets(bob=before + KLAY // 100)
 
 
+def unsafe_rollbacks_are_refused(channels):
+    """Kept deposits would reach the token before its code, and a partner that is down might never deposit again."""
+    def is_refused(**order):
+        return "error" in channels.chain.web3.provider.make_request("testnet_goOn", [{"block": "0x0", **order}])
+
+    expect(is_refused(keepTransactions=True), "the transactions were kept")
+    channels.run("kill", "alice")
+    expect(is_refused(), "alice's deposits were discarded")
+    channels.run("start", "alice")
+
+
 def rollback_costs_nothing(channels):
     """It goes back to before the contracts."""
     before = channels.nets()
     channels.chain.ask("evm_revert", channels.snapshot)
+    channels.run("kill", "alice")
+    channels.chain.wait("alice's deposit", lambda: channels.channels()["hub1", "alice"]["partnerDeposit"] == str(100 * KLAY))
+    channels.run("start", "alice")
     channels.chain.wait("the nodes notice", lambda: all(
-        node["status"]["counts"].get("channelRolledBack") for name, node in channels.nodes().items() if name != "tower"))
+        node["status"]["counts"].get("channelRolledBack") for name, node in channels.nodes().items()
+        if name not in ("alice", "tower")))
     channels.wait_for_nets(**before)
     expect(channels.channels()["bob", "hub1"]["deposit"] == str(150 * KLAY), "a deposit was not made again")
 
@@ -270,18 +282,11 @@ def main():
         channels = Channels(network)
         channels.kills, channels.snapshot = options.kills, channels.chain.ask("evm_snapshot")
         channels.run("up")
-        for check in (commands_pay, api_is_described_and_guarded, start_ends_a_fault, stopped_tower_protects_nothing,
-                      sample_sells_a_quote, rollback_costs_nothing, snapshot_includes_the_nodes, kills_lose_nothing,
-                      dashboard_shows_them, child_reset_waits_for_its_channels, lost_log_is_reported,
-                      faulty_chain_is_not_trusted):
-            start = time.monotonic()
-            try:
-                check(channels)
-            except Difference as difference:
-                logs = sorted(network.directory.glob(".testnet/channel-*/log"))
-                lines = [line for log in logs for line in log.read_text(encoding="utf-8").splitlines()[-12:]]
-                sys.exit("\n".join([f"{check.__name__}: {difference}", network.run("channel", "status"), *lines]))
-            print(f"{check.__name__}: {time.monotonic() - start:.0f} s", flush=True)
+        network.check_services("channel", channels, [
+            commands_pay, api_is_described_and_guarded, start_ends_a_fault, stopped_tower_protects_nothing,
+            sample_sells_a_quote, unsafe_rollbacks_are_refused, rollback_costs_nothing, snapshot_includes_the_nodes,
+            kills_lose_nothing, dashboard_shows_them, child_reset_waits_for_its_channels, lost_log_is_reported,
+            faulty_chain_is_not_trusted])
 
 
 if __name__ == "__main__":

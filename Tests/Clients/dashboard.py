@@ -4,6 +4,7 @@ import json
 import subprocess
 import sys
 import tempfile
+import time
 from pathlib import Path
 
 from browser import Browser
@@ -145,6 +146,24 @@ class Network:
         output, errors = process.communicate()
         expect(process.returncode == 0 or not check, f"{words}: exit code {process.returncode}: {output}{errors}")
         return output
+
+    def json(self, *words, code=0):
+        process = self.start(*words, "--json")
+        output, errors = process.communicate()
+        expect(process.returncode == code, f"{words}: exit code {process.returncode}: {output}{errors}")
+        return json.loads(output or "null")
+
+    def check_services(self, feature, subject, checks):
+        """Runs the checks in turn. If one fails, exits with the status and the logs of the feature's services."""
+        for check in checks:
+            start = time.monotonic()
+            try:
+                check(subject)
+            except Difference as difference:
+                logs = sorted(self.directory.glob(f".testnet/{feature}-*/log"))
+                lines = [line for log in logs for line in log.read_text(encoding="utf-8").splitlines()[-12:]]
+                sys.exit("\n".join([f"{check.__name__}: {difference}", self.run(feature, "status"), *lines]))
+            print(f"{check.__name__}: {time.monotonic() - start:.0f} s", flush=True)
 
     def health(self):
         """The status, and the code and subject of each problem, according to `firetower status`."""

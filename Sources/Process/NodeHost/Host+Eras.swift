@@ -77,7 +77,8 @@ struct HostEras: EraService {
     func goOn(by order: ContinuationOrder) async -> Result<Continuation, FaultRefusal> {
         if let reason = problem(endingAt: order.height) { return .failure(FaultRefusal(reason)) }
         for objection in extensions.compactMap(\.rollbackObjection) {
-            if let reason = await objection(order.height) { return .failure(FaultRefusal(reason)) }
+            guard let reason = await objection(order.height, order.keepsTransactions) else { continue }
+            return .failure(FaultRefusal(reason))
         }
         let result = await rollBack(by: order)
         if case .success = result {

@@ -33,11 +33,12 @@ extension NetworkNode {
 package struct LaunchedChain: Sendable {
     /// As `--child` takes it, such as "shop/till".
     package let name: String
+    package let directory: String
     package let rules: ChainRules
     /// The JSON-RPC endpoints of its nodes, running or not.
     package let nodes: [Endpoint]
 
-    package init(name: String, rules: ChainRules, nodes: [Endpoint]) {
-        (self.name, self.rules, self.nodes) = (name, rules, nodes)
+    package init(name: String, directory: String, rules: ChainRules, nodes: [Endpoint]) {
+        (self.name, self.directory, self.rules, self.nodes) = (name, directory, rules, nodes)
     }
 }

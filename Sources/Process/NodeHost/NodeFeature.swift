@@ -23,7 +23,7 @@ package struct NodeExtension: Sendable {
     /// Runs for `council_health` and `/metrics`, and must return within a few seconds. It never affects `/ready`.
     package var healthChecks: (@Sendable (RPCContext) async -> [HealthCheck])?
     /// Runs when this node is asked to roll the network back to a block. It returns the reason if that must not happen.
-    package var rollbackObjection: (@Sendable (Height) async -> String?)?
+    package var rollbackObjection: (@Sendable (Height, _ keepsTransactions: Bool) async -> String?)?
     /// Runs after such a rollback, before the caller gets the response.
     package var afterRollback: (@Sendable () async -> Void)?
 

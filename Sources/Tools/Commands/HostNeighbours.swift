@@ -29,7 +29,8 @@ struct HostNeighbours: LaunchedNetwork {
         // A chain whose files cannot be read cannot run either.
         begun.folder.descendants.compactMap { name, folder in
             guard let network = try? LocalNetwork(folder), let genesis = try? network.genesis() else { return nil }
-            return LaunchedChain(name: name, rules: genesis.rules, nodes: network.record.nodes.map(\.rpc))
+            return LaunchedChain(
+                name: name, directory: folder.path, rules: genesis.rules, nodes: network.record.nodes.map(\.rpc))
         }
     }
 

@@ -1,10 +1,11 @@
 import Crypto
+package import OffChain
 package import Primitives
 
 /// An amount that its receiver can claim with the secret, until the expiration.
 package struct HashLock: Hashable, Sendable {
     package let amount: UInt256
-    package let expiration: ChannelMoment
+    package let expiration: ChainInstant
     package let secrethash: Hash32
 
     var packed: Bytes { RaidenFormat.lock(expiration: expiration.packed, amount: amount, secrethash: secrethash) }
@@ -82,7 +83,7 @@ extension BalanceProof: RLPCodable {
 /// Lets a participant take its total withdrawal up to `total`, once both have signed it.
 package struct ChannelWithdrawal: Hashable, Sendable {
     package let total: UInt256
-    package let expiration: ChannelMoment
+    package let expiration: ChainInstant
     /// Empty until that participant has signed.
     var participantSignature: Bytes = []
     var partnerSignature: Bytes = []

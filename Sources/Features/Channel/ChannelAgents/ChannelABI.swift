@@ -1,4 +1,5 @@
 package import ABI
+import OffChain
 package import Primitives
 
 /// The functions and events of contracts/TokenNetwork.vy, SecretRegistry.vy and WrappedKLAY.vy that nodes use.
@@ -26,7 +27,7 @@ package enum ChannelABI {
 
     static let opened = ContractEvent<UInt256, Address, Address>(
         "ChannelOpened", .indexed("channel"), .indexed("participant1"), .indexed("participant2"))
-    static let deposited = totalEvent("ChannelNewDeposit")
+    package static let deposited = totalEvent("ChannelNewDeposit")
     static let withdrawn = totalEvent("ChannelWithdraw")
     static let closed = proofEvent("ChannelClosed")
     static let updated = proofEvent("NonClosingBalanceProofUpdated")
@@ -103,7 +104,7 @@ struct WithdrawInput: ABICodable {
         var values = DecodedValues(components)
         participant = try values.next()
         withdrawal = ChannelWithdrawal(
-            total: try values.next(), expiration: ChannelMoment(packed: try values.next()),
+            total: try values.next(), expiration: ChainInstant(packed: try values.next()),
             participantSignature: try values.next(), partnerSignature: try values.next())
     }
 }

@@ -1,18 +1,15 @@
 package import ChainAccess
+package import OffChain
 package import Primitives
 
-/// A transaction that a node needs. It is derived from the facts, so it stays due until the chain shows its effect.
-package struct DueCall: Sendable {
-    package enum Purpose: Hashable, Sendable {
-        case deploy(Int)
-        case fund(ChannelID), withdraw(ChannelID), close(ChannelID), answer(ChannelID), settle(ChannelID)
-        case unlock(ChannelID, sender: Address)
-        case register, unwrap
-    }
-
-    package let purpose: Purpose
-    package let call: ContractCall
+package enum ChannelPurpose: Hashable, Sendable {
+    case deploy(Int)
+    case fund(ChannelID), withdraw(ChannelID), close(ChannelID), answer(ChannelID), settle(ChannelID)
+    case unlock(ChannelID, sender: Address)
+    case register, unwrap
 }
+
+package typealias DueCall = ScheduledCall<ChannelPurpose>
 
 // Keeping the channels in step with the chain.
 extension ChannelBook {

@@ -1,3 +1,4 @@
+import OffChain
 import Primitives
 
 // Withdrawals and closing, which both participants sign if they can.
@@ -18,7 +19,7 @@ extension ChannelBook {
     }
 
     /// The partner accepts this, even if it is some blocks behind.
-    private var withdrawalExpiration: ChannelMoment { facts.now.advanced(by: settings.contracts.timeout / 2) }
+    private var withdrawalExpiration: ChainInstant { facts.now.advanced(by: settings.contracts.timeout / 2) }
 
     private func requireSignable(_ withdrawal: ChannelWithdrawal, in index: Int) throws(MessageRejection) {
         guard obstacleToSigning(in: index) == nil else { throw .channelNotOpen }

@@ -1,3 +1,4 @@
+import OffChain
 import Primitives
 
 // What a hub and a target do with the locks that they receive, and how any sender resolves its own.

@@ -1,3 +1,4 @@
+import OffChain
 import Primitives
 
 // Signing, checking and delivering balance proofs.

@@ -1,3 +1,4 @@
+import OffChain
 package import Primitives
 
 /// A node's channels, with what it knows of the chain and of its peers. Channels are named by their index, which is stable.
@@ -28,7 +29,7 @@ package struct ChannelBook: Sendable {
     /// When the chain was last read. Nil before the first time.
     private var factsTime: UInt64?
 
-    init(_ settings: ChannelSettings, store: any ChannelRecords) {
+    init(_ settings: ChannelSettings, store: any DurableRecords) {
         (self.settings, journal) = (settings, ChannelJournal(store))
         for channel: PaymentChannel in journal.readAll(.channel) { add(channel) }
         changed = []

@@ -1,67 +1,45 @@
 import ABI
 import Chain
 package import ChainAccess
+import OffChain
 package import Primitives
 
 /// Reads the chain for a channel node, and sends its transactions. It stores nothing, and may be killed at any time.
 package struct ChannelChainAgent: Sendable {
-    private struct Attempt: Sendable {
-        var transaction: PendingTransaction.ID?
-        /// The call is not sent again before the facts are from this block.
-        var notBefore: Height = 0
-        var failures = 0
-    }
-
     /// What its transactions have cost since it started.
-    package private(set) var gasSpent: UInt256 = 0
+    package var gasSpent: UInt256 { scheduler.gasSpent }
 
     private let account: Address
     private let contracts: ChannelContracts
-    private var sender: TransactionSender
-    private var attempts: [DueCall.Purpose: Attempt] = [:]
+    private var scheduler: CallScheduler<ChannelPurpose>
     private var facts = ChainFacts()
     /// The block that `facts` are from.
     private var head: BlockSummary?
 
-    /// Partners race for some calls, and the loser's fails. A call that fails this often is reported.
-    private static let failuresUntilWarning = 4
-
     package init(_ settings: ChannelSettings) {
-        (account, contracts, sender) = (settings.account, settings.contracts, TransactionSender(key: settings.key))
+        (account, contracts) = (settings.account, settings.contracts)
+        scheduler = CallScheduler(key: settings.key, proxy: contracts.proxy)
     }
 
     // MARK: Reading
 
     /// - Parameter locks: The node's `heldLocks`.
     package mutating func read(on chain: some ChainView, locks: [HashLock]) async throws(ChainError) -> ChainFacts {
-        // Results first, so that the facts are not older than they are.
-        for (id, result) in try await sender.update(on: chain) {
-            guard let purpose = attempts.first(where: { $0.value.transaction == id })?.key else { continue }
-            attempts[purpose]?.transaction = nil
-            if case .included(let receipt) = result {
-                attempts[purpose]?.notBefore = receipt.height
-                gasSpent += UInt256(receipt.gasUsed) * receipt.gasPrice
+        try await scheduler.update(on: chain)
+        var (new, latest) = (facts, head)
+        if let unread = try await UnreadBlocks(after: head, on: chain) {
+            if unread.isFromStart {
+                new = ChainFacts()
+                scheduler.noteRollback()
             }
-            if result.failure != nil { attempts[purpose]?.failures += 1 }
-        }
-        let latest = try await chain.head()
-        var new = facts
-        if latest != head {
-            var first: Height = head.map { $0.height + 1 } ?? 0
-            if let head, try await chain.summary(of: .height(head.height)) != head {
-                (new, first) = (ChainFacts(), 0)
-                for purpose in attempts.keys { attempts[purpose]?.notBefore = 0 }
-            }
-            try await readBlocks(from: first, through: latest, into: &new, on: chain)
+            try await readBlocks(from: unread.heights.lowerBound, through: unread.head, into: &new, on: chain)
+            latest = unread.head
         } else if !locks.contains(where: { facts.secrets[$0.secrethash] == nil && facts.now.hasReached($0.expiration) })
         {
             return facts
         }
         try await readSecrets(of: locks, into: &new, on: chain)
-        // Otherwise a rollback may have come between two of the requests.
-        guard try await chain.summary(of: .height(latest.height)) == latest else {
-            throw .unavailable(reason: "the chain was rolled back while it was read")
-        }
+        if let latest { try await chain.confirm(latest) }
         (facts, head) = (new, latest)
         return new
     }
@@ -70,7 +48,7 @@ package struct ChannelChainAgent: Sendable {
         from first: Height, through last: BlockSummary, into facts: inout ChainFacts, on chain: some ChainView
     ) async throws(ChainError) {
         let block = BlockID.height(last.height)
-        facts.now = ChannelMoment(block: last.height, second: last.timestamp)
+        facts.now = ChainInstant(block: last.height, second: last.timestamp)
         facts.balance = try await chain.balance(of: account, at: block)
         for contract in [contracts.registry, contracts.token, contracts.network].dropFirst(facts.deployedCount) {
             guard try await !chain.code(of: contract, at: block).isEmpty else { return }
@@ -132,7 +110,7 @@ package struct ChannelChainAgent: Sendable {
         let block = BlockID.height(facts.now.block)
         if channel.state == .closed {
             let deadline = try await chain.read(ChannelABI.settleableAfter, id.number, of: contracts.network, at: block)
-            channel.settleableAt = ChannelMoment(packed: deadline).advanced(by: 1)
+            channel.settleableAt = ChainInstant(packed: deadline).advanced(by: 1)
         } else if channel.state == .settled {
             let sides = try await chain.read(
                 ChannelABI.participantInfo, each: [(id.number, account, partner), (id.number, partner, account)],
@@ -153,7 +131,7 @@ package struct ChannelChainAgent: Sendable {
             let moments = try await chain.read(
                 ChannelABI.revealMoment, each: hashes, of: contracts.registry, at: .height(facts.now.block))
             for (hash, packed) in zip(hashes, moments) where !packed.isZero {
-                let moment = ChannelMoment(packed: packed)
+                let moment = ChainInstant(packed: packed)
                 let query = LogQuery(contract: contracts.registry, topics: [[ChannelABI.revealed.topic], [hash]])
                 guard let log = try await chain.logs(matching: query, in: moment.block...moment.block).first,
                     log.data.count == 32
@@ -173,42 +151,7 @@ package struct ChannelChainAgent: Sendable {
     /// - Returns: The calls that keep failing, and why.
     package mutating func submit(
         _ calls: [DueCall], on chain: some ChainView
-    ) async throws(ChainError) -> [(purpose: DueCall.Purpose, reason: String)] {
-        let due = Set(calls.map(\.purpose))
-        attempts = attempts.filter { $0.value.transaction != nil || due.contains($0.key) }
-        var warnings: [(purpose: DueCall.Purpose, reason: String)] = []
-        for call in calls {
-            var attempt = attempts[call.purpose] ?? Attempt()
-            guard attempt.transaction == nil, facts.now.block >= attempt.notBefore else { continue }
-            do throws(ChainError) {
-                if let next = try await nextStep(of: call, on: chain) {
-                    attempt.transaction = try await sender.submit(next, on: chain)
-                } else {
-                    attempt.notBefore = facts.now.block + 1
-                }
-            } catch {
-                guard !error.isUnavailable else { throw error }
-                attempt.notBefore = facts.now.block + 1
-                attempt.failures += 1
-                if attempt.failures >= Self.failuresUntilWarning { warnings.append((call.purpose, error.description)) }
-            }
-            attempts[call.purpose] = attempt
-        }
-        return warnings
-    }
-
-    /// A rollback may also have removed the CREATE2 proxy. Its creator must be funded, and its transaction sent again.
-    ///
-    /// - Returns: Nil if the node must wait for that transaction.
-    private func nextStep(of due: DueCall, on chain: some ChainView) async throws(ChainError) -> ContractCall? {
-        let proxy = contracts.proxy
-        guard case .deploy = due.purpose, try await chain.code(of: proxy.own, at: .latest).isEmpty else {
-            return due.call
-        }
-        if let transfer = try await proxy.funding(on: chain) { return transfer }
-        do throws(ChainError) { try await chain.submit(proxy.creation) } catch {
-            guard error.rejection == .alreadyKnown else { throw error }
-        }
-        return nil
+    ) async throws(ChainError) -> [(purpose: ChannelPurpose, reason: String)] {
+        try await scheduler.submit(calls, asOf: facts.now.block, on: chain)
     }
 }

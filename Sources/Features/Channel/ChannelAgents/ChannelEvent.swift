@@ -1,4 +1,5 @@
 import Chain
+import OffChain
 package import Primitives
 
 /// Why a hop cannot take part in a payment. The numbers are sent and stored, and the names appear in the API.

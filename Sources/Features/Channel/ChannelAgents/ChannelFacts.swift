@@ -1,3 +1,4 @@
+package import OffChain
 package import Primitives
 
 /// What the chain says about one channel.
@@ -22,7 +23,7 @@ package struct ChannelFacts: Hashable, Sendable {
     package var first, second: Side
     package var closer: Address?
     /// The first moment at which a closed channel can be settled.
-    package var settleableAt = ChannelMoment(block: 0, second: 0)
+    package var settleableAt = ChainInstant(block: 0, second: 0)
 
     /// - Precondition: `account` is a participant.
     package subscript(account: Address) -> Side {
@@ -39,10 +40,10 @@ package struct ChannelFacts: Hashable, Sendable {
 package struct ChainFacts: Sendable {
     package enum Registration: Hashable, Sendable {
         case absent
-        case present(secret: Hash32, at: ChannelMoment)
+        case present(secret: Hash32, at: ChainInstant)
     }
 
-    package var now = ChannelMoment(block: 0, second: 0)
+    package var now = ChainInstant(block: 0, second: 0)
     /// How many of the contracts exist, in the order of their deployment.
     package var deployedCount = 0
     /// All channels that are not settled, and the node's own settled ones.

@@ -1,14 +1,5 @@
+import OffChain
 package import Primitives
-
-/// The records that a channel node has stored.
-///
-/// A store that cannot read returns nothing and remembers the error. Its owner must then stop the node, without
-/// performing any further effect.
-package protocol ChannelRecords: Sendable {
-    func record(_ key: Bytes) -> Bytes?
-    /// The records whose keys start with this byte, in the order of their keys.
-    func records(startingWith prefix: UInt8) -> [Bytes]
-}
 
 /// What a host must do for a node: first store the writes in one durable transaction, and then the rest.
 package struct ChannelEffects: Sendable {
@@ -32,16 +23,16 @@ struct ChannelJournal: Sendable {
         case finishedPayment, invoice, history
 
         func key(_ rest: Bytes) -> Bytes { [rawValue] + rest }
-        func key(_ number: UInt64) -> Bytes { key(Bytes(UInt256(number).bigEndianBytes.suffix(8))) }
+        func key(_ number: UInt64) -> Bytes { key(number.keyBytes) }
     }
 
-    private let store: any ChannelRecords
+    private let store: any DurableRecords
     private var unwritten: [Bytes: Bytes?] = [:]
     private var effects = ChannelEffects()
     /// Whether a pending message or event depends on a write.
     var isUrgent = false
 
-    init(_ store: any ChannelRecords) { self.store = store }
+    init(_ store: any DurableRecords) { self.store = store }
 
     /// - Parameter isUrgent: False if a crash may lose the write, because the node would arrive at it again.
     mutating func write(_ value: (some RLPEncodable)?, at key: Bytes, isUrgent: Bool = true) {
@@ -57,7 +48,7 @@ struct ChannelJournal: Sendable {
 
     /// Only for the start of a node, when nothing is unwritten.
     mutating func readAll<Value: RLPDecodable>(_ table: Table) -> [Value] {
-        store.records(startingWith: table.rawValue).compactMap { decode($0) }
+        store.records(startingWith: [table.rawValue]).compactMap { decode($0) }
     }
 
     private mutating func decode<Value: RLPDecodable>(_ record: Bytes) -> Value? {
@@ -98,7 +89,7 @@ struct ProofHistoryEntry: Sendable {
     static func key(_ channel: ChannelID, isSent: Bool, nonce: UInt64) -> Bytes {
         // Half of the identifier keeps the records small, and still differs between the channels of one node.
         ChannelJournal.Table.history.key(
-            channel.hash.bytes.suffix(16) + [isSent ? 1 : 0] + UInt256(nonce).bigEndianBytes.suffix(8))
+            channel.hash.bytes.suffix(16) + [isSent ? 1 : 0] + nonce.keyBytes)
     }
 }
 

@@ -1,3 +1,4 @@
+import OffChain
 package import Primitives
 
 /// A hash-locked payment as one hop receives it.
@@ -142,7 +143,7 @@ extension WatchRequest: RLPCodable {
 
 struct KnownSecret: Hashable, Sendable {
     let secret: Hash32
-    let expiration: ChannelMoment
+    let expiration: ChainInstant
 }
 
 extension KnownSecret: RLPCodable {

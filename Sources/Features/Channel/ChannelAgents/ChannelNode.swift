@@ -1,4 +1,5 @@
 import ChainAccess
+package import OffChain
 package import Primitives
 
 /// A user, hub or watchtower (docs/channels.md), as a state machine without I/O.
@@ -22,7 +23,7 @@ package struct ChannelNode: Sendable {
     /// - Parameters:
     ///   - seed: The source of the node's secrets. It must be random, and different at each start.
     ///   - now: In milliseconds, from a clock that never goes back.
-    package init(_ settings: ChannelSettings, store: any ChannelRecords, seed: Hash32, now: UInt64) {
+    package init(_ settings: ChannelSettings, store: any DurableRecords, seed: Hash32, now: UInt64) {
         var book = ChannelBook(settings, store: store)
         book.now = now
         (payer, watchtower) = (ChannelPayer(seed: seed, &book), Watchtower(&book))

@@ -1,4 +1,5 @@
 import Crypto
+import OffChain
 import Primitives
 
 /// Makes a node's payments (docs/channel-protocol.md).

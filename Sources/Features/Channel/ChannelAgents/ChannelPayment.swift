@@ -1,3 +1,4 @@
+import OffChain
 package import Primitives
 
 /// A payment that a node makes, from the request to the result.

@@ -1,6 +1,7 @@
 import ABI
 package import ChainAccess
 package import Crypto
+import OffChain
 package import Primitives
 
 /// The limits and timeouts of a channel node. Times are in milliseconds.
@@ -21,8 +22,6 @@ package enum ChannelLimits {
     /// Locks that one payment may send before it fails.
     static let attemptsMax = 8
     static let failuresMax = 64
-    /// Elements of any list in a message or record.
-    static let listMax = 4_096
     package static let memoBytesMax = 256
     /// No sum of such amounts can overflow.
     package static let amountMax = UInt256(limbs: 0, 0, 1, 0)
@@ -99,7 +98,7 @@ package struct ChannelContracts: Sendable {
         let (registryCode, tokenCode) = (try code("SecretRegistry"), try code("WrappedKLAY"))
         (registry, token) = (proxy.address(of: registryCode), proxy.address(of: tokenCode))
         let arguments: [ABIValue] = [
-            token.abiValue, registry.abiValue, ChannelMoment(block: timeout, second: timeout).packed.abiValue,
+            token.abiValue, registry.abiValue, ChainInstant(block: timeout, second: timeout).packed.abiValue,
             Self.controller.abiValue, ChannelLimits.amountMax.abiValue, UInt256.max.abiValue,
         ]
         let networkCode = try code("TokenNetwork") + ABIValue.encode(arguments)

@@ -1,3 +1,4 @@
+import OffChain
 package import Primitives
 
 /// A lock in a channel, with what its holder has done about it.
@@ -96,7 +97,7 @@ package struct ChannelSide: Hashable, Sendable {
     func debt(to other: ChannelSide) -> UInt256 { proof.balance.total.reduced(by: other.proof.balance.transferred) }
 
     /// What the participant has withdrawn, or still could with the signatures that exist.
-    func reserved(withdrawn: UInt256, at now: ChannelMoment) -> UInt256 {
+    func reserved(withdrawn: UInt256, at now: ChainInstant) -> UInt256 {
         guard let withdrawal, !now.hasReached(withdrawal.expiration) else { return withdrawn }
         return max(withdrawn, withdrawal.total)
     }

@@ -1,4 +1,5 @@
 package import Crypto
+import OffChain
 package import Primitives
 
 /// The bytes that Raiden signs and hashes, for one token network (docs/channel-protocol.md).

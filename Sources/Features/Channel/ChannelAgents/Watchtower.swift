@@ -1,4 +1,5 @@
 import ChainAccess
+import OffChain
 import Primitives
 
 /// Holds the newest countersigned balance proof of each client's channel, and submits it if the partner closes.

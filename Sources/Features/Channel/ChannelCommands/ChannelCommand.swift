@@ -6,10 +6,10 @@ import ChannelAgents
 import ChannelService
 import Commands
 import Configuration
-import FoundationEssentials
 import JSON
 import Launcher
 import Primitives
+import ServiceHost
 
 struct ChannelCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -31,18 +31,9 @@ struct ChannelCommand: AsyncParsableCommand {
         ])
 }
 
-/// What all channel commands have.
-struct ChannelOptions: ParsableArguments {
-    @Flag(help: "Print JSON.")
-    var json = false
-    @OptionGroup var folder: FolderOptions
-
+extension ServiceOptions {
     func fleet() throws -> ChannelFleet {
         ChannelFleet(network: try folder.network(), executable: try ThisProgram.path())
-    }
-
-    func print(_ document: JSONTree, or text: @autoclosure () -> String) {
-        if json { sayJSON(document) } else { say(text()) }
     }
 
     func printStatus(of fleet: ChannelFleet) async throws {
@@ -64,7 +55,7 @@ struct ChannelUpCommand: AsyncParsableCommand {
     var timeout: UInt64?
     @Flag(help: "Start only the watchtower. Use `channel add` and `channel open` to build your own topology.")
     var empty = false
-    @OptionGroup var options: ChannelOptions
+    @OptionGroup var options: ServiceOptions
 
     func validate() throws { try checkOption(timeout, ChannelContracts.timeouts, "timeout") }
 
@@ -93,19 +84,9 @@ struct ChannelDownCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "down", abstract: "Stop all channel nodes until the next `channel up`. Their channels stay open.")
 
-    @OptionGroup var options: ChannelOptions
+    @OptionGroup var options: ServiceOptions
 
-    func run() async throws {
-        let fleet = try options.fleet()
-        var lines: [String] = []
-        for node in try fleet.nodes {
-            try node.setDisabled(true)
-            lines.append(try await fleet.process(node).stop().text(node.name))
-        }
-        options.print(
-            ["stopped": .array(try fleet.nodes.map { .string($0.name) })],
-            or: lines.isEmpty ? "there are no channel nodes" : lines.joined(separator: "\n"))
-    }
+    func run() async throws { try await options.disable(options.fleet()) }
 }
 
 extension ChannelRole: ExpressibleByArgument {}
@@ -123,7 +104,7 @@ struct ChannelAddCommand: AsyncParsableCommand {
     var flatFee = KLAYArgument(0)
     @Option(help: ArgumentHelp("What a hub keeps besides, in millionths of the amount.", valueName: "number"))
     var feeRate: UInt64 = 4_000
-    @OptionGroup var options: ChannelOptions
+    @OptionGroup var options: ServiceOptions
 
     func validate() throws { try checkOption(feeRate, 0...ForwardingFee.rateMax, "fee-rate") }
 
@@ -146,14 +127,9 @@ struct ChannelStartCommand: AsyncParsableCommand {
 
     @Argument(help: "The name of a channel node.")
     var node: String
-    @OptionGroup var options: ChannelOptions
+    @OptionGroup var options: ServiceOptions
 
-    func run() async throws {
-        let fleet = try options.fleet()
-        try await fleet.start([fleet.node(node)])
-        try await fleet.client(node).request("/v1/faults", ["fault": "none"])
-        options.print(try await fleet.client(node).status(), or: "\(node) is running")
-    }
+    func run() async throws { try await options.start(node, in: options.fleet()) }
 }
 
 struct ChannelKillCommand: AsyncParsableCommand {
@@ -161,13 +137,9 @@ struct ChannelKillCommand: AsyncParsableCommand {
 
     @Argument(help: "The name of a channel node.")
     var node: String
-    @OptionGroup var options: ChannelOptions
+    @OptionGroup var options: ServiceOptions
 
-    func run() async throws {
-        let fleet = try options.fleet()
-        let wasRunning = try await fleet.process(fleet.node(node)).kill() == .killed
-        options.print(["killed": .bool(wasRunning)], or: wasRunning ? "\(node) was killed" : "\(node) was not running")
-    }
+    func run() async throws { try await options.kill(node, in: options.fleet()) }
 }
 
 struct ChannelRunCommand: AsyncParsableCommand {
@@ -179,23 +151,13 @@ struct ChannelRunCommand: AsyncParsableCommand {
         help: ArgumentHelp("The node's configuration, such as .testnet/channel-alice/config.json.", valueName: "file"))
     var config: String
 
-    /// A node that takes longer is replaced by another, because a deadline may be near.
-    private static let requestTimeout = Duration.seconds(2)
-
     func run() async throws {
-        guard let folder = ChannelNodeFolder(configPath: System.absolute(config)) else {
-            throw ValidationError("--config: expected the config.json in a directory named channel-NAME")
-        }
-        let network = try LocalNetwork(NetworkFolder(folder.network))
-        let genesisHash = try network.genesis().hash
-        let allowsFaults = try network.record.nodes.allSatisfy {
-            try NodeConfiguration(file: network.folder.configPath(of: $0.name)).allowFaultInjection
-        }
+        let launch = try ServiceLaunch(.channel, config: config)
+        let genesisHash = try launch.network.genesis().hash
         try await interruptible {
             try await ChannelHost.run(
-                folder, on: network.chainClient(timeout: Self.requestTimeout), genesisHash: genesisHash,
-                allowsFaults: allowsFaults
-            ) { say("\(Date().formatted(.iso8601)) \(folder.name): \($0)") }
+                launch.folder, on: launch.chain, genesisHash: genesisHash, allowsFaults: launch.allowsFaults
+            ) { launch.log($0) }
         }
     }
 }

@@ -6,6 +6,7 @@ import Commands
 import JSON
 import Launcher
 import Primitives
+import ServiceHost
 
 /// Wi-Fi that is paid by the second, a hub that dies in the middle, and a cheat that the watchtower answers.
 struct ChannelDemo {
@@ -46,7 +47,7 @@ struct ChannelDemo {
     private func transactionCount() async throws -> UInt64 {
         var count: UInt64 = 0
         for node in try fleet.nodes {
-            count += try await fleet.network.chainClient().nonce(of: node.configuration().account, at: .pending)
+            count += try await fleet.network.chainClient().nonce(of: node.channelConfiguration().account, at: .pending)
         }
         return count
     }

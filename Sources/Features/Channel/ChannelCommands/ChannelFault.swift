@@ -7,6 +7,7 @@ import Commands
 import JSON
 import Launcher
 import Primitives
+import ServiceHost
 
 /// A way in which a channel node cheats or fails on purpose.
 enum ChannelFault: String, CaseIterable, ExpressibleByArgument, Sendable {
@@ -74,7 +75,7 @@ struct ChannelFaultRun {
     private func statuses() async throws -> [String: JSONTree] {
         var all: [String: JSONTree] = [:]
         for node in try fleet.nodes where fleet.process(node).state == .running {
-            all[node.name] = try await ChannelClient(node).status()
+            all[node.name] = try await ServiceClient(node).status()
         }
         return all
     }
@@ -169,8 +170,8 @@ struct ChannelFaultRun {
     }
 
     private func watchtower(of client: String) throws -> String {
-        let account = try fleet.node(client).configuration().watchtower
-        guard let tower = try fleet.nodes.first(where: { try $0.configuration().account == account }) else {
+        let account = try fleet.node(client).channelConfiguration().watchtower
+        guard let tower = try fleet.nodes.first(where: { try $0.channelConfiguration().account == account }) else {
             throw TestnetError.operation(
                 "nobody will notice", reason: "\(client) has no watchtower. Start it before the settlement")
         }
@@ -242,7 +243,7 @@ struct ChannelInjectCommand: AsyncParsableCommand {
     var target = "bob"
     @Flag(help: "Wait for the outcome, report who noticed and what it cost whom, and restore the hub.")
     var wait = false
-    @OptionGroup var options: ChannelOptions
+    @OptionGroup var options: ServiceOptions
 
     func run() async throws {
         let outcome: ChannelFaultOutcome? = try await answering {

@@ -10,12 +10,13 @@ import LabRunner
 import Launcher
 import Primitives
 import Scenarios
+import ServiceHost
 
 extension Feature {
     /// Payment channels, after Raiden.
     package static var channels: Feature {
         var feature = Feature(
-            node: { ChannelMonitor.nodeExtension(for: $0) },
+            node: { channelMonitor(in: $0) },
             commands: [FeatureCommand(ChannelCommand.self, in: "Channel")],
             demos: [
                 Demo(
@@ -29,26 +30,15 @@ extension Feature {
         feature.afterUp = { network, _ in
             try await ChannelFleet(network: network, executable: try ThisProgram.path()).resume()
         }
-        feature.beforeChildReset = { try await requireEmptyChannels(in: $0) }
+        feature.beforeChildReset = { folder in
+            try await ChannelFleet.requireEmpty(folder, holder: "payment channels", advice: "close NODE PARTNER") {
+                try $0.settlementTimeout().map { try ChannelContracts.shipped(timeout: $0).token }
+            }
+        }
         feature.scenarioActions = [ChannelFaultAction.self]
         feature.scenarioConditions = [NoChannelLossCondition.self]
         feature.dashboardFiles = embeddedFiles
         return feature
-    }
-}
-
-/// The reset would withdraw the KLAY that the nodes need for gas, and could not withdraw what their channels hold.
-private func requireEmptyChannels(in folder: NetworkFolder) async throws {
-    for child in folder.children { try await requireEmptyChannels(in: child.folder) }
-    let fleet = ChannelFleet(network: try LocalNetwork(folder), executable: try ThisProgram.path())
-    guard let timeout = try fleet.settlementTimeout(), !fleet.network.runningNodes.isEmpty else { return }
-    let token: Address = try ChannelContracts.shipped(timeout: timeout).token
-    let held: UInt256 = try await fleet.network.chainClient().balance(of: token)
-    guard held.isZero else {
-        throw TestnetError.operation(
-            "the child chain was not deleted, because payment channels hold \(held.formattedKLAY)",
-            reason:
-                "run \(fleet.network.command("channel close NODE PARTNER")) for each. To delete it anyway, add --force")
     }
 }
 
@@ -60,10 +50,7 @@ struct ChannelFaultAction: ScenarioAction {
     private let fault: ChannelFault
 
     init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
-        guard let fault = ChannelFault(rawValue: try field["fault"].string()) else {
-            throw field["fault"].fault("one of \(ChannelFault.allCases.map(\.rawValue).joined(separator: ", "))")
-        }
-        self.fault = fault
+        fault = try field["fault"].choice()
     }
 
     var description: String { "inject the channel fault \(fault.rawValue)" }

@@ -2,20 +2,20 @@ import Chain
 import ChainAccess
 import ChannelAgents
 import ChannelService
+import Commands
 import JSON
 import Launcher
 import Primitives
+import ServiceHost
 
 /// The state of all channel nodes, for people and as JSON.
 struct ChannelOverview {
-    private var reports: [ChannelNodeReport] = []
+    private let reports: [ServiceReport]
     private let hint: String
 
     init(of fleet: ChannelFleet) async throws {
         hint = "there are no channel nodes: run \(fleet.network.command("channel up"))"
-        for node in try fleet.nodes {
-            reports.append(try await ChannelNodeReport(of: node, isRunning: fleet.process(node).state == .running))
-        }
+        reports = try await fleet.reports()
     }
 
     var json: JSONTree { .array(reports.map(\.json)) }
@@ -25,12 +25,12 @@ struct ChannelOverview {
         var nodes = Table("node", "role", "state", "account balance", "API")
         var channels = Table("channel", "state", "can send", "can receive", "locked", "net", "watchtower")
         var findings: [String] = []
-        let isWatched: Bool = reports.contains { $0.role == .watchtower && $0.status != nil }
+        let isWatched: Bool = reports.contains { $0.role == ChannelRole.watchtower.rawValue && $0.status != nil }
         let protections: [JSONTree: String] = [true: "up to date", false: isWatched ? "behind" : "down"]
         for report in reports {
             let status = report.status
             nodes.add(
-                report.name, report.role.rawValue, status == nil ? "down" : "running",
+                report.name, report.role, status == nil ? "down" : "running",
                 status?.amount("balance").formattedKLAY ?? "", status == nil ? "" : report.url ?? "")
             for channel in status?["channels"]?.items ?? [] {
                 let protection: String = channel["protected"].flatMap { protections[$0] } ?? "none"

@@ -6,6 +6,7 @@ import Commands
 import JSON
 import Launcher
 import Primitives
+import ServiceHost
 
 /// A node and the partner of one of its channels.
 struct ChannelEnds: ParsableArguments {
@@ -26,7 +27,7 @@ struct ChannelEnds: ParsableArguments {
     }
 }
 
-extension ChannelOptions {
+extension ServiceOptions {
     fileprivate func printFunded(_ ends: ChannelEnds, after action: String, _ body: JSONTree) async throws {
         let fleet = try fleet()
         let partner = try await ends.request(action, body, in: fleet)
@@ -49,7 +50,7 @@ struct ChannelOpenCommand: AsyncParsableCommand {
     @OptionGroup var ends: ChannelEnds
     @Argument(help: ArgumentHelp("The node's deposit.", valueName: "KLAY"))
     var deposit = KLAYArgument(0)
-    @OptionGroup var options: ChannelOptions
+    @OptionGroup var options: ServiceOptions
 
     func run() async throws {
         try await options.printFunded(
@@ -63,7 +64,7 @@ struct ChannelDepositCommand: AsyncParsableCommand {
     @OptionGroup var ends: ChannelEnds
     @Argument(help: ArgumentHelp("The amount.", valueName: "KLAY"))
     var amount: KLAYArgument
-    @OptionGroup var options: ChannelOptions
+    @OptionGroup var options: ServiceOptions
 
     func run() async throws { try await options.printFunded(ends, after: "deposit", ["amount": .peb(amount.peb)]) }
 }
@@ -75,7 +76,7 @@ struct ChannelWithdrawCommand: AsyncParsableCommand {
     @OptionGroup var ends: ChannelEnds
     @Argument(help: ArgumentHelp("The amount.", valueName: "KLAY"))
     var amount: KLAYArgument
-    @OptionGroup var options: ChannelOptions
+    @OptionGroup var options: ServiceOptions
 
     func run() async throws {
         let fleet = try options.fleet()
@@ -106,7 +107,7 @@ struct ChannelCloseCommand: AsyncParsableCommand {
     var force = false
     @Flag(help: "Return as soon as the channel is closed on chain.")
     var noWait = false
-    @OptionGroup var options: ChannelOptions
+    @OptionGroup var options: ServiceOptions
 
     func run() async throws {
         let fleet = try options.fleet()
@@ -145,7 +146,7 @@ struct ChannelInvoiceCommand: AsyncParsableCommand {
     var amount: KLAYArgument
     @Option(help: "A note that stays at the node.")
     var memo = ""
-    @OptionGroup var options: ChannelOptions
+    @OptionGroup var options: ServiceOptions
 
     func run() async throws {
         let invoice = try await options.fleet().client(node).request(
@@ -171,7 +172,7 @@ struct ChannelPayCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp("A payment with this id is never made twice (default: a random one).", valueName: "number"))
     var id: UInt64?
-    @OptionGroup var options: ChannelOptions
+    @OptionGroup var options: ServiceOptions
 
     private var isInvoice: Bool { target.lowercased().hasPrefix(InvoiceCode.scheme) }
 
@@ -206,7 +207,7 @@ struct ChannelStatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status", abstract: "Show the channel nodes and their channels.")
 
-    @OptionGroup var options: ChannelOptions
+    @OptionGroup var options: ServiceOptions
 
     func run() async throws { try await options.printStatus(of: options.fleet()) }
 }

@@ -5,6 +5,7 @@ import FoundationEssentials
 import JSON
 import NIOHTTP1
 import Primitives
+import ServiceHost
 
 /// Handles the requests to a channel node's HTTP API, and publishes its events.
 struct ChannelAPI {
@@ -19,10 +20,10 @@ struct ChannelAPI {
     private var reports: ChannelReports
     private let log: @Sendable (String) -> Void
     /// They are sent once the changes that they report are stored.
-    private var responses: [(responder: ChannelResponder, status: HTTPResponseStatus, body: JSONTree)] = []
+    private var responses: [(responder: ServiceResponder, status: HTTPResponseStatus, body: JSONTree)] = []
     /// By payment.
-    private var waits: [UInt64: [(responder: ChannelResponder, since: ContinuousClock.Instant)]] = [:]
-    private var streams: [ChannelResponder] = []
+    private var waits: [UInt64: [(responder: ServiceResponder, since: ContinuousClock.Instant)]] = [:]
+    private var streams: [ServiceResponder] = []
     private var lastWarning: String?
 
     private static let paymentWait = Duration.seconds(30)
@@ -47,7 +48,7 @@ struct ChannelAPI {
 
     // MARK: Requests
 
-    mutating func handle(_ request: ChannelRequest, _ responder: ChannelResponder, _ node: inout ChannelNode) {
+    mutating func handle(_ request: ServiceRequest, _ responder: ServiceResponder, _ node: inout ChannelNode) {
         guard let (operation, parameter) = ChannelOperation.matching(request) else {
             return refuse(responder, .notFound, "unknownOperation", "see GET /openapi.json for the operations")
         }
@@ -73,7 +74,7 @@ struct ChannelAPI {
     }
 
     private mutating func refuse(
-        _ responder: ChannelResponder, _ status: HTTPResponseStatus, _ code: String, _ message: String
+        _ responder: ServiceResponder, _ status: HTTPResponseStatus, _ code: String, _ message: String
     ) {
         responses.append((responder, status, .refusal(code, message)))
     }
@@ -140,7 +141,7 @@ struct ChannelAPI {
         return ["fault": .string(name)]
     }
 
-    private mutating func pay(_ body: JSONField, _ responder: ChannelResponder, _ node: inout ChannelNode) throws {
+    private mutating func pay(_ body: JSONField, _ responder: ServiceResponder, _ node: inout ChannelNode) throws {
         let terms: InvoiceCode
         if let field = body["invoice"].present {
             guard ["target", "amount", "id"].allSatisfy({ body[$0].present == nil }) else {
@@ -161,7 +162,7 @@ struct ChannelAPI {
         waits[payment.id, default: []].append((responder, .now))
     }
 
-    private mutating func subscribe(_ responder: ChannelResponder, after last: UInt64?) throws {
+    private mutating func subscribe(_ responder: ServiceResponder, after last: UInt64?) throws {
         guard streams.count < Self.streamsMax else { throw ChannelRefusal.limitReached(Self.streamsMax) }
         responder.beginStream()
         if responder.stream(last.map(reports.streamText(after:)) ?? ":\n\n") { streams.append(responder) }

@@ -7,7 +7,9 @@ import JSON
 import NIOCore
 import NIOPosix
 package import Network
+import OffChain
 package import Primitives
+package import ServiceHost
 
 /// A running channel node: performs the decisions of a `ChannelNode` on links, disk, chain and clock.
 ///
@@ -17,8 +19,8 @@ package actor ChannelHost {
     nonisolated let loop: any EventLoop
     package nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe loop.executor.asUnownedSerialExecutor() }
 
-    private let folder: ChannelNodeFolder
-    private let records: ChannelLog
+    private let folder: ServiceFolder
+    private let records: RecordFile
     private let log: @Sendable (String) -> Void
     private let start = ContinuousClock.now
     private var node: ChannelNode
@@ -32,15 +34,17 @@ package actor ChannelHost {
     private static let tickInterval = Duration.milliseconds(100)
     private static let faultInterval = Duration.seconds(1)
     private static let ticksPerScan = 5
+    private static let bodyBytesMax = 16 << 10
 
     private init(
-        _ folder: ChannelNodeFolder, _ settings: ChannelSettings, allowsFaults: Bool,
+        _ folder: ServiceFolder, _ settings: ChannelSettings, allowsFaults: Bool,
         log: @escaping @Sendable (String) -> Void
     ) throws {
-        do { records = try ChannelLog(path: folder.logPath) } catch {
+        let path = folder.path(ServiceFolder.channelRecords)
+        do { records = try RecordFile(path: path, lossRecord: ChannelNode.lostLogRecord) } catch {
             throw ChainError.failed(
                 "cannot open the log of \(folder.name): \(error)",
-                reason: "if it is damaged, move \(folder.logPath)* away and see \"A lost log\" in docs/channels.md")
+                reason: "if it is damaged, move \(path)* away and see \"A lost log\" in docs/channels.md")
         }
         (self.folder, self.log, loop) = (folder, log, MultiThreadedEventLoopGroup.singleton.next())
         node = ChannelNode(settings, store: records, seed: NodeKey().secret, now: 0)
@@ -51,19 +55,24 @@ package actor ChannelHost {
     ///
     /// - Throws: If it cannot start, or cannot continue safely.
     package static func run(
-        _ folder: ChannelNodeFolder, on chain: ChainClient, genesisHash: Hash32, allowsFaults: Bool,
+        _ folder: ServiceFolder, on chain: ChainClient, genesisHash: Hash32, allowsFaults: Bool,
         log: @escaping @Sendable (String) -> Void
     ) async throws {
-        let settings = try folder.settings(chainID: chain.chainID)
+        let settings = try folder.channelSettings(chainID: chain.chainID)
         let host = try ChannelHost(folder, settings, allowsFaults: allowsFaults, log: log)
         let earlier = try folder.endpoints()
         // Nodes of other chains or token networks fail the TLS handshake.
         let domain = keccak256(genesisHash.bytes + settings.contracts.network.bytes)
-        let (network, link) = try await onPort(earlier?.link.port) { try await host.listen(on: $0, domain: domain) }
-        let (server, api) = try await onPort(earlier?.api.port) {
-            try await ChannelHTTPHandler.listen(on: $0, for: host)
+        let (network, link) = try await listening(on: earlier?.link?.port) {
+            try await host.listen(on: $0, domain: domain)
         }
-        try folder.publish(ChannelNodeFolder.Endpoints(link: link, api: api))
+        let (server, api) = try await listening(on: earlier?.api.port) {
+            try await ServiceHTTPHandler.listen(on: $0, loop: host.loop, bodyBytesMax: bodyBytesMax) {
+                request, responder in
+                host.assumeIsolated { $0.handle(request, responder) }
+            }
+        }
+        try folder.publish(ServiceFolder.Endpoints(link: link, api: api))
         log("\(settings.role.rawValue) \(settings.account), API at http://\(api)")
         await withTaskGroup { group in
             group.addTask { await host.keepTime() }
@@ -77,18 +86,12 @@ package actor ChannelHost {
         if let failure = await host.failure { throw ChainError.failed("\(folder.name) has stopped", reason: failure) }
     }
 
-    /// Tries the earlier port, and takes any other if that fails.
-    private static func onPort<Value>(_ port: Int?, _ listen: (Int) async throws -> Value) async throws -> Value {
-        if let port, let value = try? await listen(port) { return value }
-        return try await listen(0)
-    }
-
     private func listen(on port: Int, domain: Hash32) async throws -> (PeerNetwork, Endpoint) {
         let key = NodeKey()
         var limits = NetworkLimits()
         (limits.frameBytesMax, limits.reservedForCouncil) = (ChannelLinks.frameBytesMax, 0)
         let configuration = NetworkConfiguration(
-            key: key, genesisHash: domain, listen: Endpoint(host: ChannelNodeFolder.host, port: port), limits: limits)
+            key: key, genesisHash: domain, listen: Endpoint(host: ServiceFolder.host, port: port), limits: limits)
         let network = PeerNetwork(configuration: configuration, eventLoop: loop, events: self)
         links = ChannelLinks(network, node.book.settings, key: key.publicKey.address)
         return (network, try await network.start())
@@ -120,19 +123,19 @@ package actor ChannelHost {
     /// Finds the nodes that were added or have moved. Of two nodes, the one with the later name connects.
     private func scanFolders() {
         do {
-            for other in try ChannelNodeFolder.all(in: folder.network).prefix(ChannelNodeFolder.nodesMax) {
+            for other in try folder.kind.folders(in: folder.network).prefix(ServiceFolder.countMax) {
                 let account: Address = try api.account(named: other.name) ?? register(other)
-                guard other.name < folder.name, !node.book.isLinked(account), let endpoints = try other.endpoints()
+                guard other.name < folder.name, !node.book.isLinked(account), let link = try other.endpoints()?.link
                 else { continue }
-                links?.connect(to: endpoints.link)
+                links?.connect(to: link)
             }
         } catch {
             api.warn("cannot find the other nodes: \(error.readableDescription)")
         }
     }
 
-    private func register(_ other: ChannelNodeFolder) throws -> Address {
-        let configuration: ChannelNodeConfiguration = try other.configuration()
+    private func register(_ other: ServiceFolder) throws -> Address {
+        let configuration: ChannelNodeConfiguration = try other.channelConfiguration()
         api.names[configuration.account] = other.name
         if configuration.role == .watchtower { api.watchtowers.insert(configuration.account) }
         return configuration.account
@@ -177,7 +180,7 @@ package actor ChannelHost {
         return failure == nil ? calls : []
     }
 
-    func handle(_ request: ChannelRequest, _ responder: ChannelResponder) {
+    func handle(_ request: ServiceRequest, _ responder: ServiceResponder) {
         beginInput()
         api.handle(request, responder, &node)
     }
@@ -188,7 +191,7 @@ package actor ChannelHost {
         isFlushScheduled = false
         guard failure == nil else { return }
         let effects = node.takeEffects(includingDeferred: includingDeferred)
-        failure = effects.damage.map { "\(folder.logPath) is damaged: \($0)" }
+        failure = effects.damage.map { "\(folder.path(ServiceFolder.channelRecords)) is damaged: \($0)" }
         do { if failure == nil { try records.commit(effects.writes) } } catch { failure = "\(error)" }
         if node.book.hasDisappeared { failure = failure ?? "the injected fault `disappear` has occurred" }
         guard failure == nil else { return }
@@ -221,6 +224,6 @@ extension ChannelHost: NetworkEvents {
     }
 }
 
-extension DueCall.Purpose {
+extension ChannelPurpose {
     fileprivate var name: Substring { "\(self)".prefix { $0 != "(" } }
 }

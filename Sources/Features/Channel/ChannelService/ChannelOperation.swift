@@ -1,4 +1,5 @@
 import JSON
+import ServiceHost
 
 /// The operations of a channel node's HTTP API. Its OpenAPI description is generated from them.
 enum ChannelOperation: String, CaseIterable {
@@ -32,7 +33,7 @@ enum ChannelOperation: String, CaseIterable {
     private static let paths: [[Substring]] = allCases.map { $0.route.path.split(separator: "/") }
 
     /// The operation of a request, and the value of its path's parameter.
-    static func matching(_ request: ChannelRequest) -> (operation: ChannelOperation, parameter: String)? {
+    static func matching(_ request: ServiceRequest) -> (operation: ChannelOperation, parameter: String)? {
         for (operation, path) in zip(allCases, paths) where path.count == request.path.count {
             let differing = zip(path, request.path).filter { $0 != $1 || $0.hasPrefix("{") }
             guard operation.route.method == request.method, differing.allSatisfy({ $0.0.hasPrefix("{") }) else {

@@ -1,8 +1,10 @@
 import Chain
 import ChannelAgents
-package import JSON
+import JSON
 import NIOHTTP1
-package import Primitives
+import OffChain
+import Primitives
+import ServiceHost
 
 /// What a channel node says about itself in JSON, and its latest events.
 struct ChannelReports {
@@ -158,12 +160,9 @@ struct ChannelReports {
     }
 
     private func findings(of book: ChannelBook) -> [JSONTree] {
-        func finding(_ code: String, _ message: String, _ advice: String) -> JSONTree {
-            ["code": .string(code), "message": .string(message), "advice": .string(advice)]
-        }
         guard book.isCurrent else {
             return [
-                finding(
+                .finding(
                     "channel.chainUnavailable", "the node cannot read the chain, or that has a proven fault",
                     "It makes no payments until the chain can be used again.")
             ]
@@ -171,19 +170,19 @@ struct ChannelReports {
         return book.channels.indices.compactMap { index in
             let (partner, state) = (name(of: book.channels[index].partner), state(of: index, in: book))
             if state == "restoring" {
-                return finding(
+                return .finding(
                     "channel.restoring", "a rollback has removed a deposit from the channel with \(partner)",
                     "Keep both nodes running. Each makes its deposit again. A forced close before that forfeits what "
                         + "\(partner) has paid.")
             }
             if state == "closing", book.channels[index].closure == .final, !book.isLinked(book.channels[index].partner)
             {
-                return finding(
+                return .finding(
                     "channel.closeWaiting", "the channel with \(partner) is not closed while \(partner) is offline",
                     "Start \(partner), or run `firetower channel close \(name) \(partner) --force`.")
             }
             guard book.channels[index].hasLostLog, state != "settled" else { return nil }
-            return finding(
+            return .finding(
                 "channel.logLost",
                 "the node has lost its log of the channel with \(partner), and signs no payments in it",
                 "Run `firetower channel close \(name) \(partner)` while \(partner) is online.")
@@ -219,14 +218,4 @@ extension ChannelRefusal {
         case .limitReached(let limit): "the limit of \(limit.grouped) is exceeded"
         }
     }
-}
-
-extension JSONTree {
-    package static func peb(_ amount: UInt256) -> JSONTree { .string(amount.description) }
-    package static func count(_ number: UInt64) -> JSONTree { .integer(Int64(clamping: number)) }
-    static func refusal(_ code: String, _ message: String) -> JSONTree {
-        ["error": ["code": .string(code), "message": .string(message)]]
-    }
-
-    static func address(_ address: Address) -> JSONTree { .string(address.hex) }
 }

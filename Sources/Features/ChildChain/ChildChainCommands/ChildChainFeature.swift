@@ -20,7 +20,7 @@ extension Feature {
                     return await (above.map { [$0] } ?? []) + childHealthChecks(context, launched: node.network)
                 }
                 if let tree = TreeRollback(in: node) {
-                    result.rollbackObjection = { await tree.objection(toKeeping: $0) }
+                    result.rollbackObjection = { height, _ in await tree.objection(toKeeping: height) }
                     result.afterRollback = { await tree.waitForDescendants() }
                 }
                 return result

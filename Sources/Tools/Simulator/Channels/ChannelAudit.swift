@@ -59,6 +59,12 @@ struct ChannelAudit: Sendable {
         }
         let token = network.members[0].settings.contracts.token
         let logs = view.logs(matching: LogQuery(contract: token, topics: []), in: 0 ... .max)
+        let sums: [UInt256] = [ChannelABI.wrapped, ChannelABI.unwrapped].map { event in
+            logs.filter { $0.topics.first == event.topic }.reduce(0) { $0 + UInt256(bigEndian: $1.data) }
+        }
+        guard (try? view.balance(of: token, at: .latest)) == sums[0] - sums[1] else {
+            return .channelLoss("the token has KLAY that belongs to nobody")
+        }
         for (index, member) in network.members.enumerated() where index != exempt {
             func total(_ event: ContractEvent<Address, UInt256>) -> UInt256 {
                 logs.filter { $0.topics == [event.topic, UInt256(member.account).hash] }

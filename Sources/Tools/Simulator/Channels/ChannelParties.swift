@@ -139,7 +139,7 @@ struct ChannelParties: Sendable {
             log("\(name) loses its log")
             network.stop(member, for: 0)
             network.members[member].records = SimulatedRecords()
-            network.members[member].records.write([ChannelNode.lostLogRecord])
+            network.members[member].records.commit([ChannelNode.lostLogRecord])
             plan.forgetful = nil
         }
     }

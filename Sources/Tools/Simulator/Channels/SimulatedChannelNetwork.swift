@@ -1,25 +1,8 @@
 import ChainAccess
 import ChannelAgents
 import Crypto
+import OffChain
 import Primitives
-import Synchronization
-
-/// The disk of a simulated channel node.
-final class SimulatedRecords: ChannelRecords {
-    private let values = Mutex<[Bytes: Bytes]>([:])
-
-    var all: [Bytes: Bytes] { values.withLock { $0 } }
-
-    func record(_ key: Bytes) -> Bytes? { values.withLock { $0[key] } }
-
-    func records(startingWith prefix: UInt8) -> [Bytes] {
-        all.filter { $0.key.first == prefix }.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)
-    }
-
-    func write(_ writes: [(key: Bytes, value: Bytes?)]) {
-        values.withLock { values in for (key, value) in writes { values[key] = value } }
-    }
-}
 
 /// Hosts the channel nodes that ship, on links that lose frames and disks that keep only what was committed.
 struct SimulatedChannelNetwork: Sendable {
@@ -109,7 +92,7 @@ struct SimulatedChannelNetwork: Sendable {
         if !effects.isEmpty { members[index].crash?.flushes -= 1 }
         if effects.isEmpty || crash?.flushes != 1 { crash = nil }
         if let crash, !crash.isAfterWrite { return stop(index, for: crash.lasting) }
-        members[index].records.write(effects.writes)
+        members[index].records.commit(effects.writes)
         events += effects.events.map { (index, $0) }
         if let crash { return stop(index, for: crash.lasting) }
         if members[index].node?.book.hasDisappeared == true { return stop(index, for: 1_000 * generator.pick(1...8)) }

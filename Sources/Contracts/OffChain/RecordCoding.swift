@@ -3,14 +3,14 @@ package import Primitives
 // Messages and records are RLP lists of their fields.
 
 extension RLPEncoder {
-    mutating func fields<each Field: RLPEncodable>(_ fields: repeat each Field) {
+    package mutating func fields<each Field: RLPEncodable>(_ fields: repeat each Field) {
         var contents = RLPEncoder(capacity: 256)
         repeat (each fields).encode(into: &contents)
         list { $0.appendRaw(contents.bytes) }
     }
 
     /// One case of a value that has several.
-    mutating func variant<each Field: RLPEncodable>(_ kind: UInt64, _ fields: repeat each Field) {
+    package mutating func variant<each Field: RLPEncodable>(_ kind: UInt64, _ fields: repeat each Field) {
         var contents = RLPEncoder(capacity: 256)
         contents.fields(repeat each fields)
         list { encoder in
@@ -21,7 +21,7 @@ extension RLPEncoder {
 }
 
 extension RLPDecoder {
-    mutating func fields<each Field: RLPDecodable>() throws(RLPError) -> (repeat each Field) {
+    package mutating func fields<each Field: RLPDecodable>() throws(RLPError) -> (repeat each Field) {
         var contents = try list()
         let fields = (repeat try (each Field)(from: &contents))
         try contents.finish()
@@ -29,7 +29,8 @@ extension RLPDecoder {
     }
 
     /// Passes the fields to an initializer or to the case of an enumeration.
-    mutating func make<Value, each Field: RLPDecodable>(_ make: (repeat each Field) -> Value) throws(RLPError) -> Value
+    package mutating func make<Value, each Field: RLPDecodable>(_ make: (repeat each Field) -> Value) throws(RLPError)
+        -> Value
     {
         var contents = try list()
         let value = make(repeat try (each Field)(from: &contents))
@@ -38,7 +39,7 @@ extension RLPDecoder {
     }
 
     /// The kind of a value with several cases, and a decoder for its fields.
-    mutating func variant() throws(RLPError) -> (kind: UInt64, contents: RLPDecoder) {
+    package mutating func variant() throws(RLPError) -> (kind: UInt64, contents: RLPDecoder) {
         var contents = try list()
         let kind = try contents.uint64()
         let rest = RLPDecoder(try contents.rawItem())
@@ -48,17 +49,19 @@ extension RLPDecoder {
 }
 
 /// An array or an optional value as a field.
-struct CodedList<Element: RLPCodable>: RLPCodable {
-    let elements: [Element]
+package struct CodedList<Element: RLPCodable>: RLPCodable {
+    package let elements: [Element]
 
-    init(_ elements: [Element]) { self.elements = elements }
+    private static var countMax: Int { 4_096 }
 
-    init(_ element: Element?) { elements = element.map { [$0] } ?? [] }
+    package init(_ elements: [Element]) { self.elements = elements }
 
-    func encode(into encoder: inout RLPEncoder) { encoder.append(list: elements) }
+    package init(_ element: Element?) { elements = element.map { [$0] } ?? [] }
 
-    init(from decoder: inout RLPDecoder) throws(RLPError) {
-        elements = try decoder.array(of: Element.self, max: ChannelLimits.listMax)
+    package func encode(into encoder: inout RLPEncoder) { encoder.append(list: elements) }
+
+    package init(from decoder: inout RLPDecoder) throws(RLPError) {
+        elements = try decoder.array(of: Element.self, max: Self.countMax)
     }
 }
 
@@ -76,7 +79,7 @@ extension CodedChoice {
 }
 
 extension RLPError {
-    static func unknownKind(_ kind: UInt64, of type: String) -> RLPError {
+    package static func unknownKind(_ kind: UInt64, of type: String) -> RLPError {
         .invalidValue(at: 0, "\(type) has no kind \(kind)")
     }
 }

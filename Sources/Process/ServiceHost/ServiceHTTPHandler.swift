@@ -1,21 +1,21 @@
-import JSON
-import NIOCore
-import NIOHTTP1
+package import JSON
+package import NIOCore
+package import NIOHTTP1
 import NIOPosix
-import Primitives
+package import Primitives
 import RPCServer
 
 /// A request to the API that has passed the checks of HTTP.
-struct ChannelRequest: Sendable {
-    let method: String
-    let path: [Substring]
-    let body: Bytes
+package struct ServiceRequest: Sendable {
+    package let method: String
+    package let path: [Substring]
+    package let body: Bytes
     /// The header `Last-Event-ID`.
-    let lastEvent: UInt64?
+    package let lastEvent: UInt64?
 }
 
-/// Answers one request. Used on the connection's event loop.
-struct ChannelResponder: Sendable {
+/// Answers one request.
+package struct ServiceResponder: Sendable {
     fileprivate let connection: any Channel
     fileprivate let head: HTTPRequestHead
 
@@ -28,7 +28,7 @@ struct ChannelResponder: Sendable {
         return HTTPResponseHead(version: .http1_1, status: status, headers: headers)
     }
 
-    func respond(_ status: HTTPResponseStatus, _ document: JSONTree) {
+    package func respond(_ status: HTTPResponseStatus, _ document: JSONTree) {
         var writer = JSONWriter()
         writer.value(JSONValue(document))
         let body = writer.finish()
@@ -40,15 +40,15 @@ struct ChannelResponder: Sendable {
     }
 
     /// Runs `work` on the event loop, after the current call.
-    func later(_ work: @escaping @Sendable () -> Void) { connection.eventLoop.execute(work) }
+    package func later(_ work: @escaping @Sendable () -> Void) { connection.eventLoop.execute(work) }
 
-    func beginStream() {
+    package func beginStream() {
         connection.writeAndFlush(
             HTTPServerResponsePart.head(responseHead(.ok, [("Content-Type", "text/event-stream")])), promise: nil)
     }
 
     /// - Returns: False if the client has gone, or has fallen so far behind that it was disconnected.
-    func stream(_ text: String) -> Bool {
+    package func stream(_ text: String) -> Bool {
         guard connection.isActive, connection.isWritable else {
             connection.close(promise: nil)
             return false
@@ -58,24 +58,30 @@ struct ChannelResponder: Sendable {
     }
 }
 
-/// One HTTP connection to a channel node. The API spends money, so a web page from elsewhere must not reach it.
-final class ChannelHTTPHandler: ChannelInboundHandler {
-    typealias InboundIn = HTTPServerRequestPart
+/// One HTTP connection to a service. The API spends money, so a web page from elsewhere must not reach it.
+package final class ServiceHTTPHandler: ChannelInboundHandler {
+    package typealias InboundIn = HTTPServerRequestPart
 
-    private static let bodyBytesMax = 16 << 10
     private static let unsentBytesMax = 4 << 20
     private static let connectionsMax = 1_024
     private static let access = HTTPAccess(hostNames: [], origins: [])
 
-    private let host: ChannelHost
+    private let bodyBytesMax: Int
+    private let serve: @Sendable (ServiceRequest, ServiceResponder) -> Void
     private var head: HTTPRequestHead?
     private var body: Bytes = []
 
-    private init(_ host: ChannelHost) { self.host = host }
+    private init(_ bodyBytesMax: Int, _ serve: @escaping @Sendable (ServiceRequest, ServiceResponder) -> Void) {
+        (self.bodyBytesMax, self.serve) = (bodyBytesMax, serve)
+    }
 
-    static func listen(on port: Int, for host: ChannelHost) async throws -> (any Channel, Endpoint) {
-        let count = NIOLoopBoundBox.makeBoxSendingValue(0, eventLoop: host.loop)
-        let listener = try await ServerBootstrap(group: host.loop)
+    /// - Parameter serve: Is called on `loop`.
+    package static func listen(
+        on port: Int, loop: any EventLoop, bodyBytesMax: Int,
+        serve: @escaping @Sendable (ServiceRequest, ServiceResponder) -> Void
+    ) async throws -> (any Channel, Endpoint) {
+        let count = NIOLoopBoundBox.makeBoxSendingValue(0, eventLoop: loop)
+        let listener = try await ServerBootstrap(group: loop)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelOption(.writeBufferWaterMark, value: .init(low: unsentBytesMax / 2, high: unsentBytesMax))
@@ -85,22 +91,22 @@ final class ChannelHTTPHandler: ChannelInboundHandler {
                 connection.closeFuture.whenComplete { _ in count.value -= 1 }
                 return connection.eventLoop.makeCompletedFuture {
                     try connection.pipeline.syncOperations.configureHTTPServerPipeline()
-                    try connection.pipeline.syncOperations.addHandler(ChannelHTTPHandler(host))
+                    try connection.pipeline.syncOperations.addHandler(ServiceHTTPHandler(bodyBytesMax, serve))
                 }
             }
-            .bind(host: ChannelNodeFolder.host, port: port).get()
-        return (listener, Endpoint(host: ChannelNodeFolder.host, port: listener.localAddress?.port ?? port))
+            .bind(host: ServiceFolder.host, port: port).get()
+        return (listener, Endpoint(host: ServiceFolder.host, port: listener.localAddress?.port ?? port))
     }
 
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         switch unwrapInboundIn(data) {
         case .head(let head): (self.head, body) = (head, [])
-        case .body(let part): if body.count <= Self.bodyBytesMax { body += part.readableBytesView }
-        case .end: if let head { handle(ChannelResponder(connection: context.channel, head: head)) }
+        case .body(let part): if body.count <= bodyBytesMax { body += part.readableBytesView }
+        case .end: if let head { handle(ServiceResponder(connection: context.channel, head: head)) }
         }
     }
 
-    private func handle(_ responder: ChannelResponder) {
+    private func handle(_ responder: ServiceResponder) {
         let head = responder.head
         guard Self.access.allows(host: head.headers.first(name: "Host")),
             head.headers["Origin"].allSatisfy({ Self.access.allows(origin: $0, at: nil) })
@@ -109,16 +115,16 @@ final class ChannelHTTPHandler: ChannelInboundHandler {
                 .forbidden, .refusal("forbidden", "only loopback hosts and origins may use this API"))
         }
         guard head.method != .OPTIONS else { return responder.respond(.ok, [:]) }
-        guard body.count <= Self.bodyBytesMax else {
+        guard body.count <= bodyBytesMax else {
             return responder.respond(
-                .payloadTooLarge, .refusal("tooLarge", "expected at most \(Self.bodyBytesMax) bytes"))
+                .payloadTooLarge, .refusal("tooLarge", "expected at most \(bodyBytesMax) bytes"))
         }
-        let request = ChannelRequest(
+        let request = ServiceRequest(
             method: head.method.rawValue, path: head.uri.prefix { $0 != "?" }.split(separator: "/"), body: body,
             lastEvent: head.headers.first(name: "Last-Event-ID").flatMap { UInt64($0) })
-        host.assumeIsolated { $0.handle(request, responder) }
+        serve(request, responder)
     }
 
     /// The connection is broken, or the client does not speak HTTP. There is nobody to tell.
-    func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
+    package func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 }

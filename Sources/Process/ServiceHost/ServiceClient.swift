@@ -1,16 +1,16 @@
 package import ChainAccess
 import ChainClient
-package import ChannelAgents
+import Configuration
 package import JSON
 import Primitives
 
-/// Asks one channel node through its HTTP API.
-package struct ChannelClient: Sendable {
-    package let folder: ChannelNodeFolder
+/// Asks one service through its HTTP API.
+package struct ServiceClient: Sendable {
+    package let folder: ServiceFolder
     private let timeout: Duration
 
     /// - Parameter timeout: The default is longer than a node lets a payment's request wait.
-    package init(_ folder: ChannelNodeFolder, timeout: Duration = .seconds(40)) {
+    package init(_ folder: ServiceFolder, timeout: Duration = .seconds(40)) {
         (self.folder, self.timeout) = (folder, timeout)
     }
 
@@ -26,7 +26,7 @@ package struct ChannelClient: Sendable {
             }
             answer = try await RPCClient(endpoint, timeout: timeout).request(path: path, body: body).body
         } catch {
-            throw .unavailable(reason: "the channel node \(folder.name): \(error)")
+            throw .unavailable(reason: "the \(folder.kind.noun) \(folder.name): \(error)")
         }
         guard let message = answer["error"]?["message"]?.text else { return answer }
         throw .failed("\(folder.name) refuses", reason: message)
@@ -36,31 +36,39 @@ package struct ChannelClient: Sendable {
     package func status() async throws(ChainError) -> JSONTree {
         let status = try await request("/v1/status")
         guard status["name"]?.text == folder.name else {
-            throw .unavailable(reason: "another program has the port of the channel node \(folder.name)")
+            throw .unavailable(reason: "another program has the port of the \(folder.kind.noun) \(folder.name)")
         }
         return status
     }
 }
 
-/// What is known about one channel node from outside.
-package struct ChannelNodeReport: Sendable {
+/// What is known about one service from outside.
+package struct ServiceReport: Sendable {
     package let name: String
-    package let role: ChannelRole
+    package let role: String
     package let url: String?
     /// Nil if the node does not respond.
     package let status: JSONTree?
 
     private static let timeout = Duration.seconds(2)
 
-    package init(of folder: ChannelNodeFolder, isRunning: Bool = true) async throws {
-        (name, role, url) = (folder.name, try folder.configuration().role, try folder.endpoints()?.url)
+    package init(of folder: ServiceFolder, isRunning: Bool = true) async throws {
+        (name, role, url) = (folder.name, try folder.document()["role"].string(), try folder.endpoints()?.url)
         // That it does not respond is the result.
-        status = isRunning ? try? await ChannelClient(folder, timeout: Self.timeout).status() : nil
+        status = isRunning ? try? await ServiceClient(folder, timeout: Self.timeout).status() : nil
+    }
+
+    /// In the order of their names.
+    static func all(of folders: [ServiceFolder]) async throws -> [ServiceReport] {
+        try await withThrowingTaskGroup { group in
+            for folder in folders { group.addTask { try await ServiceReport(of: folder) } }
+            return try await group.reduce(into: []) { $0.append($1) }.sorted { $0.name < $1.name }
+        }
     }
 
     package var json: JSONTree {
         [
-            "name": .string(name), "role": .string(role.rawValue), "url": url.map(JSONTree.string) ?? .null,
+            "name": .string(name), "role": .string(role), "url": url.map(JSONTree.string) ?? .null,
             "status": status ?? .null,
         ]
     }

@@ -1,0 +1,110 @@
+package import ChainAccess
+package import Crypto
+package import Primitives
+
+/// A transaction that a node needs. It is derived from the chain's state, so it stays due until that shows its effect.
+package struct ScheduledCall<Purpose: Hashable & Sendable>: Sendable {
+    package let purpose: Purpose
+    package let call: ContractCall
+    /// An upper bound. An estimate runs all pending transactions, so with this one is made only after a failure.
+    package var gasLimit: Gas?
+    /// Calls that work only after this one, and can therefore not be estimated. They are sent with it.
+    package var sequel: [(call: ContractCall, gasLimit: Gas)] = []
+
+    package init(purpose: Purpose, call: ContractCall) { (self.purpose, self.call) = (purpose, call) }
+}
+
+/// Sends the calls that are due, with one transaction at a time for each purpose. It stores nothing.
+package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
+    private struct Attempt: Sendable {
+        var transactions: [PendingTransaction.ID] = []
+        /// The call is not sent again before the agent has read this block.
+        var notBefore: Height = 0
+        var failures = 0
+    }
+
+    /// What its transactions have cost.
+    package private(set) var gasSpent: UInt256 = 0
+
+    private let proxy: DeploymentProxy
+    private var sender: TransactionSender
+    private var attempts: [Purpose: Attempt] = [:]
+
+    /// Nodes race for some calls, and the loser's fails. A call that fails this often is reported.
+    private static var failuresUntilWarning: Int { 4 }
+
+    package init(key: AccountKey, proxy: DeploymentProxy) {
+        (sender, self.proxy) = (TransactionSender(key: key), proxy)
+    }
+
+    /// Collects results. Call it before reading the chain, so that what is read is not older than they are.
+    package mutating func update(on chain: some ChainView) async throws(ChainError) {
+        for (id, result) in try await sender.update(on: chain) {
+            guard let purpose = attempts.first(where: { $0.value.transactions.contains(id) })?.key else { continue }
+            attempts[purpose]?.transactions.removeAll { $0 == id }
+            if case .included(let receipt) = result {
+                attempts[purpose]?.notBefore = receipt.height
+                gasSpent += UInt256(receipt.gasUsed) * receipt.gasPrice
+            }
+            if result.failure != nil { attempts[purpose]?.failures += 1 }
+        }
+    }
+
+    package mutating func noteRollback() {
+        for purpose in attempts.keys { attempts[purpose]?.notBefore = 0 }
+    }
+
+    /// Submits those calls that are not pending already, in their order, as far as the sender has room.
+    ///
+    /// - Parameter height: The block from whose state the calls were derived.
+    /// - Returns: The calls that keep failing, and why.
+    package mutating func submit(
+        _ calls: [ScheduledCall<Purpose>], asOf height: Height, on chain: some ChainView
+    ) async throws(ChainError) -> [(purpose: Purpose, reason: String)] {
+        let due = Set(calls.map(\.purpose))
+        attempts = attempts.filter { !$0.value.transactions.isEmpty || due.contains($0.key) }
+        var warnings: [(purpose: Purpose, reason: String)] = []
+        for call in calls where sender.pending.count < TransactionSender.pendingMax {
+            var attempt = attempts[call.purpose] ?? Attempt()
+            guard attempt.transactions.isEmpty, height >= attempt.notBefore else { continue }
+            defer { attempts[call.purpose] = attempt }
+            do throws(ChainError) {
+                try await send(
+                    call, gasLimit: attempt.failures == 0 ? call.gasLimit : nil, &attempt.transactions, on: chain)
+            } catch {
+                guard !error.isUnavailable else { throw error }
+                attempt.failures += 1
+                if attempt.failures >= Self.failuresUntilWarning { warnings.append((call.purpose, error.description)) }
+            }
+            if attempt.transactions.isEmpty { attempt.notBefore = height + 1 }
+        }
+        return warnings
+    }
+
+    private mutating func send(
+        _ due: ScheduledCall<Purpose>, gasLimit: Gas?, _ sent: inout [PendingTransaction.ID], on chain: some ChainView
+    ) async throws(ChainError) {
+        if due.call.to == proxy.own, try await chain.code(of: proxy.own, at: .latest).isEmpty {
+            return try await restoreProxy(&sent, on: chain)
+        }
+        let gasLimit: Gas = if let gasLimit { gasLimit } else { try await sender.gasLimit(for: due.call, on: chain) }
+        // If a rollback has just removed the contract, the call would succeed as a plain transfer.
+        if let contract = due.call.to, !due.call.value.isZero, try await chain.code(of: contract, at: .latest).isEmpty {
+            throw .unavailable(reason: "the chain was rolled back, and has no contract at \(contract)")
+        }
+        sent.append(try await sender.submit(due.call, gasLimit: gasLimit, on: chain))
+        for (call, gasLimit) in due.sequel { sent.append(try await sender.submit(call, gasLimit: gasLimit, on: chain)) }
+    }
+
+    /// A rollback may also have removed the CREATE2 proxy. Its creator must be funded, and its transaction sent again.
+    private mutating func restoreProxy(
+        _ sent: inout [PendingTransaction.ID], on chain: some ChainView
+    ) async throws(ChainError) {
+        if let transfer = try await proxy.funding(on: chain) {
+            return sent.append(try await sender.submit(transfer, on: chain))
+        }
+        do throws(ChainError) { try await chain.submit(proxy.creation) } catch {
+            guard error.rejection == .alreadyKnown else { throw error }
+        }
+    }
+}

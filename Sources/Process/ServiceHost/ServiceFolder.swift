@@ -1,0 +1,125 @@
+package import Configuration
+package import Crypto
+import FoundationEssentials
+package import JSON
+package import Primitives
+
+/// A kind of process that a feature runs beside a chain's nodes.
+package struct ServiceKind: Sendable {
+    /// The feature's command, and the prefix of its directories, health codes and JSON-RPC methods.
+    package let name: String
+    /// What one process is called in a sentence.
+    package let noun: String
+
+    package init(_ name: String, noun: String) { (self.name, self.noun) = (name, noun) }
+
+    /// In the order of their names.
+    package func folders(in network: String) throws -> [ServiceFolder] {
+        try FileManager.default.contentsOfDirectory(atPath: network).sorted().compactMap {
+            ServiceFolder(self, configPath: "\(network)/\($0)/config.json")
+        }.filter { $0.has("config.json") }
+    }
+}
+
+/// The directory of one service, such as .testnet/channel-alice. The services of a network find each other by these.
+package struct ServiceFolder: Sendable {
+    /// Where a service listens. It takes the same ports at its next start if they are free.
+    package struct Endpoints: Hashable, Sendable {
+        /// For its peers, if they do not use the API.
+        package let link: Endpoint?
+        package let api: Endpoint
+
+        package init(link: Endpoint? = nil, api: Endpoint) { (self.link, self.api) = (link, api) }
+
+        package var url: String { "http://\(api)" }
+    }
+
+    /// Of one kind in one network.
+    package static let countMax = 32
+    package static let host = "127.0.0.1"
+
+    package let kind: ServiceKind
+    /// The directory of the network.
+    package let network: String
+    package let name: String
+
+    package init(_ kind: ServiceKind, _ name: String, in network: String) {
+        (self.kind, self.name, self.network) = (kind, name, network)
+    }
+
+    /// From the path of its config.json. Nil if that is not in a directory of this kind.
+    package init?(_ kind: ServiceKind, configPath: String) {
+        let parts = configPath.split(separator: "/", omittingEmptySubsequences: false).dropLast()
+        guard parts.count >= 2, let own = parts.last, own.hasPrefix("\(kind.name)-") else { return nil }
+        self.init(kind, String(own.dropFirst(kind.name.count + 1)), in: parts.dropLast().joined(separator: "/"))
+    }
+
+    package var directoryName: String { "\(kind.name)-\(name)" }
+    package func path(_ file: String) -> String { "\(network)/\(directoryName)/\(file)" }
+    fileprivate func has(_ file: String) -> Bool { FileManager.default.fileExists(atPath: path(file)) }
+
+    /// Whether the feature's `down` has stopped it. It is then neither started with the network nor missed.
+    package var isDisabled: Bool { has("disabled") }
+
+    package func setDisabled(_ isDisabled: Bool) throws {
+        guard isDisabled != self.isDisabled else { return }
+        if isDisabled {
+            try SettingsFile.write([], to: path("disabled"))
+        } else {
+            try FileManager.default.removeItem(atPath: path("disabled"))
+        }
+    }
+
+    /// The configuration comes last, because it makes the directory a service's.
+    ///
+    /// - Parameter configuration: It must have the fields `role` and `account`.
+    package func create(_ configuration: JSONTree, key: AccountKey, records: String, marker: String) throws {
+        try FileManager.default.createDirectory(
+            atPath: path(""), withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+        try NodeKeyFile.write(key, to: path("key"))
+        try RecordFile.create(at: path(records))
+        try SettingsFile.write([], to: path(marker))
+        try SettingsFile.write(configuration.json(pretty: true), to: path("config.json"))
+    }
+
+    package func document() throws -> JSONField {
+        JSONField(try JSONTree(file: path("config.json")), file: path("config.json"))
+    }
+
+    package func account() throws -> Address { try document()["account"].address() }
+
+    package func key() throws -> AccountKey {
+        let (key, account) = (try NodeKeyFile.readAccount(path("key")), try account())
+        guard key.address == account else {
+            throw ConfigurationError.senseless(
+                file: path("key"), reason: "expected the key of \(account), found that of \(key.address)")
+        }
+        return key
+    }
+
+    private var realPath: String { URL(filePath: path("config.json")).resolvingSymlinksInPath().path }
+
+    /// Nil if the service has never run here. A copy of a network must not reach the services of the original, which
+    /// have the same accounts.
+    package func endpoints() throws -> Endpoints? {
+        guard has("ports.json") else { return nil }
+        let ports = JSONField(try JSONTree(file: path("ports.json")), file: path("ports.json"))
+        guard try ports["of"].string() == realPath else { return nil }
+        func endpoint(_ port: JSONField) throws -> Endpoint {
+            Endpoint(host: Self.host, port: try port.integer(1...65_535))
+        }
+        return Endpoints(link: try ports["link"].present.map(endpoint), api: try endpoint(ports["api"]))
+    }
+
+    package func publish(_ endpoints: Endpoints) throws {
+        var ports: [String: JSONTree] = ["api": .integer(Int64(endpoints.api.port)), "of": .string(realPath)]
+        ports["link"] = endpoints.link.map { .integer(Int64($0.port)) }
+        try SettingsFile.write(JSONTree.object(ports).json(pretty: true), to: path("ports.json"))
+    }
+}
+
+/// Listens on the port that a service had earlier, and on any other if that fails.
+package func listening<Value>(on port: Int?, _ listen: (Int) async throws -> Value) async throws -> Value {
+    if let port, let value = try? await listen(port) { return value }
+    return try await listen(0)
+}

@@ -1,0 +1,179 @@
+import Chain
+import ChainAccess
+import ChainClient
+import Configuration
+package import Crypto
+package import JSON
+package import Launcher
+package import Primitives
+package import ServiceHost
+
+/// The services of one feature in a local network: starts and stops them, and waits for what they were asked to do.
+package protocol ServiceFleet: Sendable {
+    static var kind: ServiceKind { get }
+    var network: LocalNetwork { get }
+    var executable: String { get }
+
+    init(network: LocalNetwork, executable: String)
+
+    /// Whether a service with this status has completed its start.
+    func isReady(_ node: ServiceFolder, status: JSONTree) throws -> Bool
+}
+
+extension ServiceFleet {
+    /// For a transaction on a chain that is live, on a machine that has much to do.
+    package static var timeout: Duration { .seconds(60) }
+    private static var resumeTimeout: Duration { .seconds(10) }
+
+    package var nodes: [ServiceFolder] {
+        get throws { try Self.kind.folders(in: network.folder.path) }
+    }
+
+    /// One of the feature's commands, as the user can paste it.
+    package func command(_ words: String) -> String { network.command("\(Self.kind.name) \(words)") }
+
+    package func node(_ name: String) throws -> ServiceFolder {
+        let all = try nodes
+        guard let node = all.first(where: { $0.name == name.lowercased() }) else {
+            throw TestnetError.operation(
+                "there is no \(Self.kind.noun) \(name)",
+                reason: all.isEmpty
+                    ? "run \(command("up"))" : "the nodes are \(all.map(\.name).joined(separator: ", "))")
+        }
+        return node
+    }
+
+    package func process(_ node: ServiceFolder) -> NodeProcess { NodeProcess(node.directoryName, in: network.folder) }
+
+    /// - Throws: Unless the service is running.
+    package func client(_ name: String) throws -> ServiceClient {
+        let node = try node(name)
+        guard process(node).state != .stopped else {
+            throw TestnetError.operation(
+                "the \(Self.kind.noun) \(node.name) is not running", reason: "run \(command("start \(node.name)"))")
+        }
+        return ServiceClient(node)
+    }
+
+    package func reports() async throws -> [ServiceReport] {
+        var reports: [ServiceReport] = []
+        for node in try nodes {
+            reports.append(try await ServiceReport(of: node, isRunning: process(node).state == .running))
+        }
+        return reports
+    }
+
+    /// Checks the name of a new service, and finds a development account that no other service of its kind has.
+    ///
+    /// - Parameter choose: Gets the numbers of the free accounts.
+    package func key(forNew name: String, choose: ([Int]) -> Int?) throws -> AccountKey {
+        let (existing, keys) = (try nodes, try network.developmentKeys())
+        let problem = "cannot add the \(Self.kind.noun) \(name)"
+        guard PlainName.isOne(name), name == name.lowercased(), !name.hasPrefix("0x") else {
+            throw TestnetError.operation(
+                problem, reason: "expected lower-case letters, digits, dots, hyphens and underscores")
+        }
+        guard !existing.contains(where: { $0.name == name }) else {
+            throw TestnetError.operation(problem, reason: "it exists")
+        }
+        guard existing.count < ServiceFolder.countMax else {
+            throw TestnetError.operation(problem, reason: "a network has at most \(ServiceFolder.countMax)")
+        }
+        // Two services with one account would sign conflicting messages.
+        let taken = try existing.map { try $0.account() }
+        let free = keys.indices.filter { !taken.contains(keys[$0].address) }
+        guard let index = choose(free), free.contains(index) else {
+            throw TestnetError.operation(
+                problem,
+                reason: "it needs one of the network's \(keys.count) development accounts that no \(Self.kind.noun) has"
+            )
+        }
+        return keys[index]
+    }
+
+    /// What the chain shows does not count once it has sealed an invalid block.
+    package func requireSoundChain() async throws {
+        try await ChainClient.requireSoundChain(at: network.chainClient().addresses)
+    }
+
+    /// Refuses the reset of a child chain while the feature's contract holds KLAY there or on a descendant. The reset
+    /// would withdraw what the services need for gas, and could not withdraw what the contract holds.
+    ///
+    /// - Parameter contract: Nil if the chain has no services.
+    package static func requireEmpty(
+        _ folder: NetworkFolder, holder: String, advice: String, contract: (Self) throws -> Address?
+    ) async throws {
+        for folder in folder.descendants.map(\.folder) + [folder] {
+            let fleet = Self(network: try LocalNetwork(folder), executable: try ThisProgram.path())
+            guard let address = try contract(fleet), !fleet.network.runningNodes.isEmpty else { continue }
+            let held: UInt256 = try await fleet.network.chainClient().balance(of: address)
+            guard held.isZero else {
+                throw TestnetError.operation(
+                    "the child chain was not deleted, because \(holder) hold \(held.formattedKLAY)",
+                    reason: "run \(fleet.command(advice)) for each. To delete it anyway, add --force")
+            }
+        }
+    }
+
+    // MARK: Processes
+
+    /// Returns when they are ready.
+    package func start(_ starting: [ServiceFolder]) async throws {
+        try network.requireOwnProcesses(to: "start \(Self.kind.noun)s")
+        guard !network.runningNodes.isEmpty else { throw network.isDown }
+        for node in starting { try node.setDisabled(false) }
+        try launch(starting)
+        try await waitUntilReady(starting, within: Self.timeout)
+    }
+
+    /// Starts the services that ran before the network was stopped. The chain may have halted, so it waits only briefly.
+    package func resume() async throws {
+        let enabled = try nodes.filter { !$0.isDisabled }
+        try launch(enabled)
+        do { try await waitUntilReady(enabled, within: Self.resumeTimeout) } catch {
+            Console.complain("warning: \(error)\n")
+        }
+    }
+
+    private func launch(_ nodes: [ServiceFolder]) throws {
+        for node in nodes { _ = try process(node).start(executable: executable, command: [Self.kind.name]) }
+    }
+
+    private func waitUntilReady(_ nodes: [ServiceFolder], within timeout: Duration) async throws {
+        for node in nodes {
+            try await wait(for: "\(node.name) to start", at: node, within: timeout) { try isReady(node, status: $0) }
+        }
+    }
+
+    // MARK: Waiting
+
+    /// - Parameter path: What to request instead of the status.
+    /// - Returns: The first response of the service that satisfies the condition.
+    @discardableResult
+    package func wait(
+        for what: String, at node: ServiceFolder, path: String? = nil, within timeout: Duration = Self.timeout,
+        until condition: (JSONTree) throws -> Bool
+    ) async throws -> JSONTree {
+        let (end, client) = (ContinuousClock.now + timeout, ServiceClient(node, timeout: .seconds(5)))
+        var notice = WaitNotice(network.chainClient())
+        while true {
+            guard process(node).state != .stopped else {
+                throw TestnetError.died(node: node.name, log: process(node).log)
+            }
+            do {
+                let response = if let path { try await client.request(path) } else { try await client.status() }
+                if try condition(response) { return response }
+            } catch let error as ChainError where error.isUnavailable {
+                // It may still be starting. The timeout reports a service that stays silent.
+            }
+            guard !Task.isCancelled else { throw TestnetError.waitGivenUp }
+            guard .now < end else {
+                throw TestnetError.operation(
+                    "timed out after \(timeout.text) waiting for \(what)",
+                    reason: "the node keeps trying. See \(command("status")) and \(node.path("log"))")
+            }
+            await notice.reportIfDue()
+            await pause(.milliseconds(40))
+        }
+    }
+}

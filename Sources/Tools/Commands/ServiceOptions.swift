@@ -1,0 +1,70 @@
+package import ArgumentParser
+import ChainAccess
+package import ChainClient
+import Configuration
+import FoundationEssentials
+package import JSON
+package import Launcher
+package import ServiceHost
+
+/// The options of every command about a feature's services, and the commands that are the same for all features.
+package struct ServiceOptions: ParsableArguments {
+    @Flag(help: "Print JSON.")
+    package var json = false
+    @OptionGroup package var folder: FolderOptions
+
+    package init() {}
+
+    package func print(_ document: JSONTree, or text: @autoclosure () -> String) {
+        if json { sayJSON(document) } else { say(text()) }
+    }
+
+    /// Stops all services until the feature's next `up`.
+    package func disable<Fleet: ServiceFleet>(_ fleet: Fleet) async throws {
+        var lines: [String] = []
+        for node in try fleet.nodes {
+            try node.setDisabled(true)
+            lines.append(try await fleet.process(node).stop().text(node.name))
+        }
+        print(
+            ["stopped": .array(try fleet.nodes.map { .string($0.name) })],
+            or: lines.isEmpty ? "there are no \(Fleet.kind.noun)s" : lines.joined(separator: "\n"))
+    }
+
+    /// Starts a service, or ends its injected fault.
+    package func start(_ node: String, in fleet: some ServiceFleet) async throws {
+        try await fleet.start([fleet.node(node)])
+        try await fleet.client(node).request("/v1/faults", ["fault": "none"])
+        print(try await fleet.client(node).status(), or: "\(node) is running")
+    }
+
+    package func kill(_ node: String, in fleet: some ServiceFleet) async throws {
+        let wasRunning = try await fleet.process(fleet.node(node)).kill() == .killed
+        print(["killed": .bool(wasRunning)], or: wasRunning ? "\(node) was killed" : "\(node) was not running")
+    }
+}
+
+/// What a service needs to run in the foreground.
+package struct ServiceLaunch: Sendable {
+    package let folder: ServiceFolder
+    package let network: LocalNetwork
+    package let allowsFaults: Bool
+
+    /// A node that takes longer is replaced by another, because a deadline may be near.
+    private static let requestTimeout = Duration.seconds(2)
+
+    package init(_ kind: ServiceKind, config: String) throws {
+        guard let folder = ServiceFolder(kind, configPath: System.absolute(config)) else {
+            throw ValidationError("--config: expected the config.json in a directory named \(kind.name)-NAME")
+        }
+        let network = try LocalNetwork(NetworkFolder(folder.network))
+        (self.folder, self.network) = (folder, network)
+        allowsFaults = try network.record.nodes.allSatisfy {
+            try NodeConfiguration(file: network.folder.configPath(of: $0.name)).allowFaultInjection
+        }
+    }
+
+    package var chain: ChainClient { network.chainClient(timeout: Self.requestTimeout) }
+
+    package func log(_ line: String) { say("\(Date().formatted(.iso8601)) \(folder.name): \(line)") }
+}
