@@ -12,20 +12,18 @@ import hashlib
 import json
 import random
 import runpy
-from pathlib import Path
 
 from eth_account import Account
 from eth_account.messages import encode_defunct
 from eth_utils import keccak
-from vyper import compile_code
 from web3.exceptions import ContractLogicError
 from web3.logs import DISCARD
 
 from dashboard import Network
 from environments import environment
 from nodes import expect
+from vyper_contracts import REPOSITORY, shipped
 
-REPOSITORY = Path(__file__).resolve().parents[2]
 TIMEOUT, MAXIMUM, ZERO = 5_000, 2**256 - 1, bytes(32)
 GAS_RATIO_MAX = 1.1
 EVENTS = ["ChannelOpened", "ChannelNewDeposit", "ChannelWithdraw", "ChannelClosed", "NonClosingBalanceProofUpdated",
@@ -38,11 +36,6 @@ def word(number):
 
 def sign(account, message):
     return bytes(account.sign_message(encode_defunct(message)).signature)
-
-
-def ours(name):
-    source = (REPOSITORY / f"contracts/{name}.vy").read_text(encoding="utf-8")
-    return compile_code(source, output_formats=["abi", "bytecode"])
 
 
 def raidens():
@@ -304,7 +297,7 @@ def main():
     parser.add_argument("--seeds", type=int, default=5)
     options = parser.parse_args()
     build = runpy.run_path(REPOSITORY / "samples/court/build.py")
-    code = {name: ours(name) for name in build["CHANNEL_FORMATS"]}
+    code = {name: shipped(name) for name in build["CHANNEL_FORMATS"]}
     shipped = json.loads(build["CHANNELS"].read_text(encoding="utf-8"))
     expect(shipped == {name: one["bytecode"] for name, one in code.items()}, "run samples/court/build.py channels")
     reference = raidens()

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Regenerates the compiled contracts and programs in configs, which the executable embeds.
 
-    python samples/court/build.py [court|bridge|channels]
+    python samples/court/build.py [court|bridge|channels|plasma|reserve]
 
 Run it after changing one of their sources. It needs Vyper 0.4.3; the court's files also need clang and wasm-ld.
 """
@@ -21,6 +21,8 @@ COMPILED = REPOSITORY / "configs/court"
 BRIDGE = REPOSITORY / "configs/bridge/contracts.json"
 CHANNELS = REPOSITORY / "configs/channels/contracts.json"
 CHANNEL_FORMATS = dict.fromkeys(["SecretRegistry", "TokenNetwork", "WrappedKLAY"], "bytecode")
+PLASMA = REPOSITORY / "configs/plasma/contracts.json"
+RESERVE = REPOSITORY / "configs/reserve/contracts.json"
 # The wrapped tokens are deployed as blueprints (ERC-5202), from which the bridge creates one for each token.
 BRIDGE_FORMATS = {
     "BridgeDeployer": "bytecode", "TokenBridge": "bytecode", "TwinCollectible": "blueprint_bytecode",
@@ -57,6 +59,14 @@ def channels() -> dict[str, str]:
     return creation_codes(CHANNEL_FORMATS)
 
 
+def plasma() -> dict[str, str]:
+    return creation_codes({"PlasmaCash": "bytecode"})
+
+
+def reserve() -> dict[str, str]:
+    return creation_codes(dict.fromkeys(["BasketToken", "Reserve"], "bytecode"))
+
+
 def dogecoin() -> dict[str, str]:
     with tempfile.TemporaryDirectory() as folder:
         file = pathlib.Path(folder, "dogecoin.wasm")
@@ -69,10 +79,11 @@ def dogecoin() -> dict[str, str]:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("only", nargs="?", choices=["court", "bridge", "channels"], help="a directory of configs")
-    only = parser.parse_args().only
     makers: dict[pathlib.Path, Callable[[], dict[str, Any]]] = {
-        COMPILED / "dogecoin.json": dogecoin, COMPILED / "TaskMarket.json": market, BRIDGE: bridge, CHANNELS: channels}
+        COMPILED / "dogecoin.json": dogecoin, COMPILED / "TaskMarket.json": market, BRIDGE: bridge, CHANNELS: channels,
+        PLASMA: plasma, RESERVE: reserve}
+    parser.add_argument("only", nargs="?", choices=sorted({path.parent.name for path in makers}), help="a directory of configs")
+    only = parser.parse_args().only
     for path, make in makers.items():
         if only in (None, path.parent.name):
             path.write_text(json.dumps(make(), indent=1) + "\n", encoding="utf-8")

@@ -20,7 +20,7 @@ public struct ShippedFile: Sendable {
     }
 
     private static func isCompiled(_ path: String) -> Bool {
-        ["court/", "bridge/", "channels/"].contains(where: path.hasPrefix)
+        ["court/", "bridge/", "channels/", "plasma/", "reserve/"].contains(where: path.hasPrefix)
     }
 
     /// The bytes under `key` in a file of `configs` that holds compiled contracts or programs.
