@@ -87,6 +87,7 @@ let featureRules: [Target] = [
         "CourtAgents",
         uses: ["Primitives", "Health", "Crypto", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts"]),
     pure("ChannelAgents", uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "OffChain"]),
+    pure("PlasmaAgents", uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "OffChain"]),
 ]
 
 // The assembly of a chain from its genesis and its features.
@@ -206,6 +207,12 @@ let featureServices: [Target] = [
             "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "OffChain", "ChannelAgents", "Network",
             "Configuration", "ChainClient", "NodeHost", "ServiceHost", .nio, .nioPosix, .nioHTTP1,
         ]),
+    shell(
+        "PlasmaService",
+        uses: [
+            "Primitives", "Crypto", "JSON", "Chain", "Validation", "ChainAccess", "OffChain", "PlasmaAgents",
+            "RPCServer", "Configuration", "ChainClient", "NodeHost", "ServiceHost", .nio, .nioPosix, .nioHTTP1,
+        ]),
 ]
 
 // Many nodes, simulated or as processes, what befalls them, and the program that people start.
@@ -217,7 +224,7 @@ let tools: [Target] = [
         uses: [
             "Primitives", "Health", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs",
             "Wasm", "ChainAccess", "OffChain", "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents",
-            "ChildChainContracts", "ChildChainAgents", "CourtContracts", "CourtAgents", "ChannelAgents",
+            "ChildChainContracts", "ChildChainAgents", "CourtContracts", "CourtAgents", "ChannelAgents", "PlasmaAgents",
             "SystemContracts", "Consensus", "Ranger", "Node", "Misconduct", "Lab",
         ]),
     // Reads the scenario files of the lab.
@@ -302,6 +309,12 @@ let featureCommands: [Target] = [
             "ServiceHost", "ChannelService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
         ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
 
+    shell(
+        "PlasmaCommands",
+        uses: [
+            "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "OffChain", "PlasmaAgents", "Configuration",
+            "ChainClient", "ServiceHost", "PlasmaService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
+        ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
 ]
 
 // The executable, with the list of its features.
@@ -310,7 +323,7 @@ let executable: [Target] = [
         "NodeCommand", in: "Sources/NodeCommand",
         uses: [
             "Commands", "EconomyCommands", "ChildChainCommands", "BridgeCommands", "CourtCommands", "ChannelCommands",
-           
+            "PlasmaCommands",
         ])
 ]
 
@@ -440,6 +453,9 @@ let tests: [Target] = [
             "SampleChain", "WasmCases", "CourtCases",
         ]),
     tests("ChannelTests", uses: ["Primitives", "Crypto", "ChannelAgents", "Configuration", "Simulator"]),
+    tests(
+        "PlasmaTests",
+        uses: ["Primitives", "Crypto", "Chain", "ChainAccess", "PlasmaAgents", "Configuration", "Simulator"]),
     tests("HealthTests", uses: ["Primitives", "Health", "EconomyAgents", "ChildChainAgents", "CourtAgents"]),
     tests("ConsensusTests", uses: ["Primitives", "Crypto", "Chain", "Consensus"]),
     tests(
@@ -600,7 +616,7 @@ extension [SwiftSetting] {
         // These wait for nodes or people, and optimizing would make their build four times as long.
         let waiting = ["Configuration", "ClientProfiles", "Lab", "Scenarios", "Launcher", "LabRunner", "Examples"]
         // These handle thousands of messages a second.
-        let busy = ["ServiceHost", "ChannelService"]
+        let busy = ["ServiceHost", "ChannelService", "PlasmaService"]
         let isIdleService = module.hasSuffix("Service") && !busy.contains(module)
         if waiting.contains(module) || module.hasSuffix("Commands") || isIdleService {
             release += ["-Onone"]

@@ -4,6 +4,7 @@ import ChildChainCommands
 import Commands
 import CourtCommands
 import EconomyCommands
+import PlasmaCommands
 
 /// The features of the program. This list and Package.swift are the only places outside a feature's folder that name it.
-let features: [Feature] = [.economy, .childChains, .bridge, .court, .channels]
+let features: [Feature] = [.economy, .childChains, .bridge, .court, .channels, .plasma]

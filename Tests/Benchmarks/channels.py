@@ -8,13 +8,10 @@ import argparse
 import functools
 import http.client
 import itertools
-import json
 import selectors
 import socket
-import subprocess
 import sys
 import time
-from typing import Any
 
 from cheats import durable_write_ms, median_ms, resident_mib
 from network import Failure, Network
@@ -26,14 +23,6 @@ PAUSE_SECONDS = 0.01
 # Lines with the rate and the memory.
 SAMPLES = 10
 identifiers = itertools.count(1)
-
-
-def channel(network: Network, *words: str) -> Any:
-    done = subprocess.run(
-        [network.node, "channel", *words, "--json", "--dir", network.path], capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        raise Failure(f"channel {' '.join(words)}: {done.stderr}")
-    return json.loads(done.stdout)
 
 
 def payment(target: str) -> bytes:
@@ -80,12 +69,12 @@ def pay_many(host: str, port: int, count: int) -> None:
 
 
 def measure(network: Network, times: int, payments: int) -> None:
-    channel(network, "up", "--empty")
+    network.json("channel", "up", "--empty")
     for name, role in NODES.items():
-        channel(network, "add", name, "--role", role)
+        network.json("channel", "add", name, "--role", role)
     for one, other in itertools.pairwise(NODES):
-        channel(network, "open", one, other, "100")
-    url = next(node["url"] for node in channel(network, "status") if node["name"] == "alice")
+        network.json("channel", "open", one, other, "100")
+    url = next(node["url"] for node in network.json("channel", "status") if node["name"] == "alice")
     connection = http.client.HTTPConnection(url.removeprefix("http://"), timeout=60)
     # The pause lets the hubs finish the previous payment. A disk that has been idle can be slower, so writes get it too.
     pause = functools.partial(time.sleep, PAUSE_SECONDS)

@@ -44,6 +44,13 @@ class Network:
         command = [self.node, "testnet", words[0], "--dir", self.path, *words[1:]]
         return subprocess.run(command, capture_output=True, text=True, check=False)
 
+    def json(self, *words):
+        """Runs a command of the program on this network; returns its JSON."""
+        done = subprocess.run([self.node, *words, "--json", "--dir", self.path], capture_output=True, text=True, check=False)
+        if done.returncode != 0:
+            raise Failure(f"{' '.join(words)}: {done.stderr}")
+        return json.loads(done.stdout)
+
     def url(self, name):
         return next(node["rpcUrl"] for node in self.record["nodes"] if node["name"] == name)
 

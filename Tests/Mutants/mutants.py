@@ -29,7 +29,10 @@ SWITCH = f"""#if canImport(Glibc)
 /// The number of the planted bug that is in force; 0: none.
 let plantedBug: Int = unsafe getenv("{VARIABLE}").flatMap {{ unsafe Int(String(cString: $0)) }} ?? 0
 """
-SIMULATED = {"seeds": [], "conspiracies": ["--conspiracy"], "combined": ["--combined"], "channels": ["--channels"]}
+SIMULATED = {
+    "seeds": [], "conspiracies": ["--conspiracy"], "combined": ["--combined"], "channels": ["--channels"],
+    "plasma": ["--plasma"],
+}
 # Nothing that ends takes so long.
 PATIENCE = 1_200
 

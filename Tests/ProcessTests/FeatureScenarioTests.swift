@@ -23,7 +23,7 @@ extension Processes {
             return result
         }
 
-        @Test(arguments: ["slashing", "child-forgery", "false-claim", "channel-faults"])
+        @Test(arguments: ["slashing", "child-forgery", "false-claim", "channel-faults", "plasma-faults"])
         func `a shipped example is green`(name: String) async throws {
             let run = try await run(name)
             #expect(try run.status == 0 && run.json()["reasons"]?.items == [], "\(run.testDescription)")

@@ -1,4 +1,3 @@
-import ChannelAgents
 import Configuration
 import Primitives
 import Testing
@@ -7,30 +6,23 @@ import Testing
 
 /// A few runs in a debug build. `scripts/test simulations` runs many more.
 @Suite struct CombinedSimulationTests {
-    private let marketCode: Bytes
-    private let contracts: ChannelContracts
+    private let contracts: SimulatedContracts
 
-    init() throws {
-        marketCode = try ShippedFile.compiled("TaskMarket", "bytecode")
-        contracts = try ChannelContracts(timeout: Simulation.channelSettlementTimeout) {
-            try ShippedFile.compiled("contracts", $0, in: "channels")
-        }
-    }
+    init() throws { contracts = try SimulatedContracts(compiled: ShippedFile.compiled) }
 
-    /// Each of these has found a bug.
     @Test(arguments: [147, 377, 709, 8_670, 11_982] as [UInt64])
     func `no invariant is violated`(seed: UInt64) async {
         let run = await CombinedSimulation.run(
-            CombinedPlan(seed: Seed(seed)), marketCode: marketCode, contracts: contracts)
+            CombinedPlan(seed: Seed(seed)), contracts: contracts)
         #expect(run.violation == nil, "replay with: firetower simulate --combined --seed \(seed) --trace")
         #expect(!run.operations.done.isEmpty)
     }
 
     @Test func `the same seed gives the same trace`() async {
         let first = await Simulation.runCombined(
-            seed: Seed(2), marketCode: marketCode, contracts: contracts, keepsTrace: true)
+            seed: Seed(2), contracts: contracts, keepsTrace: true)
         let second = await Simulation.runCombined(
-            seed: Seed(2), marketCode: marketCode, contracts: contracts, keepsTrace: true)
+            seed: Seed(2), contracts: contracts, keepsTrace: true)
         #expect(first.height > 0 && !first.trace.isEmpty)
         #expect(first.digest == second.digest && first.trace == second.trace)
     }

@@ -48,6 +48,8 @@ FEATURES = {
         "ProcessTests.Processes/`The program node`", "tour",
     ],
     "network": ["NetworkTests", "ProcessTests.Processes/`Transfers sent to different nodes`"],
+    "plasma": ["PlasmaTests", "plasma-nodes", "plasma-contract", "plasma-demo"],
+    "reserve": ["reserve-clients"],
     "rpc": [
         "RPCTests", "ProcessTests.Processes/`A node over WebSocket`", "rpc-conversations", "klaytn-rpc",
     ],

@@ -1,5 +1,4 @@
 import ArgumentParser
-import ChannelAgents
 import Configuration
 import Lab
 import Launcher
@@ -48,6 +47,9 @@ struct SimulateCommand: AsyncParsableCommand {
 
     @Flag(help: "Simulate payment channels, with crashes, cheats, lost messages and rollbacks.")
     var channels = false
+
+    @Flag(help: "Simulate games of Plasma Cash, with crashes, and with thieves and a lying operator or with rollbacks.")
+    var plasma = false
 
     @Flag(
         help: "Simulate any combination of features and operations, such as rollbacks, drills and forged child blocks.")
@@ -101,12 +103,13 @@ struct SimulateCommand: AsyncParsableCommand {
             throw ValidationError("--shrink and --require-coverage cannot be combined with --child-chains")
         }
         let others = conspiracy || honest || family || small || reachAll || scenario != nil
-        guard !(court || channels) || !(others || (court && channels)) else {
+        let protocols: [String] = [(court, "court"), (channels, "channels"), (plasma, "plasma")].filter(\.0).map(\.1)
+        if let name = protocols.first, others || protocols.count > 1 {
             throw ValidationError(
-                "--\(court ? "court" : "channels") can only be combined with --seed, --count, --jobs, --trace, "
+                "--\(name) can only be combined with --seed, --count, --jobs, --trace, "
                     + "--fail-fast and --quiet")
         }
-        guard !combined || !(conspiracy || honest || family || court || channels || small || scenario != nil) else {
+        guard !combined || !(conspiracy || honest || family || !protocols.isEmpty || small || scenario != nil) else {
             throw ValidationError(
                 "--combined can only be used with --seed, --count, --jobs, --trace, --fail-fast, --require-coverage "
                     + "and --quiet")
@@ -120,10 +123,7 @@ struct SimulateCommand: AsyncParsableCommand {
 
     func run() async throws {
         if let file = scenario { return try runLab(file) }
-        let marketCode = court || combined ? try ShippedFile.compiled("TaskMarket", "bytecode") : []
-        let contracts = try ChannelContracts(timeout: Simulation.channelSettlementTimeout) {
-            try ShippedFile.compiled("contracts", $0, in: "channels")
-        }
+        let contracts = try SimulatedContracts(compiled: ShippedFile.compiled)
         let series = Series(command: self)
         let clock = ContinuousClock()
         let start = clock.now
@@ -131,7 +131,7 @@ struct SimulateCommand: AsyncParsableCommand {
             for _ in 0..<jobs {
                 group.addTask {
                     while let seed = series.next() {
-                        let report = await simulate(seed, marketCode: marketCode, contracts)
+                        let report = await simulate(seed, contracts)
                         series.add(report, at: clock.now - start)
                     }
                 }
@@ -145,7 +145,7 @@ struct SimulateCommand: AsyncParsableCommand {
         }
         guard tally.failed.isEmpty else {
             say("failed seeds: \(tally.failed.map { "\($0.seed)" }.joined(separator: " "))")
-            if !small, !first, !family, !court, !channels, !combined {
+            if !small, !first, !family, !court, !channels, !plasma, !combined {
                 tally.failed.prefix(Self.smallMax).forEach { explain($0.seed) }
             }
             throw ExitCode(1)
@@ -153,13 +153,11 @@ struct SimulateCommand: AsyncParsableCommand {
         guard !reachAll || tally.isCovered else { throw ExitCode(1) }
     }
 
-    private func simulate(_ seed: Seed, marketCode: Bytes, _ contracts: ChannelContracts) async -> SimulationReport {
+    private func simulate(_ seed: Seed, _ contracts: SimulatedContracts) async -> SimulationReport {
         if channels { return await Simulation.runChannels(seed: seed, contracts: contracts, keepsTrace: trace) }
-        if combined {
-            return await Simulation.runCombined(
-                seed: seed, marketCode: marketCode, contracts: contracts, keepsTrace: trace)
-        }
-        if court { return await Simulation.runCourt(seed: seed, marketCode: marketCode, keepsTrace: trace) }
+        if plasma { return await Simulation.runPlasma(seed: seed, contracts: contracts, keepsTrace: trace) }
+        if combined { return await Simulation.runCombined(seed: seed, contracts: contracts, keepsTrace: trace) }
+        if court { return await Simulation.runCourt(seed: seed, marketCode: contracts.marketCode, keepsTrace: trace) }
         if family { return await Simulation.runChildChains(seed: seed, keepsTrace: trace) }
         return Simulation.run(scenario(seed), keepsTrace: trace, keepsNotes: trace)
     }
@@ -196,7 +194,7 @@ struct SimulateCommand: AsyncParsableCommand {
     private var kind: String {
         let flags = [
             (conspiracy, "collusion"), (honest, "honest"), (family, "child-chains"), (court, "court"),
-            (channels, "channels"), (combined, "combined"),
+            (channels, "channels"), (plasma, "plasma"), (combined, "combined"),
         ]
         return flags.filter(\.0).map { " --\($1)" }.joined()
     }

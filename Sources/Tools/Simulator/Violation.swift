@@ -63,6 +63,10 @@ extension Oracle {
         case channelLoss(String)
         /// A payment or a channel did not end, or a payment failed although it had a route.
         case channelStalled(String)
+        /// An honest Plasma wallet has lost a coin or a bond, or has accepted a coin that is not its own.
+        case coinLoss(String)
+        /// A transfer or an exit did not end.
+        case plasmaStalled(String)
         /// Too much happened: something is looping.
         case endless(steps: Int)
 
@@ -117,6 +121,8 @@ extension Oracle {
             case .courtStalled(let reason): "court liveness: \(reason)"
             case .channelLoss(let reason): "channel safety: \(reason)"
             case .channelStalled(let reason): "channel liveness: \(reason)"
+            case .coinLoss(let reason): "Plasma safety: \(reason)"
+            case .plasmaStalled(let reason): "Plasma liveness: \(reason)"
             case .badDisk(let machine, let why): "disks: \(machine): \(why)"
             case .endless(let steps): "liveness: still busy after \(steps.counted("step"))"
             }

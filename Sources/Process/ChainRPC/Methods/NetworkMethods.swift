@@ -32,8 +32,8 @@ func networkMethods(_ network: any NetworkService, commanding isCommanding: Bool
         "testnet_command",
         "Runs a `firetower` command with its arguments: inject, partition, delay, heal, pause, resume, kill, stop, "
             + "start, load, `add validator NODE`, `up --child NAME`, `task market`, `task dispute`, `channel up`, "
-            + "`channel pay NODE NODE KLAY` or `channel inject FAULT`. exitCode is null if the command is still "
-            + "running when the request times out.",
+            + "`channel pay NODE NODE KLAY`, `channel inject FAULT`, the same three for `plasma`, or "
+            + "`plasma deposit NODE KLAY`. exitCode is null if the command is still running when the request times out.",
         [.required("words", .words)], result: "object: exitCode, text",
         .asking { arguments, writer throws(RPCError) in
             let words = try arguments.read(0, commandWords)
@@ -58,7 +58,7 @@ func networkMethods(_ network: any NetworkService, commanding isCommanding: Bool
 /// The commands that change a running network and nothing else.
 private let commands: [String] = [
     "inject", "partition", "delay", "heal", "pause", "resume", "kill", "stop", "start", "load", "add", "up", "task",
-    "channel",
+    "channel", "plasma",
 ]
 /// Other options name files, programs or other networks.
 private let options: [String] = [
@@ -68,6 +68,8 @@ private let options: [String] = [
 private let fixedForms: [[String]] = [
     ["add", "validator", "NODE"], ["up", "--child", "NAME"], ["task", "market"], ["task", "dispute"],
     ["channel", "up"], ["channel", "pay", "NODE", "NODE", "KLAY"], ["channel", "inject", "FAULT"],
+    ["plasma", "up"], ["plasma", "pay", "NODE", "NODE", "KLAY"], ["plasma", "inject", "FAULT"],
+    ["plasma", "deposit", "NODE", "KLAY"],
 ]
 private let wordsMax = 256
 

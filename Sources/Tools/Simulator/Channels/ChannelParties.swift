@@ -35,9 +35,8 @@ struct ChannelParties: Sendable {
     /// No node is off for longer unless its watchtower is up to date. It is well within the margin of a lock.
     private static let outageMax: UInt64 = 1_000
 
-    static func genesisAccounts(_ contracts: ChannelContracts) -> [GenesisAccount] {
-        contracts.proxy.genesisAccounts
-            + keys.map { GenesisAccount(address: $0.address, balance: SimulatedNetwork.klay(1_000)) }
+    static var genesisAccounts: [GenesisAccount] {
+        keys.map { GenesisAccount(address: $0.address, balance: SimulatedNetwork.klay(1_000)) }
     }
 
     static func members(_ contracts: ChannelContracts) -> [(name: String, settings: ChannelSettings)] {

@@ -1,5 +1,6 @@
 import Chain
-package import ChannelAgents
+import ChainAccess
+import ChannelAgents
 import Primitives
 
 extension Simulation {
@@ -12,13 +13,11 @@ extension Simulation {
         (.zero ..< .seconds(18), 12), (.seconds(10) ..< .seconds(18), 12), (.seconds(15) ..< .seconds(26), 24),
     ]
 
-    /// The settlement timeout that simulated contracts must have.
-    package static let channelSettlementTimeout = ChannelParties.timeout
-
     /// Runs the channel nodes that ship on a chain that halts and rolls back, until every channel is paid out.
-    package static func runChannels(seed: Seed, contracts: ChannelContracts, keepsTrace: Bool = false) async
+    package static func runChannels(seed: Seed, contracts all: SimulatedContracts, keepsTrace: Bool = false) async
         -> SimulationReport
     {
+        let contracts: ChannelContracts = all.channels
         var generator = SeededGenerator(seed: seed.value ^ 0xc4a_22e1)
         let isCalm = generator.chance(10)
         var world = channelWorld(drawChannelScenario(seed, isCalm: isCalm, &generator), contracts: contracts)
@@ -31,8 +30,9 @@ extension Simulation {
         let end: Duration = rollbackRate == 0 ? channelBusyPhase : rollbacks.times.upperBound
         while world.oracle.violation == nil {
             if rollbacks.times.contains(now), generator.chance(rollbackRate) {
-                world.decide(
-                    at: 0, back: generator.pick(1...rollbacks.depthMax), keepsTransactions: generator.chance(25))
+                world.rollBack(
+                    by: generator.pick(1...rollbacks.depthMax), keepsTransactions: generator.chance(25),
+                    guarding: contracts.network)
             }
             now += channelInterval
             _ = world.run(until: now)
@@ -43,21 +43,11 @@ extension Simulation {
             guard let unfinished = parties.unfinished else { break }
             if now >= channelTimeout { world.oracle.report(.channelStalled(unfinished)) }
         }
-        return SimulationReport(
-            scenario: world.scenario, violation: world.oracle.violation,
-            height: Height(world.oracle.sealedBlocks.count),
-            digest: world.digest, trace: world.trace, faultsRecorded: world.oracle.faults.count, world: world)
+        return SimulationReport(of: world)
     }
 
     static func channelWorld(_ scenario: SimulatedScenario, contracts: ChannelContracts) -> World {
-        let rules = ChainRules(
-            chainID: SimulatedNetwork.chainID, pocFund: SimulatedNetwork.address("poc"),
-            kirFund: SimulatedNetwork.address("kir"))
-        let genesis = SimulatedNetwork.genesis(
-            council: scenario.council, rules, ChannelParties.genesisAccounts(contracts))
-        var world = World(scenario, on: SimulatedNetwork.Origin(genesis))
-        world.keepsNotes = false
-        return world
+        World(scenario, funding: contracts.proxy.genesisAccounts + ChannelParties.genesisAccounts)
     }
 
     /// One validator is enough, because the combined simulation has channels on larger councils.

@@ -3,7 +3,7 @@ import Primitives
 
 /// A feature that a simulated network may have.
 enum SimulatedFeature: Int, CaseIterable, Sendable {
-    case economy, court, child, grandchild, klaytnTransactions, channels
+    case economy, court, child, grandchild, klaytnTransactions, channels, plasma
 
     var name: String { self == .klaytnTransactions ? "Klaytn transactions" : "\(self)" }
 }
@@ -70,6 +70,7 @@ struct CombinedPlan: Sendable {
         // From a generator of its own, so that a seed keeps its other features and operations.
         var later = SeededGenerator(seed: seed.value ^ 0xc4a_22e1)
         if later.chance(15) { features.append(.channels) }
+        if later.chance(15) { features.append(.plasma) }
         if has(.grandchild) { busyPhase = .seconds(20) }
         (corruption, hasCarelessRelayer) = (generator.oneOf([0, 0, 20]), generator.chance(50))
         for level in 0..<1 + [.child, .grandchild].count(where: has) {
@@ -117,7 +118,7 @@ struct CombinedPlan: Sendable {
         chain.council = level == 0 ? generator.oneOf([4, 4, 4, 4, 5, 1]) : generator.oneOf([4, 4, 1])
         chain.rangers = level == 0 && has(.economy) && generator.chance(25) ? 2 : 1
         chain.blockTime = .milliseconds(
-            has(.court) || has(.channels) ? 1_000 : generator.oneOf([500, 1_000, 1_000, 1_000]))
+            has(.court) || has(.channels) || has(.plasma) ? 1_000 : generator.oneOf([500, 1_000, 1_000, 1_000]))
         chain.delay = 1...generator.oneOf([5, 20, 60])
         (chain.loss, chain.duplication) = (generator.oneOf([0, 0, 0, 1]), generator.oneOf([0, 0, 5]))
         (chain.transfers, chain.safetyPhase) = (0, busyPhase)

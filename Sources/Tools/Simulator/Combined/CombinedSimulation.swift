@@ -23,6 +23,7 @@ struct CombinedSimulation: Sendable {
     var generator: SeededGenerator
     private(set) var court: (owner: TaskOwner, parties: CourtParties, jobs: SimulatedJobRunner)?
     private var channels: ChannelParties?
+    private var plasma: PlasmaParties?
     private(set) var now = Duration.zero
     /// By chain, as of the last audit.
     private(set) var totals: [ChainTotals] = []
@@ -41,19 +42,24 @@ struct CombinedSimulation: Sendable {
     /// A chain without a new block for this long is reported as stalled.
     private static let stallTime = Duration.seconds(3)
 
-    private init(_ plan: CombinedPlan, marketCode: Bytes, _ contracts: ChannelContracts?, keepsTrace: Bool) async {
+    private init(_ plan: CombinedPlan, _ contracts: SimulatedContracts?, keepsTrace: Bool) async {
         (self.plan, operations) = (plan, OperationState(plan))
         generator = SeededGenerator(seed: plan.seed.value ^ 0x0b5)
-        let contracts = plan.has(.channels) ? contracts : nil
-        channels = contracts.map {
-            ChannelParties($0, isCalm: false, drawingFrom: SeededGenerator(seed: plan.seed.value))
+        var extra: [GenesisAccount] = []
+        if let contracts, plan.has(.channels) || plan.has(.plasma) {
+            let own = SeededGenerator(seed: plan.seed.value)
+            if plan.has(.channels) { channels = ChannelParties(contracts.channels, isCalm: false, drawingFrom: own) }
+            // A thief could use the moment after a rollback, in which the chain lacks the latest roots.
+            if plan.has(.plasma) { plasma = PlasmaParties(contracts.plasma, hasThief: false, drawingFrom: own) }
+            extra =
+                contracts.channels.proxy.genesisAccounts + ChannelParties.genesisAccounts
+                + PlasmaParties.genesisAccounts
         }
         for scenario in plan.chains {
             let genesis =
                 worlds.isEmpty
                 ? SimulatedNetwork.rootGenesis(
-                    council: scenario.council, features: plan.features,
-                    extra: contracts.map(ChannelParties.genesisAccounts) ?? [])
+                    council: scenario.council, features: plan.features, extra: extra)
                 : SimulatedNetwork.childGenesis(
                     council: scenario.council, below: worlds.map(\.genesis), features: plan.features)
             var world = World(scenario, on: SimulatedNetwork.Origin(genesis, hasElectedCouncil: true))
@@ -61,7 +67,7 @@ struct CombinedSimulation: Sendable {
             worlds.append(world)
         }
         await startLinks()
-        guard plan.has(.court) else { return }
+        guard plan.has(.court), let marketCode = contracts?.marketCode else { return }
         var tasks = CourtParties.drawTasks(countMax: 2, &generator)
         // Above the court's minimum at any base fee that the council votes for.
         for index in tasks.indices { tasks[index].deposit = SimulatedNetwork.klay(8) }
@@ -78,13 +84,11 @@ struct CombinedSimulation: Sendable {
         }
     }
 
-    /// - Parameters:
-    ///   - marketCode: The creation code of contracts/TaskMarket.vy, for a plan with the court.
-    ///   - contracts: For a plan with channels.
+    /// - Parameter contracts: For a plan with the court, channels or Plasma.
     static func run(
-        _ plan: CombinedPlan, marketCode: Bytes = [], contracts: ChannelContracts? = nil, keepsTrace: Bool = false
+        _ plan: CombinedPlan, contracts: SimulatedContracts? = nil, keepsTrace: Bool = false
     ) async -> CombinedSimulation {
-        var run = await CombinedSimulation(plan, marketCode: marketCode, contracts, keepsTrace: keepsTrace)
+        var run = await CombinedSimulation(plan, contracts, keepsTrace: keepsTrace)
         while run.violation == nil {
             await run.step()
             guard !run.isBusy else { continue }
@@ -118,6 +122,9 @@ struct CombinedSimulation: Sendable {
         for index in links.indices { await links[index].step(in: &worlds, at: now) }
         await stepCourt()
         await stepChannels()
+        guard var parties = plasma.take() else { return }
+        await parties.step(in: &worlds[0], isBusy: isBusy) { $0.clientView() }
+        plasma = parties
     }
 
     // MARK: Users
@@ -170,6 +177,7 @@ struct CombinedSimulation: Sendable {
         court?.owner.restart()
         court?.parties.killAll()
         channels?.restartAll()
+        plasma?.nodes.stopAll()
     }
 
     // MARK: Invariants
@@ -216,6 +224,7 @@ struct CombinedSimulation: Sendable {
     private var unfinished: Oracle.Violation? {
         if let found = undelivered ?? court?.parties.unfinished.map(Oracle.Violation.courtStalled) { return found }
         if let waiting = channels?.unfinished { return .channelStalled(waiting) }
+        if let waiting = plasma?.unfinished { return .plasmaStalled(waiting) }
         guard probed.hasArrived, probed.at > operations.lastDisturbance else {
             let checks = links.compactMap { $0.health(in: worlds, at: now) }
             let reason = checks.lazy.compactMap { $0.findings.first(where: \.isProblem)?.message ?? $0.inconclusive }

@@ -1,16 +1,12 @@
 import Chain
-package import ChannelAgents
-package import Primitives
+import Primitives
 
 extension Simulation {
     /// Runs a chain tree with any combination of features and operations.
-    ///
-    /// - Parameter marketCode: The creation code of contracts/TaskMarket.vy.
-    package static func runCombined(
-        seed: Seed, marketCode: Bytes, contracts: ChannelContracts, keepsTrace: Bool = false
-    ) async -> SimulationReport {
-        let run = await CombinedSimulation.run(
-            CombinedPlan(seed: seed), marketCode: marketCode, contracts: contracts, keepsTrace: keepsTrace)
+    package static func runCombined(seed: Seed, contracts: SimulatedContracts, keepsTrace: Bool = false) async
+        -> SimulationReport
+    {
+        let run = await CombinedSimulation.run(CombinedPlan(seed: seed), contracts: contracts, keepsTrace: keepsTrace)
         var report = run.report
         report.combination = (run.plan.features, run.operations.done)
         return report

@@ -1,0 +1,254 @@
+import ArgumentParser
+import Chain
+import ChainAccess
+import Commands
+import JSON
+import Launcher
+import PlasmaAgents
+import Primitives
+import ServiceHost
+
+struct PlasmaDepositCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "deposit", abstract: "Turn KLAY of a wallet's account into coins.")
+
+    @Argument(help: "The name of a wallet.")
+    var wallet: String
+    @Argument(help: ArgumentHelp("The total amount.", valueName: "KLAY"))
+    var amount: KLAYArgument
+    @Option(
+        help: ArgumentHelp("Split it into this many equal coins. A coin cannot be split later.", valueName: "number"))
+    var coins = 1
+    @OptionGroup var options: ServiceOptions
+
+    func validate() throws { try checkOption(coins, 1...PlasmaLimits.coinsMax, "coins") }
+
+    func run() async throws {
+        let made = try await options.plasma().deposit(amount.peb, coins: coins, into: wallet)
+        options.print(
+            .array(made), or: "\(wallet) deposited \(made.summary)" + (made.count == 1 ? ": \(made[0].coinID)" : ""))
+    }
+}
+
+struct PlasmaPayCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "pay", abstract: "Transfer coins, and wait until the recipient has verified them.",
+        discussion: """
+            It exits with 0 if the coins are the recipient's, with 1 if the payment was refused or has failed, and with 2 \
+            if it is signed and its result is not known yet. Repeating it with --coin never pays twice.
+            """)
+
+    @Argument(help: "The wallet that pays.")
+    var wallet: String
+    @Argument(help: "The wallet that is paid, by name or address.")
+    var target: String
+    @Argument(help: ArgumentHelp("An amount that some of the wallet's coins add up to.", valueName: "KLAY"))
+    var amount: KLAYArgument?
+    @Option(
+        help: ArgumentHelp("A coin to transfer, instead of an amount. The start of its id suffices.", valueName: "id"))
+    var coin: [String] = []
+    @OptionGroup var options: ServiceOptions
+
+    func validate() throws {
+        guard (amount == nil) != coin.isEmpty else { throw ValidationError("expected either an amount or --coin") }
+        guard amount?.peb.isZero != true else { throw ValidationError("expected an amount above 0") }
+    }
+
+    func run() async throws {
+        let fleet = try options.plasma()
+        let coins =
+            if let amount { try await choose(amount.peb, in: fleet) } else { try await fleet.coins(coin, of: wallet) }
+        try await fleet.startPayment(coins, from: wallet, to: target)
+        let isAccepted = try await answering { try await fleet.finishPayment(coins, from: wallet, to: target) }
+        options.print(
+            ["coins": coins.idList, "amount": .peb(coins.total), "accepted": .bool(isAccepted)],
+            or: isAccepted
+                ? "\(wallet) paid \(coins.summary), and \(target) has verified the history"
+                : "\(wallet) paid \(coins.summary). \(target) is not running: it gets the history when both wallets are"
+        )
+    }
+
+    private func choose(_ amount: UInt256, in fleet: PlasmaFleet) async throws -> [JSONTree] {
+        let owned = try await fleet.coins(of: wallet).filter { $0["status"] == "owned" && $0["exit"] == .null }
+        if let chosen = exactChange(amount, from: owned.map { $0.amount("amount") }) { return chosen.map { owned[$0] } }
+        throw TestnetError.operation(
+            "no coins of \(wallet) add up to \(amount.formattedKLAY)",
+            reason: "it can spend \(owned.summary), and a coin cannot be split. See \(fleet.command("coins \(wallet)"))"
+        )
+    }
+}
+
+struct PlasmaCoinsCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "coins", abstract: "List the coins of a wallet, or of all.")
+
+    @Argument(help: "The name of a wallet (default: all that are running).")
+    var wallet: String?
+    @OptionGroup var options: ServiceOptions
+
+    func run() async throws {
+        let fleet = try options.plasma()
+        _ = try fleet.node(PlasmaFleet.operatorName)
+        var (table, all): (Table, [JSONTree]) = (Table("wallet", "coin", "amount", "status", "history", "note"), [])
+        for node in try wallet.map({ [try fleet.node($0)] })
+            ?? fleet.nodes.filter({ $0.name != PlasmaFleet.operatorName })
+        {
+            guard wallet != nil || fleet.process(node).state == .running else {
+                Console.complain("warning: \(node.name) is not running\n")
+                continue
+            }
+            for case .object(var fields) in try await fleet.coins(of: node.name) {
+                fields["wallet"] = .string(node.name)
+                let coin = JSONTree.object(fields)
+                all.append(coin)
+                table.add(
+                    node.name, coin.coinID, coin.amount("amount").formattedKLAY, coin["status"]?.text ?? "",
+                    (coin["historyBlocks"]?.unsigned ?? 0).counted("block"), coin.notes.joined(separator: "; "))
+            }
+        }
+        options.print(.array(all), or: all.isEmpty ? "no coins" : table.lines.joined(separator: "\n"))
+    }
+}
+
+struct PlasmaHistoryCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "history",
+        abstract: "Show the owners of a coin since its checkpoint, as the wallet has verified them.")
+
+    @Argument(help: "The name of a wallet.")
+    var wallet: String
+    @Argument(help: "The coin. The start of its id suffices.")
+    var coin: String
+    @OptionGroup var options: ServiceOptions
+
+    func run() async throws {
+        let fleet = try options.plasma()
+        let history = try await fleet.wallet(wallet).request("/v1/coins/\(fleet.coins([coin], of: wallet)[0].coinID)")
+        options.print(history, or: history.historyLines.joined(separator: "\n"))
+    }
+}
+
+/// A wallet and some of its coins.
+struct CoinSelection: ParsableArguments {
+    @Argument(help: "The name of a wallet.")
+    var wallet: String
+    @Argument(help: "The coins. The start of an id suffices.")
+    var coins: [String] = []
+    @Flag(help: "All coins that the wallet owns.")
+    var all = false
+
+    func validate() throws {
+        guard all == coins.isEmpty else { throw ValidationError("expected either coins or --all") }
+    }
+
+    /// - Parameter statuses: What `--all` includes.
+    func resolve(in fleet: PlasmaFleet, statuses: [JSONTree?]) async throws -> [JSONTree] {
+        try await fleet.requireSoundChain()
+        guard all else { return try await fleet.coins(coins, of: wallet) }
+        let held = try await fleet.coins(of: wallet)
+        for coin in held
+        where !statuses.contains(coin["status"]) && !["exited", "gone", "sent"].contains(coin["status"]) {
+            Console.complain("warning: coin \(coin.coinID) is left out, because it is \(coin["status"]?.text ?? "")\n")
+        }
+        return held.filter { statuses.contains($0["status"]) }
+    }
+}
+
+struct PlasmaTruncateCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "truncate",
+        abstract: "Prove the histories of coins on chain, so that later owners and exits need no more of them.")
+
+    @OptionGroup var selection: CoinSelection
+    @OptionGroup var options: ServiceOptions
+
+    func run() async throws {
+        let (fleet, wallet) = (try options.plasma(), selection.wallet)
+        let coins = try await selection.resolve(in: fleet, statuses: ["owned"])
+        let goal: UInt64 =
+            coins.map { ($0["checkpoint"]?.unsigned ?? 0) + ($0["historyBlocks"]?.unsigned ?? 0) }.min() ?? 0
+        try await fleet.wallet(wallet).request("/v1/truncations", ["coins": coins.idList])
+        let done = try await fleet.waitForCoins(coins.map(\.coinID), of: wallet, "to be truncated") {
+            $0["checkpoint"]?.unsigned ?? 0 >= goal && $0["status"] != "pending"
+        }
+        options.print(.array(done), or: "the history of \(done.count.counted("coin")) now begins after block \(goal)")
+    }
+}
+
+struct PlasmaExitCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "exit", abstract: "Turn coins back into KLAY, and wait until they are paid out.",
+        discussion: """
+            With a complete history this takes two blocks, and does not need the operator. Otherwise it takes the \
+            challenge period. It exits with 1 if a coin is not paid out, and with 2 if that is not known yet.
+            """)
+
+    @OptionGroup var selection: CoinSelection
+    @Flag(help: "Also exit a coin that is unverified, or whose transfer is signed. That may cost the bond.")
+    var force = false
+    @Flag(help: "Return at once. The wallet completes the exits.")
+    var noWait = false
+    @OptionGroup var options: ServiceOptions
+
+    func run() async throws {
+        let (fleet, wallet) = (try options.plasma(), selection.wallet)
+        let coins = try await selection.resolve(
+            in: fleet, statuses: ["owned", "exiting"] + (force ? ["sending", "unverified"] : []))
+        try await fleet.wallet(wallet).request("/v1/exits", ["coins": coins.idList, "force": .bool(force)])
+        guard !noWait else {
+            return options.print(
+                ["coins": coins.idList, "amount": .peb(coins.total)], or: "\(wallet) is exiting \(coins.summary)")
+        }
+        if let block = coins.lazy.compactMap({ $0["missingBlock"]?.unsigned }).first {
+            Console.complain("the history lacks block \(block), so the exit waits for the challenge period\n")
+        }
+        let paid = try await answering { try await fleet.waitForExits(coins, of: wallet) }
+        options.print(["coins": paid.idList, "amount": .peb(paid.total)], or: "\(wallet) was paid \(paid.summary)")
+        guard paid.count == coins.count else {
+            throw TestnetError.operation(
+                "\((coins.count - paid.count).counted("exit")) did not succeed",
+                reason: "see \(fleet.command("coins \(wallet)"))")
+        }
+    }
+}
+
+// The fields of a coin, for people.
+extension JSONTree {
+    fileprivate var notes: [String] {
+        var notes: [String?] = [self["obstacle"]?.text, self["missingBlock"]?.unsigned.map { "lacks block \($0)" }]
+        if self["status"] == "sending" || self["status"] == "sent" {
+            notes.insert(self["target"]?.text.map { "to \($0)" }, at: 0)
+        }
+        if let exit = self["exit"], let claimant = exit["claimant"]?.text {
+            notes.append("exit by \(claimant), open until block \(exit["deadlineBlock"]?.unsigned ?? 0) of the chain")
+            notes.append(exit["challenger"]?.text.map { "challenged by \($0)" })
+        }
+        return notes.compactMap(\.self)
+    }
+
+    var historyLines: [String] {
+        var rows: [(block: UInt64, cells: [String])] = (self["owners"]?.items ?? []).enumerated().map {
+            index, holding in
+            let block: UInt64 = holding["block"]?.unsigned ?? 0
+            let how: String =
+                block == 0
+                ? "deposit"
+                : index == 0 ? "checkpoint" : holding["verified"] == true ? "transfer" : "transfer after a gap"
+            return (block, [holding["owner"]?.text ?? "", how])
+        }
+        rows += (self["skipped"]?.items ?? []).map {
+            ($0["block"]?.unsigned ?? 0, ["(\($0["owner"]?.text ?? ""))", "skipped: not a transfer of the owner"])
+        }
+        var table = Table("block", "owner", "by")
+        for row in rows.sorted(by: { $0.block < $1.block }) {
+            table.add(cells: [row.block == 0 ? "-" : "\(row.block)"] + row.cells)
+        }
+        let title = "coin \(coinID): \(amount("amount").formattedKLAY), \(self["status"]?.text ?? "")"
+        guard !rows.isEmpty else { return [title] }
+        let size =
+            "\((self["historyBlocks"]?.unsigned ?? 0).counted("block")) after block \(self["checkpoint"]?.unsigned ?? 0)"
+        return [title] + table.lines + [
+            "\(size), with \((self["proofBytes"]?.unsigned ?? 0).counted("byte")) of proofs"
+        ] + notes
+    }
+}

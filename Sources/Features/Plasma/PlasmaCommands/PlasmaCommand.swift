@@ -1,0 +1,207 @@
+import ArgumentParser
+import Chain
+import ChainAccess
+import ChainClient
+import Commands
+import JSON
+import Launcher
+import PlasmaAgents
+import PlasmaService
+import Primitives
+import ServiceHost
+
+struct PlasmaCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "plasma", abstract: "Run Plasma Cash: coins that change hands off chain, and can always exit.",
+        groupedSubcommands: [
+            CommandGroup(
+                name: "Coin",
+                subcommands: [
+                    PlasmaDepositCommand.self, PlasmaPayCommand.self, PlasmaCoinsCommand.self,
+                    PlasmaHistoryCommand.self,
+                    PlasmaTruncateCommand.self, PlasmaExitCommand.self,
+                ]),
+            CommandGroup(
+                name: "Node",
+                subcommands: [
+                    PlasmaUpCommand.self, PlasmaDownCommand.self, PlasmaStatusCommand.self, PlasmaWatchCommand.self,
+                    PlasmaAddCommand.self, PlasmaStartCommand.self, PlasmaKillCommand.self, PlasmaInjectCommand.self,
+                    PlasmaRunCommand.self,
+                ]),
+        ])
+}
+
+extension ServiceOptions {
+    func plasma() throws -> PlasmaFleet {
+        PlasmaFleet(network: try folder.network(), executable: try ThisProgram.path())
+    }
+
+    fileprivate func printStatus(of fleet: PlasmaFleet) async throws {
+        let reports = try await fleet.reports()
+        var (table, findings): (Table, [String]) = (Table("node", "state", "holds", "API"), [])
+        for report in reports {
+            guard let status = report.status else {
+                table.add(report.name, "down")
+                continue
+            }
+            func count(_ field: String, _ noun: String) -> String { (status[field]?.unsigned ?? 0).counted(noun) }
+            let holds: String =
+                report.name == PlasmaFleet.operatorName
+                ? [count("submitted", "block"), count("coins", "coin"), count("openExits", "open exit")].joined(
+                    separator: ", ")
+                : "\(count("coinCount", "coin")), can spend \(status.amount("owned").formattedKLAY)"
+            table.add(report.name, "running", holds, report.url ?? "")
+            findings +=
+                status["findings"]?.items?.map {
+                    "\(report.name): \($0["message"]?.text ?? ""). \($0["advice"]?.text ?? "")"
+                } ?? []
+        }
+        print(
+            .array(reports.map(\.json)),
+            or: reports.isEmpty
+                ? "there are no Plasma nodes: run \(fleet.command("up"))"
+                : (table.lines + findings).joined(separator: "\n"))
+    }
+}
+
+struct PlasmaUpCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "up", abstract: "Start the operator and the wallets beside a running network.",
+        discussion: "The first time, it deploys the contract and creates the operator and the wallets alice and bob.")
+
+    @Option(help: ArgumentHelp("The challenge period, in blocks and in seconds (default: 60).", valueName: "number"))
+    var challengePeriod: UInt64?
+    @OptionGroup var options: ServiceOptions
+
+    func validate() throws { try checkOption(challengePeriod, PlasmaContract.challengePeriods, "challenge-period") }
+
+    func run() async throws {
+        let fleet = try options.plasma()
+        if let existing = try fleet.configuration()?.challengePeriod, let challengePeriod, existing != challengePeriod {
+            throw ValidationError("--challenge-period: the existing contract has \(existing), which cannot be changed")
+        }
+        try await fleet.up(period: challengePeriod ?? PlasmaContract.defaultChallengePeriod)
+        try await options.printStatus(of: fleet)
+    }
+}
+
+struct PlasmaDownCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "down",
+        abstract: "Stop all Plasma nodes until the next `plasma up`. Nobody watches their coins meanwhile.")
+
+    @OptionGroup var options: ServiceOptions
+
+    func run() async throws { try await options.disable(options.plasma()) }
+}
+
+struct PlasmaStatusCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "status", abstract: "Show the operator and the wallets.")
+
+    @OptionGroup var options: ServiceOptions
+
+    func run() async throws { try await options.printStatus(of: options.plasma()) }
+}
+
+struct PlasmaWatchCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "watch", abstract: "Print what wallets receive, notice and challenge, until Ctrl-C.",
+        discussion: "Wallets watch their coins whenever they run, with or without this command.")
+
+    @Argument(help: "The wallets (default: all).")
+    var wallets: [String] = []
+    @OptionGroup var options: ServiceOptions
+
+    private static let interval = Duration.milliseconds(200)
+
+    func run() async throws {
+        let (fleet, isJSON) = (try options.plasma(), options.json)
+        let chosen: [String] = try wallets.map { try fleet.wallet($0).folder.name }
+        _ = try fleet.node(PlasmaFleet.operatorName)
+        try await untilInterrupted { () -> Result<Void, any Error> in
+            do { return .success(try await Self.follow(chosen, in: fleet, isJSON: isJSON)) } catch {
+                return .failure(error)
+            }
+        }.get()
+    }
+
+    private static func follow(_ chosen: [String], in fleet: PlasmaFleet, isJSON: Bool) async throws {
+        var (seen, silent): ([String: UInt64], Set<String>) = ([:], [])
+        while !Task.isCancelled {
+            for node in try fleet.nodes
+            where chosen.isEmpty ? node.name != PlasmaFleet.operatorName : chosen.contains(node.name) {
+                do throws(ChainError) {
+                    for event in try await ServiceClient(node).request("/v1/events/\(seen[node.name] ?? 0)")["events"]?
+                        .items ?? []
+                    {
+                        seen[node.name] = event["id"]?.unsigned
+                        say(isJSON ? String(decoding: event.json(), as: UTF8.self) : event["message"]?.text ?? "")
+                    }
+                    silent.remove(node.name)
+                } catch {
+                    if !Task.isCancelled, silent.insert(node.name).inserted { Console.complain("warning: \(error)\n") }
+                }
+            }
+            await pause(interval)
+        }
+    }
+}
+
+struct PlasmaAddCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(commandName: "add", abstract: "Create and start a wallet.")
+
+    @Argument(help: "A name in lower case.")
+    var name: String
+    @Option(help: ArgumentHelp("Its development account (default: one that no Plasma node has).", valueName: "number"))
+    var account: Int?
+    @OptionGroup var options: ServiceOptions
+
+    func run() async throws {
+        let fleet = try options.plasma()
+        _ = try fleet.node(PlasmaFleet.operatorName)
+        try fleet.create(name, account: account)
+        try await fleet.start([fleet.node(name)])
+        try await options.printStatus(of: fleet)
+    }
+}
+
+struct PlasmaStartCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "start",
+        abstract: "Start a Plasma node that has stopped, or have the operator release withheld blocks.")
+
+    @Argument(help: "A wallet, or `operator`.")
+    var node: String
+    @OptionGroup var options: ServiceOptions
+
+    func run() async throws { try await options.start(node, in: options.plasma()) }
+}
+
+struct PlasmaKillCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(commandName: "kill", abstract: "Kill a Plasma node (SIGKILL).")
+
+    @Argument(help: "A wallet, or `operator`.")
+    var node: String
+    @OptionGroup var options: ServiceOptions
+
+    func run() async throws { try await options.kill(node, in: options.plasma()) }
+}
+
+struct PlasmaRunCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "run", abstract: "Run a Plasma node in the foreground, as `plasma start` does in the background.")
+
+    @Option(
+        help: ArgumentHelp("The node's configuration, such as .testnet/plasma-alice/config.json.", valueName: "file"))
+    var config: String
+
+    func run() async throws {
+        let launch = try ServiceLaunch(.plasma, config: config)
+        try await interruptible {
+            try await PlasmaHost.run(launch.folder, on: launch.chain, allowsFaults: launch.allowsFaults) {
+                launch.log($0)
+            }
+        }
+    }
+}

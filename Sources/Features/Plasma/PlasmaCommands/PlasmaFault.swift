@@ -1,0 +1,269 @@
+import ABI
+import ArgumentParser
+import Chain
+import ChainAccess
+import ChainClient
+import Commands
+import Crypto
+import JSON
+import Launcher
+import OffChain
+import PlasmaAgents
+import Primitives
+import ServiceHost
+
+/// An attempt of a former owner or the operator to take a coin.
+enum PlasmaFault: String, CaseIterable, ExpressibleByArgument, Sendable {
+    case spentExit = "spent-exit"
+    case doubleSpend = "double-spend"
+    case forgedHistory = "forged-history"
+    case withheldBlock = "withheld-block"
+    case overwrittenRoot = "overwritten-root"
+    case cancelledExit = "cancelled-exit"
+}
+
+struct PlasmaFaultOutcome: Sendable {
+    let fault: PlasmaFault
+    let coin: CoinID
+    let noticedBy: String
+    /// What stopped it, and what became of the coin and the bonds.
+    let lines: [String]
+    /// Whether the victim still has the coin or was paid for it, and has lost no bond.
+    let isStopped: Bool
+
+    var json: JSONTree {
+        [
+            "fault": .string(fault.rawValue), "coin": .string(coin.coinText), "noticedBy": .string(noticedBy),
+            "stopped": .bool(isStopped), "explanation": .array(lines.map(JSONTree.string)),
+        ]
+    }
+}
+
+/// The thief pays the victim a new coin, and then tries to get it back. It uses its key without its wallet.
+struct PlasmaFaultRun {
+    private let fleet: PlasmaFleet
+    private let fault: PlasmaFault
+    private let thief, victim: ServiceFolder
+    private let key: AccountKey
+    private let contract: PlasmaContract
+    private let chain: ChainClient
+    private(set) var coin: CoinID = 0
+    /// The block that gave the coin to the victim.
+    private var paidAt: UInt64 = 0
+    private var firstHeight: Height = 0
+    private var knownEvent: UInt64 = 0
+    private var attempts: [String] = []
+    /// The thief's transfer of the coin that it claims, with which it can refute its own exit.
+    private var ownSpend: (block: UInt64, entry: Bytes)?
+
+    private static let amount: UInt256 = UInt64(1).klay
+    private static let attemptGas: Gas = 200_000
+
+    init(_ fault: PlasmaFault, in fleet: PlasmaFleet, thief: String = "alice", victim: String = "bob") throws {
+        (self.fault, self.fleet, contract, chain) = (fault, fleet, try fleet.contract(), fleet.network.chainClient())
+        (self.thief, self.victim) = (try fleet.wallet(thief).folder, try fleet.wallet(victim).folder)
+        key = try self.thief.key()
+    }
+
+    /// - Returns: What was done, as a sentence.
+    mutating func inject() async throws -> String {
+        guard thief.name != victim.name else { throw ValidationError("--thief and --victim must be different wallets") }
+        guard
+            try await fleet.client(PlasmaFleet.operatorName).request("/v1/faults", ["fault": "none"])["faultsAllowed"]
+                == true
+        else {
+            throw TestnetError.operation(
+                "cannot inject \(fault.rawValue)", reason: "this network does not allow fault injection")
+        }
+        let coins = try await fleet.deposit(Self.amount, into: thief.name)
+        try await fleet.pay(coins, from: thief.name, to: victim.name)
+        coin = CoinID(keyBytes: try Bytes(hex: coins.first?.coinID ?? "")[...])
+        paidAt = try await victimsCoin()["receivedAt"]?.unsigned ?? 0
+        knownEvent = try await ServiceClient(victim).status()["lastEvent"]?.unsigned ?? 0
+        firstHeight = try await chain.height()
+        return "\(thief.name) paid \(victim.name) coin \(coin.coinText) in block \(paidAt). " + (try await attack())
+    }
+
+    private mutating func attack() async throws -> String {
+        switch fault {
+        case .spentExit:
+            try await startExit(parent: (0, []), own: (0, []))
+            return "\(thief.name) now exits it as the depositor"
+        case .doubleSpend:
+            let again = try await include(spending: 0)
+            try await startExit(parent: (0, []), own: again)
+            return "The operator includes a second transfer in block \(again.block), and \(thief.name) exits with that"
+        case .forgedHistory, .cancelledExit:
+            let forged = try await include(spending: paidAt)
+            let own = try await include(spending: forged.block)
+            if fault == .cancelledExit { ownSpend = try await include(spending: own.block) }
+            try await startExit(parent: forged, own: own)
+            return "The operator includes a transfer that \(victim.name) never signed in block \(forged.block). "
+                + "\(thief.name) spends that in block \(own.block), and exits"
+        case .withheldBlock:
+            let hidden = try await include(spending: paidAt, fault: "withhold")
+            return "The operator submits the root of block \(hidden.block), and serves none of its proofs"
+        case .overwrittenRoot:
+            let call = ContractCall(
+                PlasmaABI.submitBlocks, (paidAt, [keccak256(Bytes("without the payment".utf8))]), to: contract.address)
+            let root: Hash32 = try await chain.read(PlasmaABI.roots, UInt256(paidAt), of: contract.address)
+            try await attempt(
+                call, by: fleet.node(PlasmaFleet.operatorName).key(), "the contract refuses the second root")
+            try check(
+                try await chain.read(PlasmaABI.roots, UInt256(paidAt), of: contract.address) == root,
+                "the root is unchanged")
+            return "The operator submits another root for that block"
+        }
+    }
+
+    /// Has the operator include a transfer of the thief to itself, and waits until its root is on chain.
+    private func include(spending previous: UInt64, fault: String = "include") async throws -> (
+        block: UInt64, entry: Bytes
+    ) {
+        let transfer = CoinTransfer(coin, previous: previous, to: key.address, signedBy: key, in: contract.domain)
+        let answer = try await fleet.client(PlasmaFleet.operatorName)
+            .request("/v1/faults", ["fault": .string(fault), "transfer": .string(transfer.bytes.hex)])
+        let block: UInt64 = answer["block"]?.unsigned ?? 0
+        try await fleet.wait(for: "the root of block \(block)", at: fleet.node(PlasmaFleet.operatorName)) {
+            $0["submitted"]?.unsigned ?? 0 >= block
+        }
+        return (block, try Bytes(hex: answer["entry"]?.text ?? ""))
+    }
+
+    private func startExit(parent: (block: UInt64, entry: Bytes), own: (block: UInt64, entry: Bytes)) async throws {
+        try await chain.send(
+            contract.startingExit(
+                of: coin, parent: parent.block, received: own.block, entries: parent.entry + own.entry), from: key)
+    }
+
+    /// Sends a transaction that must revert.
+    private mutating func attempt(_ call: ContractCall, by key: AccountKey, _ refusal: String) async throws {
+        let receipt = try await chain.include(call, from: key, gasLimit: Self.attemptGas)
+        guard !receipt.succeeded else {
+            throw TestnetError.operation(
+                "the contract has accepted a forbidden call", reason: "see transaction \(receipt.transaction)")
+        }
+        attempts.append("\(refusal): transaction \(receipt.transaction.short) reverted")
+    }
+
+    private func victimsCoin() async throws -> JSONTree {
+        try await ServiceClient(victim).request("/v1/coins/\(coin.coinText)")
+    }
+
+    private func waitForCoin(_ what: String, until condition: (JSONTree) -> Bool) async throws {
+        try await fleet.wait(
+            for: what, at: victim, path: "/v1/coins/\(coin.coinText)", within: fleet.exitTime(), until: condition)
+    }
+
+    /// Waits for the fault's end, and has the operator run normally again.
+    mutating func awaitOutcome() async throws -> PlasmaFaultOutcome {
+        var notice: String?
+        if fault != .overwrittenRoot {
+            let kind: WalletEvent.Kind = fault == .withheldBlock ? .blockWithheld : .falseExit
+            try await fleet.wait(for: "\(victim.name) to notice", at: victim, path: "/v1/events/\(knownEvent)") {
+                [coin] in
+                notice =
+                    $0["events"]?.items?.last {
+                        $0["kind"]?.text == kind.rawValue
+                            && (kind == .blockWithheld || $0["coin"]?.text == coin.coinText)
+                    }?["message"]?.text
+                return notice != nil
+            }
+        }
+        if let ownSpend {
+            try await waitForCoin("the challenge") { $0["exit"]?["challenger"]?.text != nil }
+            let cancel = ABIMethod<CoinID, Void>.nonpayable("cancelExit", "coin")
+            try await attempt(
+                ContractCall(cancel, coin, to: contract.address), by: key, "the contract has no way to cancel an exit")
+            try await chain.send(
+                contract.call(PlasmaABI.challengeAfter, coin, block: ownSpend.block, ownSpend.entry), from: key)
+            attempts.append(
+                "\(thief.name) refutes the exit itself to get the bond back, but the open challenge comes first")
+        }
+        if fault == .withheldBlock {
+            try await ServiceClient(victim).request("/v1/exits", ["coins": [.string(coin.coinText)]])
+        }
+        try await waitForCoin("the exit to end") {
+            $0["exit"] == .null && $0["status"] != "exiting" && $0["status"] != "pending"
+        }
+        try await fleet.client(PlasmaFleet.operatorName).request("/v1/faults", ["fault": "none"])
+        try await fleet.requireSoundChain()
+        return try await outcome(notice)
+    }
+
+    /// The verdict is from the contract's events.
+    private func outcome(_ notice: String?) async throws -> PlasmaFaultOutcome {
+        let (owner, bond) = (try victim.account(), PlasmaContract.bond)
+        func name(_ account: Address) -> String {
+            account == owner ? victim.name : account == key.address ? thief.name : account.hex
+        }
+        let query = LogQuery(contract: contract.address, topics: [[], [UInt256(coin).hash]])
+        var (lines, isStopped, isPaid) = ((notice.map { [$0] } ?? []) + attempts, true, false)
+        for log in try await chain.allLogs(matching: query, in: firstHeight...max(firstHeight, chain.height())) {
+            switch try PlasmaLog(log) {
+            case .refuted(_, let claimant, let challenger):
+                lines.append(
+                    "the exit is refuted: \(name(claimant)) loses the bond of \(bond.formattedKLAY), half of it to \(name(challenger))"
+                )
+                isStopped = isStopped && claimant != owner
+            case .dismissed(_, let challenger):
+                lines.append("a challenge is answered: \(name(challenger)) loses the bond of \(bond.formattedKLAY)")
+                isStopped = isStopped && challenger != owner
+            case .paid(_, let claimant):
+                lines.append(
+                    "\(name(claimant)) exits, and is paid \(Self.amount.formattedKLAY) after the challenge period")
+                (isStopped, isPaid) = (isStopped && claimant == owner, true)
+            default: break
+            }
+        }
+        if !isPaid {
+            let status: String = try await victimsCoin()["status"]?.text ?? ""
+            lines.append(status == "owned" ? "\(victim.name) still owns the coin" : "the coin is \(status)")
+            isStopped = isStopped && status == "owned"
+        }
+        return PlasmaFaultOutcome(
+            fault: fault, coin: coin, noticedBy: notice == nil ? "contract" : victim.name, lines: lines,
+            isStopped: isStopped)
+    }
+}
+
+struct PlasmaInjectCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "inject",
+        abstract: "Have a wallet pay a coin of 1 KLAY, and try to take it back with the operator's help.",
+        discussion: """
+            spent-exit: the thief exits the coin that it has spent.
+            double-spend: the operator includes a second transfer of the thief, who exits with it.
+            forged-history: the operator includes a transfer that the victim never signed.
+            withheld-block: the operator submits a root and serves no proofs for it.
+            overwritten-root: the operator submits another root for the payment's block.
+            cancelled-exit: the thief tries to call off a forged exit once it is challenged.
+
+            With --wait, it exits with 0 if the victim keeps the coin or is paid for it, with 1 if the victim loses the coin \
+            or a bond, and with 2 if there is no verdict.
+            """)
+
+    @Argument(help: "The fault.")
+    var fault: PlasmaFault
+    @Option(help: ArgumentHelp("The wallet that pays and cheats.", valueName: "wallet"))
+    var thief = "alice"
+    @Option(help: ArgumentHelp("The wallet that is paid.", valueName: "wallet"))
+    var victim = "bob"
+    @Flag(help: "Wait for the outcome, explain it, and have the operator release withheld blocks.")
+    var wait = false
+    @OptionGroup var options: ServiceOptions
+
+    func run() async throws {
+        let outcome: PlasmaFaultOutcome? = try await answering {
+            var run = try PlasmaFaultRun(fault, in: options.plasma(), thief: thief, victim: victim)
+            let action = try await run.inject()
+            if !options.json || !wait {
+                options.print(["fault": .string(fault.rawValue), "coin": .string(run.coin.coinText)], or: action)
+            }
+            return wait ? try await run.awaitOutcome() : nil
+        }
+        guard let outcome else { return }
+        options.print(outcome.json, or: outcome.lines.joined(separator: "\n"))
+        guard outcome.isStopped else { throw ExitCode.failure }
+    }
+}

@@ -1,0 +1,75 @@
+import Chain
+import ChainAccess
+package import Commands
+import Configuration
+import JSON
+import LabRunner
+import Launcher
+import PlasmaAgents
+import PlasmaService
+import Primitives
+import Scenarios
+
+extension Feature {
+    /// Plasma Cash, with exits in two blocks.
+    package static var plasma: Feature {
+        let summary =
+            "Coins change hands off chain and exit in two blocks; thieves and the operator fail to take one. Under a minute."
+        var feature = Feature(
+            node: { plasmaMonitor(in: $0) }, commands: [FeatureCommand(PlasmaCommand.self, in: "Plasma")],
+            demos: [Demo("plasma", summary: summary) { try await PlasmaDemo($0).run() }])
+        feature.afterUp = { network, _ in
+            try await PlasmaFleet(network: network, executable: try ThisProgram.path()).resume()
+        }
+        feature.beforeChildReset = { folder in
+            try await PlasmaFleet.requireEmpty(folder, holder: "Plasma coins", advice: "exit WALLET --all") {
+                try $0.configuration() == nil ? nil : $0.contract().address
+            }
+        }
+        feature.scenarioActions = [PlasmaFaultAction.self]
+        feature.scenarioConditions = [NoCoinLossCondition.self]
+        feature.dashboardFiles = embeddedFiles
+        return feature
+    }
+}
+
+/// Does what `plasma inject --wait` does, after `plasma up` if necessary. It fails if nobody notices.
+struct PlasmaFaultAction: ScenarioAction {
+    static let name = "plasma-fault"
+    static let keys = ["fault"]
+
+    private let fault: PlasmaFault
+
+    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
+        fault = try field["fault"].choice()
+    }
+
+    var description: String { "inject the Plasma fault \(fault.rawValue)" }
+
+    func perform(on network: ScenarioNetwork) async throws {
+        let fleet = PlasmaFleet(network: network.root, executable: network.executable)
+        if try fleet.nodes.isEmpty { try await fleet.up(period: PlasmaFleet.shortPeriod) }
+        var run = try PlasmaFaultRun(fault, in: fleet)
+        _ = try await run.inject()
+        network.note(try await run.awaitOutcome())
+    }
+}
+
+/// The latest Plasma fault has cost its victim neither the coin nor a bond.
+struct NoCoinLossCondition: ScenarioCondition {
+    static let name = "no-coin-loss"
+    static let keys: [String] = []
+
+    init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
+        guard !outline.earlier(PlasmaFaultAction.self).isEmpty else {
+            throw field["see"].fault("a step \"plasma-fault\" before this expectation")
+        }
+    }
+
+    var description: String { "the owner keeps the coin or is paid for it" }
+
+    func problem(on network: ScenarioNetwork) async throws -> String? {
+        guard let outcome = network.notes(PlasmaFaultOutcome.self).last else { return "no fault has had an outcome" }
+        return outcome.isStopped ? nil : outcome.lines.joined(separator: "; ")
+    }
+}

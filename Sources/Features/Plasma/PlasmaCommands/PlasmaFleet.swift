@@ -1,0 +1,197 @@
+import Chain
+import ChainAccess
+import ChainClient
+import Commands
+import Crypto
+import JSON
+import Launcher
+import PlasmaAgents
+import PlasmaService
+import Primitives
+import ServiceHost
+
+/// The operator and the wallets of a local network.
+struct PlasmaFleet: ServiceFleet {
+    static let kind = ServiceKind.plasma
+
+    let network: LocalNetwork
+    let executable: String
+
+    /// The challenge period of demos and scenarios.
+    static let shortPeriod: UInt64 = 12
+    static let operatorName = PlasmaNodeConfiguration.operatorName
+    /// Accounts 0 and 1 are the defaults of other commands, and channel nodes begin at 5.
+    private static let firstAccount = 2
+
+    func isReady(_ node: ServiceFolder, status: JSONTree) -> Bool {
+        status["ready"] == true || status["findings"]?.items?.first?["code"] == "plasma.storeLost"
+    }
+
+    /// Nil before the first `plasma up`.
+    func configuration() throws -> PlasmaNodeConfiguration? { try nodes.first.map(PlasmaNodeConfiguration.init) }
+
+    func contract() throws -> PlasmaContract {
+        try PlasmaNodeConfiguration(of: node(Self.operatorName)).contract(chainID: network.record.chainID)
+    }
+
+    /// - Parameter period: Only for the operator, which must be the first node.
+    func create(_ name: String, account: Int? = nil, period: UInt64 = 0) throws {
+        let key = try key(forNew: name) { free in account ?? free.first { $0 >= Self.firstAccount } ?? free.last }
+        let existing = try configuration()
+        try PlasmaNodeConfiguration(
+            account: key.address, operator: existing?.operatorAccount ?? key.address,
+            challengePeriod: existing?.challengePeriod ?? period
+        ).create(
+            in: ServiceFolder(.plasma, name, in: network.folder.path), key: key, marker: NetworkFolder.serviceMarker)
+    }
+
+    /// Starts all nodes. The first time, it creates the operator, alice and bob, and deploys the contract.
+    func up(period: UInt64) async throws {
+        guard !network.runningNodes.isEmpty else { throw network.isDown }
+        try await requireSoundChain()
+        for name in [Self.operatorName, "alice", "bob"] where try !nodes.contains(where: { $0.name == name }) {
+            try create(name, period: period)
+        }
+        let (contract, key) = (try contract(), try node(Self.operatorName).key())
+        try await contract.proxy.deploy(contract.creationCode, on: network.chainClient(), from: key)
+        try await start(nodes)
+    }
+
+    // MARK: Coins
+
+    func wallet(_ name: String) throws -> ServiceClient {
+        guard name.lowercased() != Self.operatorName else {
+            throw TestnetError.operation("the operator has no coins", reason: "expected the name of a wallet")
+        }
+        return try client(name)
+    }
+
+    func coins(of name: String) async throws -> [JSONTree] {
+        try await wallet(name).request("/v1/coins")["coins"]?.items ?? []
+    }
+
+    /// - Parameter prefixes: The start of each coin's identifier.
+    func coins(_ prefixes: [String], of name: String) async throws -> [JSONTree] {
+        let all = try await coins(of: name)
+        var seen: Set<String> = []
+        return try prefixes.map { prefix in
+            let start: String = prefix.lowercased().hasPrefix("0x") ? prefix.lowercased() : "0x" + prefix.lowercased()
+            let matches = all.filter { $0.coinID.hasPrefix(start) }
+            guard matches.count == 1 else {
+                throw TestnetError.operation(
+                    "\(name) has \(matches.isEmpty ? "no coin" : "several coins") starting with \(start)",
+                    reason: "see \(command("coins \(name)"))")
+            }
+            return matches[0]
+        }.filter { seen.insert($0.coinID).inserted }
+    }
+
+    /// Waits until each of these coins has left the wallet or satisfies the condition.
+    ///
+    /// - Returns: Those that the wallet still has.
+    @discardableResult
+    func waitForCoins(
+        _ ids: [String], of name: String, _ what: String, within timeout: Duration = Self.timeout,
+        until condition: (JSONTree) -> Bool
+    ) async throws -> [JSONTree] {
+        var (wanted, found): (Set<String>, [JSONTree]) = (Set(ids), [])
+        do {
+            try await wait(
+                for: "\(ids.count.counted("coin")) of \(name) \(what)", at: node(name), path: "/v1/coins",
+                within: timeout
+            ) {
+                found = $0["coins"]?.items?.filter { wanted.contains($0.coinID) } ?? []
+                wanted = Set(found.map(\.coinID))
+                return found.allSatisfy(condition)
+            }
+        } catch {
+            if let obstacle = found.lazy.compactMap({ $0["obstacle"]?.text }).first {
+                Console.complain("\(obstacle)\n")
+            }
+            throw error
+        }
+        try await requireSoundChain()
+        return found
+    }
+
+    /// - Returns: The new coins, once the chain has them.
+    func deposit(_ amount: UInt256, coins count: Int = 1, into name: String) async throws -> [JSONTree] {
+        try await requireSoundChain()
+        let ids = try await wallet(name).request("/v1/deposits", ["amount": .peb(amount), "coins": .count(count)])
+            .strings("coins")
+        return try await waitForCoins(ids, of: name, "to be deposited") { $0["status"] != "pending" }
+    }
+
+    /// The account of a wallet, or an address.
+    func account(of target: String) throws -> (address: Address, node: ServiceFolder?) {
+        guard target.lowercased().hasPrefix("0x") else { return (try node(target).account(), try node(target)) }
+        guard let address = try? Address(hex: target) else {
+            throw TestnetError.operation("invalid address \(target)", reason: "expected 0x and 40 hex digits")
+        }
+        return (address, try nodes.first { try $0.account() == address })
+    }
+
+    /// Signs the transfers, after checking everything that can be checked before.
+    func startPayment(_ coins: [JSONTree], from name: String, to target: String) async throws {
+        let (address, node) = try account(of: target)
+        guard let node, node.name != Self.operatorName else {
+            throw TestnetError.operation(
+                "\(target) has no wallet, so it could not use the coins",
+                reason: "create one with \(command("add NAME"))")
+        }
+        try await requireSoundChain()
+        guard try await client(Self.operatorName).status()["ready"] == true else {
+            throw TestnetError.operation("the operator accepts no transfers", reason: "see \(command("status"))")
+        }
+        try await wallet(name).request("/v1/payments", ["coins": coins.idList, "target": .address(address)])
+    }
+
+    /// - Returns: Whether the target has accepted the coins. If it is not running, they are only in a block.
+    func finishPayment(_ coins: [JSONTree], from name: String, to target: String) async throws -> Bool {
+        let isRunning: Bool = try account(of: target).node.map { process($0).state == .running } ?? false
+        let before: [String: JSONTree?] = Dictionary(uniqueKeysWithValues: coins.map { ($0.coinID, $0["receivedAt"]) })
+        let waiting: [JSONTree?] = isRunning ? ["pending", "sending", "sent"] : ["pending", "sending"]
+        let left = try await waitForCoins(coins.map(\.coinID), of: name, "to be delivered") {
+            !waiting.contains($0["status"])
+        }
+        // A coin that was received again has been delivered and paid back.
+        guard let other = left.first(where: { $0["status"] != "sent" && $0["receivedAt"] == before[$0.coinID] }) else {
+            return isRunning
+        }
+        throw PaymentFailure(coin: other)
+    }
+
+    struct PaymentFailure: Error, CustomStringConvertible {
+        let coin: JSONTree
+
+        var description: String { "coin \(coin.coinID) was not delivered: it is \(coin["status"]?.text ?? "")" }
+    }
+
+    func pay(_ coins: [JSONTree], from name: String, to target: String) async throws {
+        try await startPayment(coins, from: name, to: target)
+        _ = try await finishPayment(coins, from: name, to: target)
+    }
+
+    /// The longest that an exit needs if one challenge is answered.
+    func exitTime() throws -> Duration { Self.timeout + .seconds(3 * (try configuration()?.challengePeriod ?? 0)) }
+
+    /// Waits until the exits have ended.
+    ///
+    /// - Returns: The coins that were paid out to the wallet.
+    func waitForExits(_ coins: [JSONTree], of name: String) async throws -> [JSONTree] {
+        try await waitForCoins(coins.map(\.coinID), of: name, "to be paid out", within: exitTime()) {
+            $0["status"] != "exiting" && $0["status"] != "pending"
+        }.filter { $0["status"] == "exited" }
+    }
+}
+
+extension JSONTree {
+    var coinID: String { self["id"]?.text ?? "" }
+}
+
+extension [JSONTree] {
+    var idList: JSONTree { .array(map { .string($0.coinID) }) }
+    var total: UInt256 { reduce(0) { $0 + $1.amount("amount") } }
+    /// "3 KLAY in 2 coins".
+    var summary: String { "\(total.formattedKLAY) in \(count.counted("coin"))" }
+}

@@ -1,0 +1,210 @@
+import ChainAccess
+package import ChainClient
+import Configuration
+import Crypto
+import JSON
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+import OffChain
+import PlasmaAgents
+import Primitives
+package import ServiceHost
+import Synchronization
+
+/// The operator or a wallet, as its host sees it.
+protocol PlasmaRole {
+    /// - Returns: Warnings for the log.
+    mutating func step(on chain: ChainClient) async throws -> [String]
+    /// - Parameter route: The method and the path below /v1, such as `["GET", "coins"]`.
+    /// - Returns: Nil if there is no such route.
+    mutating func answer(_ route: [String], _ body: JSONField, on chain: ChainClient) async throws -> JSONTree?
+    /// Its own fields of the status.
+    var status: [String: JSONTree] { get }
+    var findings: [JSONTree] { get }
+    var isReady: Bool { get }
+}
+
+/// A running Plasma node. One task takes steps and answers requests in turn; only the status is served beside it.
+package final class PlasmaHost: Sendable {
+    private enum Input: Sendable {
+        case tick
+        case request(ServiceRequest, ServiceResponder)
+    }
+
+    private struct State {
+        var status: JSONTree = [:]
+        var queuedRequests = 0
+        var hasChainFault = false
+    }
+
+    private let folder: ServiceFolder
+    private let chain: ChainClient
+    private let identity: [String: JSONTree]
+    private let log: @Sendable (String) -> Void
+    private let state = Mutex(State())
+    private let inputs = AsyncStream.makeStream(of: Input.self)
+
+    private static let tickInterval = Duration.milliseconds(50)
+    private static let faultInterval = Duration.seconds(1)
+    /// A node that has not been able to use the chain for this long is not ready.
+    private static let chainTimeout = Duration.seconds(3)
+    private static let queuedRequestsMax = 64
+    private static let bodyBytesMax = 20 << 20
+
+    private init(
+        _ folder: ServiceFolder, _ chain: ChainClient, _ identity: [String: JSONTree],
+        _ log: @escaping @Sendable (String) -> Void
+    ) {
+        (self.folder, self.chain, self.identity, self.log) = (folder, chain, identity, log)
+    }
+
+    /// Runs until it is cancelled.
+    ///
+    /// - Throws: If it cannot start, or its store fails.
+    package static func run(
+        _ folder: ServiceFolder, on chain: ChainClient, allowsFaults: Bool, log: @escaping @Sendable (String) -> Void
+    ) async throws {
+        let (configuration, key) = (try PlasmaNodeConfiguration(of: folder), try folder.key())
+        let contract = try configuration.contract(chainID: chain.chainID)
+        let records = try RecordFile(
+            path: folder.path(PlasmaNodeConfiguration.recordsFile), lossRecord: plasmaLossRecord)
+        let identity: [String: JSONTree] = [
+            "name": .string(folder.name), "role": .string(configuration.role), "account": .address(key.address),
+            "contract": .address(contract.address), "challengePeriod": .count(contract.challengePeriod),
+        ]
+        let host = PlasmaHost(folder, chain, identity, log)
+        let (server, api) = try await listening(on: try folder.endpoints()?.api.port) {
+            try await ServiceHTTPHandler.listen(
+                on: $0, loop: MultiThreadedEventLoopGroup.singleton.next(), bodyBytesMax: bodyBytesMax,
+                serve: host.accept)
+        }
+        try folder.publish(ServiceFolder.Endpoints(api: api))
+        log("\(configuration.role) \(key.address), API at http://\(api)")
+        let watcher = Task { await host.watchForFaults() }
+        defer { watcher.cancel() }
+        if configuration.isOperator {
+            let agent = try PlasmaOperator(key: key, contract: contract, records: records)
+            try await host.serve(OperatorRole(agent, allowsFaults: allowsFaults))
+        } else {
+            try await host.serve(
+                WalletRole(try PlasmaWallet(key: key, contract: contract, records: records), in: folder, log: log))
+        }
+        try await server.close()
+    }
+
+    /// Validators that have sealed an invalid block continue, and the node may be reading one of them.
+    private func watchForFaults() async {
+        while !Task.isCancelled {
+            let hasHalted = await ChainClient.hasHalted(at: chain.addresses, within: Self.faultInterval)
+            state.withLock { $0.hasChainFault = hasHalted }
+            await pause(Self.faultInterval)
+        }
+    }
+
+    @Sendable private func accept(_ request: ServiceRequest, _ responder: ServiceResponder) {
+        if request.method == "GET", request.path == ["v1", "status"] {
+            let status: JSONTree = state.withLock { $0.status }
+            return responder.respond(.ok, status == [:] ? .object(identity) : status)
+        }
+        let hasRoom: Bool = state.withLock { state in
+            guard state.queuedRequests < Self.queuedRequestsMax else { return false }
+            state.queuedRequests += 1
+            return true
+        }
+        guard hasRoom else {
+            return responder.respond(
+                .serviceUnavailable, .refusal("busy", "\(Self.queuedRequestsMax) requests are waiting"))
+        }
+        inputs.continuation.yield(.request(request, responder))
+    }
+
+    private func serve(_ role: some PlasmaRole) async throws {
+        var role = role
+        var (lastContact, lastWarnings): (ContinuousClock.Instant?, [String]) = (nil, [])
+        inputs.continuation.yield(.tick)
+        for await input in inputs.stream {
+            let hasChainFault: Bool = state.withLock { $0.hasChainFault }
+            if case .request(let request, let responder) = input {
+                state.withLock { $0.queuedRequests -= 1 }
+                let (status, body) = try await answer(request, &role, hasChainFault: hasChainFault)
+                if request.method == "POST" { publish(role, lastContact: hasChainFault ? nil : lastContact) }
+                responder.respond(status, body)
+                continue
+            }
+            do {
+                let warnings: [String] = hasChainFault ? [] : try await role.step(on: chain)
+                for warning in warnings.prefix(4) where !lastWarnings.contains(warning) { log(warning) }
+                (lastContact, lastWarnings) = (hasChainFault ? nil : .now, warnings.isEmpty ? lastWarnings : warnings)
+            } catch let error as ChainError {
+                let warning = "cannot use the chain: \(error)"
+                if lastWarnings != [warning], !Task.isCancelled { log(warning) }
+                lastWarnings = [warning]
+            }
+            publish(role, lastContact: lastContact)
+            Task { [inputs] in
+                await pause(Self.tickInterval)
+                inputs.continuation.yield(.tick)
+            }
+        }
+    }
+
+    private func publish(_ role: some PlasmaRole, lastContact: ContinuousClock.Instant?) {
+        let hasChain: Bool = lastContact.map { .now - $0 < Self.chainTimeout } ?? false
+        var fields: [String: JSONTree] = identity.merging(role.status) { own, _ in own }
+        let outage = JSONTree.finding(
+            "plasma.chainUnavailable", "the node cannot read the chain, or that has a proven fault",
+            "It makes no transfers until the chain can be used again.")
+        (fields["ready"], fields["findings"]) = (
+            .bool(hasChain && role.isReady), .array(hasChain ? role.findings : [outage])
+        )
+        state.withLock { $0.status = .object(fields) }
+    }
+
+    /// - Throws: Only a `RecordFailure`.
+    private func answer(
+        _ request: ServiceRequest, _ role: inout some PlasmaRole, hasChainFault: Bool
+    ) async throws -> (HTTPResponseStatus, JSONTree) {
+        let route: [String] = [request.method] + request.path.dropFirst().map(String.init)
+        do {
+            guard !hasChainFault || request.method == "GET" || route == ["POST", "faults"] else {
+                throw WalletRefusal.chainUnavailable
+            }
+            let document: JSONTree =
+                request.body.isEmpty ? [:] : try JSONTree(parsing: request.body, file: "the request")
+            guard request.path.first == "v1",
+                let answer = try await role.answer(route, JSONField(document, file: "the request"), on: chain)
+            else { return (.notFound, .refusal("unknownOperation", "see docs/plasma-protocol.md for the operations")) }
+            return (.ok, answer)
+        } catch let failure as RecordFailure {
+            throw failure
+        } catch let refusal as WalletRefusal {
+            return (.conflict, .refusal(refusal.code, refusal.description))
+        } catch let error as ChainError {
+            return (.serviceUnavailable, .refusal("chainUnavailable", error.description))
+        } catch {
+            return (.badRequest, .refusal("invalidRequest", error.readableDescription))
+        }
+    }
+}
+
+extension JSONField {
+    /// Like `data`, but many times faster for hex that a program has written.
+    func hex() throws(ConfigurationError) -> Bytes {
+        if let text = value?.text, text.hasPrefix("0x"), let bytes = try? Bytes(hex: text) { return bytes }
+        return try data()
+    }
+
+    func coin() throws(ConfigurationError) -> CoinID {
+        let bytes: Bytes = try hex()
+        guard bytes.count == 8 else { throw fault("a coin: 0x and 16 hex digits") }
+        return CoinID(keyBytes: bytes[...])
+    }
+
+    func transfer() throws(ConfigurationError) -> CoinTransfer {
+        guard let transfer = CoinTransfer(bytes: try hex()) else {
+            throw fault("a coin and a transfer, in \(8 + CoinTransfer.packedBytes) bytes")
+        }
+        return transfer
+    }
+}

@@ -1,0 +1,32 @@
+import Chain
+import ChainAccess
+import Primitives
+
+// What the simulations of off-chain protocols share.
+extension World {
+    /// A chain without features.
+    init(_ scenario: SimulatedScenario, funding accounts: [GenesisAccount]) {
+        let rules = ChainRules(
+            chainID: SimulatedNetwork.chainID, pocFund: SimulatedNetwork.address("poc"),
+            kirFund: SimulatedNetwork.address("kir"))
+        self.init(
+            scenario, on: SimulatedNetwork.Origin(SimulatedNetwork.genesis(council: scenario.council, rules, accounts)))
+        keepsNotes = false
+    }
+
+    /// Like a real node, it does not keep transactions if that could send deposits to a contract before it exists.
+    mutating func rollBack(by blocks: Height, keepsTransactions: Bool, guarding contract: Address) {
+        let head = Height(machines[0].disk.blocks.count)
+        let code: Bytes? = try? view(of: 0)?.code(of: contract, at: .height(head - min(head, blocks)))
+        decide(at: 0, back: blocks, keepsTransactions: keepsTransactions && code?.isEmpty == false)
+    }
+}
+
+extension SimulationReport {
+    init(of world: World) {
+        self.init(
+            scenario: world.scenario, violation: world.oracle.violation,
+            height: Height(world.oracle.sealedBlocks.count),
+            digest: world.digest, trace: world.trace, faultsRecorded: world.oracle.faults.count, world: world)
+    }
+}
