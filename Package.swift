@@ -315,6 +315,12 @@ let featureCommands: [Target] = [
             "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "OffChain", "PlasmaAgents", "Configuration",
             "ChainClient", "ServiceHost", "PlasmaService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
         ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
+    shell(
+        "ReserveCommands",
+        uses: [
+            "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "Configuration", "ChainClient",
+            "Launcher", "Commands", .arguments,
+        ]),
 ]
 
 // The executable, with the list of its features.
@@ -323,7 +329,7 @@ let executable: [Target] = [
         "NodeCommand", in: "Sources/NodeCommand",
         uses: [
             "Commands", "EconomyCommands", "ChildChainCommands", "BridgeCommands", "CourtCommands", "ChannelCommands",
-            "PlasmaCommands",
+            "PlasmaCommands", "ReserveCommands",
         ])
 ]
 

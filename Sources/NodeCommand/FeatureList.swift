@@ -5,6 +5,7 @@ import Commands
 import CourtCommands
 import EconomyCommands
 import PlasmaCommands
+import ReserveCommands
 
 /// The features of the program. This list and Package.swift are the only places outside a feature's folder that name it.
-let features: [Feature] = [.economy, .childChains, .bridge, .court, .channels, .plasma]
+let features: [Feature] = [.economy, .childChains, .bridge, .court, .channels, .plasma, .reserve]

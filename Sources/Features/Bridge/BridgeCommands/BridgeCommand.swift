@@ -66,10 +66,7 @@ struct BridgeSenderOptions: ParsableArguments {
     }
 
     func signer(on network: LocalNetwork) throws -> AccountKey {
-        guard let key else { return try HDWallet(mnemonic: network.record.mnemonic).account(UInt32(account ?? 0)) }
-        do throws(ConfigurationError) { return try NodeKeyFile.readAccount(key) } catch {
-            throw TestnetError.configuration(error)
-        }
+        try network.signer(account: account ?? 0, keyFile: key)
     }
 }
 
