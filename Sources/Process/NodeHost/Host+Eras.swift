@@ -37,8 +37,10 @@ extension Host {
         staking?.goBack()
         // What was in blocks comes first: what waited may follow on its nonces.
         let waiting = end.transactions + node.transactionsToKeep
-        stranded = StrandedTransactions(blocksLeft: StrandedTransactions.blocksMax)
         let isKept = board.chain.eras.latest?.keepsTransactions == true
+        stranded = StrandedTransactions(
+            blocksLeft: StrandedTransactions.blocksMax, contracts: isKept ? end.contracts.union(stranded.contracts) : []
+        )
         let overrides = end.overrides + (isKept ? node.pendingOverrides : [])
         handle(.continued(end.head, end.councils))
         if !overrides.isEmpty { handle(.overridden(overrides)) }
@@ -57,6 +59,8 @@ struct RewoundChain: Sendable {
     /// What waits for a block again.
     let transactions: [Transaction]
     let overrides: [Override]
+    /// Accounts that had code in the discarded blocks.
+    let contracts: Set<Address>
 }
 
 /// Takes the whole network back, as JSON-RPC asks for it, in the name of whoever launched it.

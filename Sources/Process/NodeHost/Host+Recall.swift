@@ -10,6 +10,9 @@ struct StrandedTransactions {
     var envelopes: [Bytes] = []
     /// For how many more blocks with transactions they are offered again; all of `blocksMax` whenever the pool takes one.
     var blocksLeft: Int = 0
+    /// Accounts that had code before the rollback. A payment to one waits until it has code again, because it would
+    /// otherwise succeed as a plain transfer, and its KLAY would be lost.
+    var contracts: Set<Address> = []
 
     static let blocksMax: Int = 8
 }
@@ -20,26 +23,33 @@ extension Host {
     private static let recalledAtOnce = 512
 
     func recall(_ envelopes: [Bytes]) {
-        let era = node.eras.identity
+        let (era, contracts) = (node.eras.identity, stranded.contracts)
         crew.read { reader in
             for start in stride(from: 0, to: envelopes.count, by: Self.recalledAtOnce) {
                 let chunk = Array(envelopes[start..<min(start + Self.recalledAtOnce, envelopes.count)])
                 let entries = reader.entries(for: chunk)
-                self.loop.execute { self.assumeIsolated { $0.takeBack(chunk, entries, of: era) } }
+                let paid: [Address] = entries.compactMap { $0?.sent.transaction.paidAccount }.filter(contracts.contains)
+                let missing: Set<Address> = reader.lackingCode(Set(paid))
+                self.loop.execute { self.assumeIsolated { $0.takeBack(chunk, entries, of: era, missing: missing) } }
             }
             // Behind the last of these events: what a block has included meanwhile is let go of.
             self.loop.execute { self.assumeIsolated { $0.rewriteJournal() } }
         }
     }
 
-    /// - Parameter entries: The envelopes as they stood on the chain of `era`.
-    private func takeBack(_ envelopes: [Bytes], _ entries: [OfferedTransaction?], of era: ChainIdentity) {
+    /// - Parameters:
+    ///   - entries: The envelopes as they stood on the chain of `era`.
+    ///   - missing: The contracts that did not exist there.
+    private func takeBack(
+        _ envelopes: [Bytes], _ entries: [OfferedTransaction?], of era: ChainIdentity, missing: Set<Address>
+    ) {
         guard node.eras.identity == era else {
             // The chain has gone back since: the senders' accounts are others now.
             if node.eras.latest?.keepsTransactions == true { recall(envelopes) }
             return
         }
-        handle(.admitted(entries, from: .journal))
+        let ready = entries.filter { $0?.sent.transaction.paidAccount.map(missing.contains) != true }
+        handle(.admitted(ready, from: .journal))
         guard stranded.blocksLeft > 0 else { return }
         let refused = entries.compactMap(\.self).filter { entry in
             !node.pool.contains(entry.sent.transaction.hash)
@@ -49,10 +59,18 @@ extension Host {
         if refused.count < entries.count { stranded.blocksLeft = StrandedTransactions.blocksMax }
     }
 
-    /// A block with transactions has come. The pool knows what it has changed, though the disk may not yet.
+    /// A block with transactions has come. Whether it has deployed a contract is read from the disk.
     func recallStranded() {
         guard !stranded.envelopes.isEmpty else { return }
-        recall(stranded.envelopes)
-        stranded = StrandedTransactions(blocksLeft: stranded.blocksLeft - 1)
+        onceStored { host in
+            guard !host.stranded.envelopes.isEmpty else { return }
+            host.recall(host.stranded.envelopes)
+            host.stranded.envelopes = []
+            host.stranded.blocksLeft -= 1
+        }
     }
+}
+
+extension Transaction {
+    fileprivate var paidAccount: Address? { value.isZero ? nil : to }
 }

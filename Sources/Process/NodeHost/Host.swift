@@ -259,13 +259,14 @@ actor Host {
         ledger.append(block, isMoreComing: node.isCatchingUp, isSyncing: syncReport != nil) {
             self.post(.storageFailed($0))
         }
-        if !block.block.transactions.isEmpty { recallStranded() }
-        if !block.block.extension.cheats.overrides.isEmpty { onceStored { $0.rewriteOverrides() } }
+        let hasOverrides: Bool = !block.block.extension.cheats.overrides.isEmpty
+        if hasOverrides || !block.block.transactions.isEmpty { recallStranded() }
+        if hasOverrides { onceStored { $0.rewriteOverrides() } }
         runStakingAgent()
     }
 
     /// Runs `work` on the host's loop once the blocks that were appended so far are on disk.
-    private func onceStored(_ work: @escaping @Sendable (isolated Host) -> Void) {
+    func onceStored(_ work: @escaping @Sendable (isolated Host) -> Void) {
         ledger.afterAppends { self.loop.execute { self.assumeIsolated { work($0) } } }
     }
 

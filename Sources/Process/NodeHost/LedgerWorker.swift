@@ -137,7 +137,8 @@ actor LedgerWorker {
             return .success(
                 RewoundChain(
                     head: store.head, councils: try store.councils(since: board.chain.genesis),
-                    transactions: isKept ? left.transactions : [], overrides: isKept ? left.overrides : []))
+                    transactions: isKept ? left.transactions : [], overrides: isKept ? left.overrides : [],
+                    contracts: left.contracts))
         } catch {
             return .failure(error)
         }

@@ -87,6 +87,19 @@ package final class StoreReaderPool: Sendable {
         }
     }
 
+    /// All of them if the store cannot be read.
+    func lackingCode(_ accounts: Set<Address>) -> Set<Address> {
+        guard !accounts.isEmpty else { return [] }
+        let found = readOrReport { (view) throws(StorageError) in
+            var missing: Set<Address> = []
+            for address in accounts where try view.account(address, at: view.stateHeight)?.hasCode != true {
+                missing.insert(address)
+            }
+            return missing
+        }
+        return found ?? accounts
+    }
+
     private func entry(for sent: SentTransaction, in view: StoreView) throws(StorageError) -> OfferedTransaction {
         let height = view.stateHeight
         let account = try view.account(sent.sender, at: height)

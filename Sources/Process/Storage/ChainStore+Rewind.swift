@@ -1,4 +1,5 @@
 public import Chain
+import EVM
 public import Primitives
 
 // The chain goes on from a block of its past.
@@ -10,6 +11,9 @@ extension ChainStore {
         public static let transactionsMax = 16_384
         /// Their overrides with a lasting effect, in order.
         public var overrides: [Override] = []
+        /// The accounts that those blocks had changed and that had code. Some of them no longer have any.
+        public var contracts: Set<Address> = []
+        static let changedAccountsMax = 65_536
     }
 
     /// Goes back to the last block that the chain shares with `eras`, and keeps those decisions.
@@ -26,6 +30,10 @@ extension ChainStore {
         }
         let left = try readBlocks(above: target)
         guard let newHead = try view.head(endingAt: target) else { throw view.missing("block \(target)") }
+        let changed: [Address] = try tables.history.accountsChanged(
+            above: target, through: head.height, countMax: LeftBlocks.changedAccountsMax)
+        var contracts: Set<Address> = []
+        for address in changed where try tables.state.account(address)?.hasCode == true { contracts.insert(address) }
         try rewindState(to: target) { () throws(StorageError) in
             for block in left {
                 if let encoded = block.encoded {
@@ -46,7 +54,7 @@ extension ChainStore {
         went(backTo: newHead)
         let transactions = left.lazy.flatMap(\.block.transactions).prefix(LeftBlocks.transactionsMax)
         let overrides = left.flatMap(\.block.extension.cheats.overrides).filter(\.isLasting)
-        return LeftBlocks(transactions: Array(transactions), overrides: overrides)
+        return LeftBlocks(transactions: Array(transactions), overrides: overrides, contracts: contracts)
     }
 
     /// The decisions that the chain has gone on by.

@@ -102,6 +102,13 @@ extension World {
     mutating func recallDeposits(at index: Int) {
         let entries = machines[index].disk.journal.compactMap { envelope -> OfferedTransaction? in
             guard let entry = entry(for: envelope, at: index) else { return nil }
+            // A real node retries such a payment for eight blocks, and drops it then.
+            if let payee = entry.sent.transaction.to, !entry.sent.transaction.value.isZero,
+                paidContracts.contains(payee),
+                !hasCode(payee, at: index)
+            {
+                return nil
+            }
             return entry.sent.transaction.nonce >= entry.account?.nonce ?? 0 ? entry : nil
         }
         machines[index].disk.journal = entries.map(\.sent.transaction.envelope)

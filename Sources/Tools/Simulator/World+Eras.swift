@@ -1,5 +1,6 @@
 import Chain
 import Crypto
+import EVM
 import EconomyAgents
 import Misconduct
 import Node
@@ -91,6 +92,10 @@ extension World {
         let keepsTransactions = eras.latest?.keepsTransactions ?? true
         let left = keepsTransactions ? blocks[Int(height)...].flatMap(\.block.transactions) : []
         if !keepsTransactions { machines[index].disk.journal = [] }
+        let payments = (left + (machines[index].node?.pool.content.flatMap { $0.pending + $0.queued } ?? [])).filter {
+            !$0.value.isZero
+        }
+        paidContracts.formUnion(payments.compactMap(\.to).filter { hasCode($0, at: index) })
         machines[index].disk.goBack(to: state(after: height, at: index), by: eras, at: now)
         machines[index].unsynced = []
         milestones += 1
@@ -100,6 +105,11 @@ extension World {
         agenda.plan(
             .wentBack(leaving: left, machine: index, life: machines[index].life),
             at: max(now, machines[index].ledgerFree) + .milliseconds(generator.pick(1...20)))
+    }
+
+    func hasCode(_ address: Address, at index: Int) -> Bool {
+        let ledger = machines[index].disk.store.ledger
+        return readingWholeLedger { () throws(StateGap) in try ledger.account(address)?.hasCode == true }
     }
 
     /// The disk has gone back: the node begins anew, and what stood in blocks waits again.

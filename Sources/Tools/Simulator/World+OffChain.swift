@@ -13,13 +13,6 @@ extension World {
             scenario, on: SimulatedNetwork.Origin(SimulatedNetwork.genesis(council: scenario.council, rules, accounts)))
         keepsNotes = false
     }
-
-    /// Like a real node, it does not keep transactions if that could send deposits to a contract before it exists.
-    mutating func rollBack(by blocks: Height, keepsTransactions: Bool, guarding contract: Address) {
-        let head = Height(machines[0].disk.blocks.count)
-        let code: Bytes? = try? view(of: 0)?.code(of: contract, at: .height(head - min(head, blocks)))
-        decide(at: 0, back: blocks, keepsTransactions: keepsTransactions && code?.isEmpty == false)
-    }
 }
 
 extension SimulationReport {

@@ -30,9 +30,8 @@ extension Simulation {
         let end: Duration = rollbackRate == 0 ? channelBusyPhase : rollbacks.times.upperBound
         while world.oracle.violation == nil {
             if rollbacks.times.contains(now), generator.chance(rollbackRate) {
-                world.rollBack(
-                    by: generator.pick(1...rollbacks.depthMax), keepsTransactions: generator.chance(25),
-                    guarding: contracts.network)
+                world.decide(
+                    at: 0, back: generator.pick(1...rollbacks.depthMax), keepsTransactions: generator.chance(25))
             }
             now += channelInterval
             _ = world.run(until: now)

@@ -54,7 +54,7 @@ struct PlasmaAudit: Sendable {
             case .challenged: coin.bonds = 2
             case .dismissed(_, let challenger): (coin.bonds, loser) = (1, challenger)
             case .refuted(_, let claimant, _): (coin.bonds, loser) = (0, claimant)
-            case .paid(_, let claimant): (coin.bonds, coin.payee) = (0, claimant)
+            case .paid(_, let claimant, _): (coin.bonds, coin.payee) = (0, claimant)
             case .checkpointed, .revealed: break
             }
             guard let id = event.coin else { continue }

@@ -27,8 +27,7 @@ extension Simulation {
         var now = Duration.zero
         while world.oracle.violation == nil {
             if now < rollbacksEnd, generator.chance(8) {
-                world.rollBack(
-                    by: generator.pick(1...12), keepsTransactions: generator.chance(25), guarding: contract.address)
+                world.decide(at: 0, back: generator.pick(1...12), keepsTransactions: generator.chance(25))
             }
             now += plasmaInterval
             _ = world.run(until: now)
