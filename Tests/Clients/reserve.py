@@ -112,6 +112,7 @@ def commands_work(network):
     paid = run("pay", "21", "4", "--account", "20")
     expect(paid["feePayer"] and (paid["senderBalance"], paid["recipientBalance"]) == (str(6 * COIN), str(4 * COIN)), paid)
     run("pay", "21", "7", "--account", "20", code=1)
+    run("pay", "0x" + "00" * 20, "1", code=1)
     run("check")
     run("confiscate", "eur", "1")
     expect("reserve.short EUR" in network.health()[1], network.health())

@@ -137,13 +137,23 @@ struct ReserveClient: Sendable {
         return tokens[index]
     }
 
+    /// - Throws: If the account has less of the token.
+    func require(_ amount: UInt256, of token: Address, _ symbol: String, at account: Address, _ name: String)
+        async throws
+    {
+        let balance: UInt256 = try await chain.read(ReserveABI.balanceOf, account, of: token)
+        guard balance >= amount else {
+            throw TestnetError.operation("\(name) has too little \(symbol)", reason: "it has \(balance.inTokens)")
+        }
+    }
+
     func mint(_ amount: UInt256) async throws {
-        guard amount <= Self.tokenSupply else {
-            throw TestnetError.operation("cannot mint \(amount.inTokens) RSV", reason: "the dealer has too few tokens")
+        for (token, asset) in zip(tokens, Self.basket) {
+            let cost: UInt256 = (min(amount, Self.tokenSupply * 10) * UInt256(asset.tenths) + 9) / 10
+            try await require(cost, of: token, asset.symbol, at: dealer.address, "the dealer")
         }
-        let approvals: [ContractCall] = zip(tokens, Self.basket).map {
-            ContractCall(ReserveABI.approve, (address, (amount * UInt256($1.tenths) + 9) / 10), to: $0)
-        }
+        // Without a limit, so that several mints can run at once.
+        let approvals: [ContractCall] = tokens.map { ContractCall(ReserveABI.approve, (address, .max), to: $0) }
         try await chain.sendAll(approvals, from: dealer, gasLimit: 100_000)
         try await send(ContractCall(ReserveABI.mint, (amount, amount), to: address))
     }
@@ -168,6 +178,10 @@ struct ReserveClient: Sendable {
 
     /// - Parameter feePayer: Nil if the sender pays.
     func pay(_ amount: UInt256, from sender: AccountKey, to receiver: Address, feePayer: AccountKey?) async throws {
+        guard !(tokens + [.zero, address]).contains(receiver) else {
+            throw TestnetError.operation("cannot pay \(receiver)", reason: "nobody could spend the coins there")
+        }
+        try await require(amount, of: address, "RSV", at: sender.address, "the sender")
         let call = ContractCall(ReserveABI.transfer, (receiver, amount), to: address)
         guard let feePayer else { return try await send(call, from: sender) }
         let transaction = try await sponsored(call, from: sender, by: feePayer)

@@ -85,6 +85,7 @@ struct ReserveBurnCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await options.withReserve {
+            try await $0.require(amount.units, of: $0.address, "RSV", at: $0.dealer.address, "the dealer")
             try await $0.send(ContractCall(ReserveABI.burn, (amount.units, []), to: $0.address))
         }
     }
@@ -165,6 +166,7 @@ struct ReserveConfiscateCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await options.withReserve {
+            try await $0.require(amount.units, of: $0.token(token), token.uppercased(), at: $0.address, "the reserve")
             try await $0.send(ContractCall(ReserveABI.confiscate, ($0.address, amount.units), to: $0.token(token)))
         }
     }
