@@ -461,7 +461,7 @@ let tests: [Target] = [
     tests("ChannelTests", uses: ["Primitives", "Crypto", "ChannelAgents", "Configuration", "Simulator"]),
     tests(
         "PlasmaTests",
-        uses: ["Primitives", "Crypto", "Chain", "ChainAccess", "PlasmaAgents", "Configuration", "Simulator"]),
+        uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "PlasmaAgents", "Configuration", "Simulator"]),
     tests("HealthTests", uses: ["Primitives", "Health", "EconomyAgents", "ChildChainAgents", "CourtAgents"]),
     tests("ConsensusTests", uses: ["Primitives", "Crypto", "Chain", "Consensus"]),
     tests(

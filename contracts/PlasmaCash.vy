@@ -76,6 +76,7 @@ event ExitRefuted:
 event ExitPaid:
     coin: indexed(uint64)
     claimant: indexed(address)
+    amount: uint256
 
 COINS_PER_DEPOSIT_MAX: constant(uint256) = 128
 ROOTS_PER_CALL_MAX: constant(uint256) = 256
@@ -429,7 +430,7 @@ def _refute(coin: uint64, claim: Exit):
 def _payExit(coin: uint64, claim: Exit):
     self.claims[coin] = empty(uint256[5])
     self.checkpoints[coin] = 0
-    log ExitPaid(coin=coin, claimant=claim.claimant)
+    log ExitPaid(coin=coin, claimant=claim.claimant, amount=self.amounts[coin])
     self._pay(claim.claimant, self.amounts[coin] + bond)
 
 

@@ -105,7 +105,7 @@ def measure_exits(network: Network, count: int) -> None:
     network.json("plasma", "pay", "alice", "bob", str(count))
     first = int(ask(network.url("cn1"), "eth_blockNumber"), 16) + 1
     network.json("plasma", "exit", "bob", "--all")
-    query = {"address": contract, "fromBlock": hex(first), "topics": ["0x" + keccak(b"ExitPaid(uint64,address)").hex()]}
+    query = {"address": contract, "fromBlock": hex(first), "topics": ["0x" + keccak(b"ExitPaid(uint64,address,uint256)").hex()]}
     heights = [int(log["blockNumber"], 16) for log in ask(network.url("cn1"), "eth_getLogs", query)]
     print(f"{len(heights):,} exits were paid within {max(heights) - first + 1} blocks of the command")
 

@@ -16,6 +16,8 @@ import threading
 import time
 from pathlib import Path
 
+from web3 import Web3
+
 from dashboard import PICTURES, Dashboard, Network
 from nodes import expect
 
@@ -96,7 +98,8 @@ def stopped_tower_protects_nothing(channels):
 def child_reset_waits_for_its_channels(channels):
     child = ("--child", "shop")
     channels.network.run("up", *child, "--council", "1", "--rangers", "1", "--block-time", "250ms")
-    channels.run("up", "--empty", *child)
+    channels.run("up", "--empty", *child, code=1)
+    channels.run("up", "--empty", "--force", *child)
     for name in ("alice", "bob"):
         channels.run("add", name, *child)
 
@@ -154,15 +157,23 @@ def sample_sells_a_quote(channels):
     channels.wait_for_nets(bob=before + KLAY // 100)
 
 
-def unsafe_rollbacks_are_refused(channels):
-    """Kept deposits would reach the token before its code, and a partner that is down might never deposit again."""
-    def is_refused(**order):
-        return "error" in channels.chain.web3.provider.make_request("testnet_goOn", [{"block": "0x0", **order}])
-
-    expect(is_refused(keepTransactions=True), "the transactions were kept")
+def rollback_needs_the_depositors(channels):
     channels.run("kill", "alice")
-    expect(is_refused(), "alice's deposits were discarded")
+    for keeps in (False, True):
+        response = channels.chain.web3.provider.make_request("testnet_goOn", [{"block": "0x0", "keepTransactions": keeps}])
+        expect("error" in response, "alice's deposits were discarded, although she may never make them again")
     channels.run("start", "alice")
+
+
+def kept_deposits_wait_for_the_contracts(channels):
+    """The creator of the deployment proxy has no KLAY yet, so the deposits are valid transactions before it is."""
+    before = channels.nets()
+    deposits = channels.chain.eth.get_logs({"fromBlock": 0, "topics": [Web3.keccak(text="Deposit(address,uint256)")]})
+    token = deposits[0]["address"]
+    held = channels.chain.eth.get_balance(token)
+    channels.network.run("rollback", 0, "--keep-transactions")
+    channels.wait_for_nets(**before)
+    channels.chain.wait("the same KLAY in the token", lambda: channels.chain.eth.get_balance(token) == held)
 
 
 def rollback_costs_nothing(channels):
@@ -284,9 +295,9 @@ def main():
         channels.run("up")
         network.check_services("channel", channels, [
             commands_pay, api_is_described_and_guarded, start_ends_a_fault, stopped_tower_protects_nothing,
-            sample_sells_a_quote, unsafe_rollbacks_are_refused, rollback_costs_nothing, snapshot_includes_the_nodes,
-            kills_lose_nothing, dashboard_shows_them, child_reset_waits_for_its_channels, lost_log_is_reported,
-            faulty_chain_is_not_trusted])
+            sample_sells_a_quote, rollback_needs_the_depositors, rollback_costs_nothing,
+            kept_deposits_wait_for_the_contracts, snapshot_includes_the_nodes, kills_lose_nothing, dashboard_shows_them,
+            child_reset_waits_for_its_channels, lost_log_is_reported, faulty_chain_is_not_trusted])
 
 
 if __name__ == "__main__":

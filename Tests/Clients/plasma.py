@@ -38,6 +38,12 @@ class Plasma:
 
         return self.chain.wait("the coins come to rest", at_rest)
 
+    def delete_store(self, name):
+        self.run("kill", name)
+        for file in (self.network.directory / f".testnet/plasma-{name}").glob("plasma.sqlite*"):
+            file.unlink()
+        self.run("start", name)
+
     def deposit(self, wallet):
         return self.run("deposit", wallet, "1")[0]["id"]
 
@@ -62,6 +68,15 @@ def commands_pay_and_exit(plasma):
     expect(plasma.run("exit", "bob", coin)["amount"] == str(3 * KLAY), "the exit needs the operator")
     expect(0 < before + 3 * KLAY - plasma.chain.eth.get_balance(account) < KLAY // 20, "bob has not got the coin and the bond")
     plasma.run("start", "operator")
+
+
+def concurrent_payments_use_different_coins(plasma):
+    coins = {coin["id"] for coin in plasma.run("deposit", "carol", "12", "--coins", 3)}
+    payments = [plasma.network.start("plasma", "pay", "carol", "bob", "4") for _ in range(4)]
+    for payment in payments:
+        payment.communicate()
+    expect(sorted(payment.returncode for payment in payments) == [0, 0, 0, 1], "three coins have not made three payments")
+    expect({plasma.owners()[coin] for coin in coins} == {"bob"}, "bob lacks a coin")
 
 
 def stopped_recipient_gets_the_coin_later(plasma):
@@ -95,14 +110,32 @@ def bad_offers_are_refused(plasma):
 def rollback_loses_no_coin(plasma):
     """It goes back to before the contract."""
     before = plasma.owners()
-    kept = plasma.chain.web3.provider.make_request("testnet_goOn", [{"block": "0x0", "keepTransactions": True}])
-    expect("error" in kept, "deposits may have been sent before the contract exists")
     for name in ("operator", "alice"):
         plasma.run("kill", name)
         expect("error" in plasma.chain.web3.provider.make_request("evm_revert", [plasma.snapshot]), f"{name} is not needed")
         plasma.run("start", name)
     plasma.chain.ask("evm_revert", plasma.snapshot)
     expect(plasma.owners() == before, "the coins have other owners")
+    plasma.network.run("rollback", 0, "--keep-transactions")
+    expect(plasma.owners() == before, "the coins have other owners after the transactions were kept")
+
+
+def rollback_needs_funds_and_challengers(plasma):
+    def roll_back(block):
+        return "error" not in plasma.chain.web3.provider.make_request("testnet_goOn", [{"block": hex(block)}])
+
+    coin = plasma.run("inject", "spent-exit", "--wait")["coin"]
+    topics = [plasma.chain.web3.keccak(text="ExitStarted(uint64,address)"), "0x" + coin[2:].rjust(64, "0")]
+    started = plasma.chain.eth.get_logs({"fromBlock": 0, "topics": topics})[0]["blockNumber"]
+    plasma.run("kill", "bob")
+    expect(not roll_back(started), "the exit is open again while bob is down")
+    plasma.run("start", "bob")
+    expect(roll_back(started), "the rollback is refused")
+    plasma.chain.wait("the second challenge", lambda: plasma.run("history", "bob", coin)["exit"] is None)
+    unfunded = plasma.chain.eth.block_number
+    plasma.network.run("fund", plasma.nodes()["carol"]["status"]["account"], 50_000)
+    plasma.run("deposit", "carol", 40_000)
+    expect(not roll_back(unfunded), "carol cannot afford her deposit again")
 
 
 def snapshot_includes_the_nodes(plasma):
@@ -153,7 +186,8 @@ def dashboard_shows_history_and_exits(plasma):
 def child_reset_waits_for_its_coins(plasma):
     child = ("--child", "shop")
     plasma.network.run("up", *child, "--council", "1", "--rangers", "1", "--block-time", "250ms")
-    plasma.run("up", *child)
+    plasma.run("up", *child, code=1)
+    plasma.run("up", "--force", *child)
     plasma.chain.wait("the deposits of the child chain", lambda: int(plasma.run("status", *child)[0]["status"]["balance"]) > 2 * KLAY)
     plasma.run("deposit", "alice", "1", *child)
     plasma.run("pay", "alice", "bob", "1", *child)
@@ -166,13 +200,17 @@ def child_reset_waits_for_its_coins(plasma):
 
 def coins_outlive_the_operators_store(plasma):
     count = sum(owner == "bob" for owner in plasma.owners().values())
-    plasma.run("kill", "operator")
-    for file in (plasma.network.directory / ".testnet/plasma-operator").glob("plasma.sqlite*"):
-        file.unlink()
-    plasma.run("start", "operator")
+    plasma.delete_store("operator")
     expect("plasma.storeLost operator" in plasma.network.health()[1], plasma.network.health())
     plasma.run("pay", "bob", "alice", "1", code=1)
     expect(len(plasma.run("exit", "bob", "--all")["coins"]) == count, "a coin was not paid out")
+
+
+def wallet_without_its_store_takes_no_coin(plasma):
+    plasma.run("add", "dave")
+    plasma.delete_store("dave")
+    plasma.run("pay", "alice", "dave", "--coin", plasma.deposit("alice"), code=1)
+    plasma.run("deposit", "dave", "1", code=1)
 
 
 def faulty_chain_is_not_trusted(plasma):
@@ -189,12 +227,16 @@ def main():
     with Network(options.program, council=1, rangers=1, blockTime="250ms") as network:
         plasma = Plasma(network)
         plasma.kills, plasma.snapshot = options.kills, plasma.chain.ask("evm_snapshot")
+        other = network.start("plasma", "up")
         plasma.contract = plasma.run("up")[0]["status"]["contract"]
+        other.communicate()
         plasma.run("add", "carol")
         network.check_services("plasma", plasma, [
-            commands_pay_and_exit, stopped_recipient_gets_the_coin_later, bad_offers_are_refused,
-            rollback_loses_no_coin, snapshot_includes_the_nodes, kills_lose_no_coin, dashboard_shows_history_and_exits,
-            child_reset_waits_for_its_coins, coins_outlive_the_operators_store, faulty_chain_is_not_trusted])
+            commands_pay_and_exit, concurrent_payments_use_different_coins, stopped_recipient_gets_the_coin_later,
+            bad_offers_are_refused, rollback_loses_no_coin, rollback_needs_funds_and_challengers,
+            snapshot_includes_the_nodes, kills_lose_no_coin, dashboard_shows_history_and_exits,
+            child_reset_waits_for_its_coins, wallet_without_its_store_takes_no_coin, coins_outlive_the_operators_store,
+            faulty_chain_is_not_trusted])
 
 
 if __name__ == "__main__":

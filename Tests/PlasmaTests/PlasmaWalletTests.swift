@@ -1,6 +1,8 @@
+import ABI
 import Chain
 import ChainAccess
 import Configuration
+import Crypto
 import Primitives
 import Testing
 

@@ -82,11 +82,14 @@ extension ServiceFleet {
         // Two services with one account would sign conflicting messages.
         let taken = try existing.map { try $0.account() }
         let free = keys.indices.filter { !taken.contains(keys[$0].address) }
-        guard let index = choose(free), free.contains(index) else {
+        guard let index = choose(free), keys.indices.contains(index) else {
             throw TestnetError.operation(
                 problem,
                 reason: "it needs one of the network's \(keys.count) development accounts that no \(Self.kind.noun) has"
             )
+        }
+        if let position = taken.firstIndex(of: keys[index].address) {
+            throw TestnetError.operation(problem, reason: "\(existing[position].name) has account \(index)")
         }
         return keys[index]
     }
@@ -108,9 +111,14 @@ extension ServiceFleet {
             guard let address = try contract(fleet), !fleet.network.runningNodes.isEmpty else { continue }
             let held: UInt256 = try await fleet.network.chainClient().balance(of: address)
             guard held.isZero else {
+                let isHalted: Bool = await ChainClient.hasHalted(at: fleet.network.chainClient().addresses)
+                let remedy: String =
+                    isHalted
+                    ? "it cannot be withdrawn while the chain has a proven fault"
+                    : "run \(fleet.command(advice)) for each"
                 throw TestnetError.operation(
                     "the child chain was not deleted, because \(holder) hold \(held.formattedKLAY)",
-                    reason: "run \(fleet.command(advice)) for each. To delete it anyway, add --force")
+                    reason: "\(remedy). To delete it anyway, add --force")
             }
         }
     }
@@ -122,21 +130,38 @@ extension ServiceFleet {
         try network.requireOwnProcesses(to: "start \(Self.kind.noun)s")
         guard !network.runningNodes.isEmpty else { throw network.isDown }
         for node in starting { try node.setDisabled(false) }
-        try launch(starting)
+        try await launch(starting)
         try await waitUntilReady(starting, within: Self.timeout)
     }
 
     /// Starts the services that ran before the network was stopped. The chain may have halted, so it waits only briefly.
     package func resume() async throws {
         let enabled = try nodes.filter { !$0.isDisabled }
-        try launch(enabled)
+        try await launch(enabled)
         do { try await waitUntilReady(enabled, within: Self.resumeTimeout) } catch {
             Console.complain("warning: \(error)\n")
         }
     }
 
-    private func launch(_ nodes: [ServiceFolder]) throws {
-        for node in nodes { _ = try process(node).start(executable: executable, command: [Self.kind.name]) }
+    /// Two commands at once would start a service twice, and keep the id of the process that fails.
+    private func launch(_ nodes: [ServiceFolder]) async throws {
+        guard !nodes.isEmpty else { return }
+        try await network.folder.exclusively("\(Self.kind.name)-start") {
+            for node in nodes { _ = try process(node).start(executable: executable, command: [Self.kind.name]) }
+        }
+    }
+
+    /// Runs `body` while no other command creates services of this kind.
+    package func creating(_ body: () async throws -> Void) async throws {
+        try await network.folder.exclusively("\(Self.kind.name)-create", body)
+    }
+
+    /// A forced exit from a frozen child chain pays nobody for what the feature's contracts hold.
+    package func requireRootChain(unless isForced: Bool) throws {
+        guard !isForced, try nodes.isEmpty, try network.genesis().rules.parent != nil else { return }
+        throw TestnetError.operation(
+            "if this child chain is ever frozen, the KLAY in the \(Self.kind.name) contracts cannot be withdrawn",
+            reason: "add --force to accept that")
     }
 
     private func waitUntilReady(_ nodes: [ServiceFolder], within timeout: Duration) async throws {

@@ -30,7 +30,7 @@ package enum ChannelABI {
     package static let deposited = totalEvent("ChannelNewDeposit")
     static let withdrawn = totalEvent("ChannelWithdraw")
     static let closed = proofEvent("ChannelClosed")
-    static let updated = proofEvent("NonClosingBalanceProofUpdated")
+    package static let updated = proofEvent("NonClosingBalanceProofUpdated")
     static let settled = ContractEvent<UInt256, Address, UInt256, Hash32, Address, UInt256, Hash32>(
         "ChannelSettled", .indexed("channel"), .plain("participant1"), .plain("amount1"), .plain("locksroot1"),
         .plain("participant2"), .plain("amount2"), .plain("locksroot2"))
@@ -41,7 +41,8 @@ package enum ChannelABI {
     static let registerSecrets = ABIMethod<[Hash32], Bool>.nonpayable(
         "registerSecretBatch", "secrets", returns: "allNew")
     static let revealMoment = ABIMethod<Hash32, UInt256>.view("getSecretRevealMoment", "secrethash", returns: "moment")
-    static let revealed = ContractEvent<Hash32, Hash32>("SecretRevealed", .indexed("secrethash"), .plain("secret"))
+    package static let revealed = ContractEvent<Hash32, Hash32>(
+        "SecretRevealed", .indexed("secrethash"), .plain("secret"))
 
     static let fundChannel = ABIMethod<(Address, UInt256, Address, UInt256), Void>.payable(
         "fundChannel", "network", "channel", "partner", "total")

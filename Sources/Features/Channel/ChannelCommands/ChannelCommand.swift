@@ -55,6 +55,8 @@ struct ChannelUpCommand: AsyncParsableCommand {
     var timeout: UInt64?
     @Flag(help: "Start only the watchtower. Use `channel add` and `channel open` to build your own topology.")
     var empty = false
+    @Flag(help: "Start on a child chain, although the contracts' KLAY cannot be withdrawn if that is frozen.")
+    var force = false
     @OptionGroup var options: ServiceOptions
 
     func validate() throws { try checkOption(timeout, ChannelContracts.timeouts, "timeout") }
@@ -62,6 +64,12 @@ struct ChannelUpCommand: AsyncParsableCommand {
     func run() async throws {
         let fleet = try options.fleet()
         guard !fleet.network.runningNodes.isEmpty else { throw fleet.network.isDown }
+        try fleet.requireRootChain(unless: force)
+        try await fleet.creating { try await start(fleet) }
+        try await options.printStatus(of: fleet)
+    }
+
+    private func start(_ fleet: ChannelFleet) async throws {
         let existing = try fleet.settlementTimeout()
         if let existing, let timeout, existing != timeout {
             throw ValidationError("--timeout: the existing channel nodes have \(existing), which cannot be changed")
@@ -76,7 +84,6 @@ struct ChannelUpCommand: AsyncParsableCommand {
             }
             try await fleet.start(fleet.nodes)
         }
-        try await options.printStatus(of: fleet)
     }
 }
 
@@ -114,8 +121,11 @@ struct ChannelAddCommand: AsyncParsableCommand {
             throw TestnetError.operation(
                 "there are no channel nodes", reason: "run \(fleet.network.command("channel up"))")
         }
-        try fleet.create(
-            name, role: role, fee: ForwardingFee(flat: flatFee.peb, rate: feeRate), account: account, timeout: timeout)
+        try await fleet.creating {
+            try fleet.create(
+                name, role: role, fee: ForwardingFee(flat: flatFee.peb, rate: feeRate), account: account,
+                timeout: timeout)
+        }
         try await fleet.start([fleet.node(name)])
         try await options.printStatus(of: fleet)
     }

@@ -13,11 +13,21 @@ extension ServiceKind {
 package func channelMonitor(in node: NodeContext) -> NodeExtension {
     ServiceMonitor.nodeExtension(for: .channel, checkName: "channels", in: node) { folder in
         let contracts = try ChannelContracts.shipped(timeout: folder.channelConfiguration().timeout)
-        return RollbackGuard.Terms(contract: contracts.network) { logs in
-            logs.filter { $0.topics.first == ChannelABI.deposited.topic && $0.topics.count == 3 }.map {
-                ChainCommitment(
-                    $0.topics, level: UInt256(bigEndian: $0.data), sender: Address(lastBytesOf: $0.topics[2]))
-            }
+        return RollbackGuard.Terms(contracts: [contracts.registry, contracts.token, contracts.network]) {
+            $0.flatMap(commitments)
         }
+    }
+}
+
+private func commitments(in log: ChainLog) -> [ChainCommitment] {
+    guard let topic = log.topics.first, let account = log.topics.last.map(Address.init(lastBytesOf:)) else { return [] }
+    let amount = UInt256(bigEndian: log.data.prefix(32))
+    return switch topic {
+    case ChannelABI.deposited.topic: [.duty(of: account), .progress(subject: log.topics, level: amount)]
+    case ChannelABI.wrapped.topic: [.deposit(account, amount)]
+    case ChannelABI.unwrapped.topic: [.payout(account, amount)]
+    // A node or its watchtower has met a deadline.
+    case ChannelABI.updated.topic, ChannelABI.revealed.topic: [.duty(of: nil)]
+    default: []
     }
 }

@@ -24,6 +24,10 @@ package struct CoinBook: Sendable {
     }
 
     package var sortedCoins: [WalletCoin] { coins.values.sorted { $0.id < $1.id } }
+    /// The KLAY of the deposits that the chain does not have.
+    package var pendingDeposits: UInt256 {
+        deposits.filter { ledger.states[$0.key] == nil }.values.reduce(0) { $0 + $1.amount * UInt256($1.count) }
+    }
     var liveCount: Int { coins.keys.count { ledger.states[$0]?.isPaidOut != true } }
 
     package func status(of coin: WalletCoin) -> CoinStatus {

@@ -1,4 +1,4 @@
-package import Primitives
+import Primitives
 
 /// Combinations that `exactChange` tries before it gives up.
 private let attemptsMax = 100_000
@@ -6,7 +6,7 @@ private let attemptsMax = 100_000
 private let amountsMax = 512
 
 /// The indices of amounts that add up to `total`. It prefers large ones.
-package func exactChange(_ total: UInt256, from amounts: [UInt256]) -> [Int]? {
+func exactChange(_ total: UInt256, from amounts: [UInt256]) -> [Int]? {
     let groups: [[Int]] = Dictionary(grouping: amounts.indices.filter { amounts[$0] <= total }) { amounts[$0] }
         .sorted { $0.key > $1.key }.prefix(amountsMax).map(\.value)
     var attempts = 0

@@ -182,7 +182,7 @@ package struct PlasmaOperator: Sendable {
         case .deposited(let coin, let owner, _, let start): deposits[coin] = Deposit(owner: owner, start: start)
         case .started(let coin, let claimant): exits[coin] = claimant
         case .refuted(let coin, _, _): exits[coin] = nil
-        case .paid(let coin, _): (deposits[coin], exits[coin]) = (nil, nil)
+        case .paid(let coin, _, _): (deposits[coin], exits[coin]) = (nil, nil)
         case .checkpointed, .challenged, .dismissed, .revealed: break
         }
     }

@@ -55,9 +55,8 @@ package struct PlasmaWallet: Sendable {
             throw WalletRefusal.invalidAmount
         }
         guard count <= PlasmaLimits.coinsMax - book.liveCount else { throw WalletRefusal.walletFull }
-        let promised: UInt256 = book.deposits.filter { book.ledger.states[$0.key] == nil }.values
-            .reduce(0) { $0 + $1.amount * UInt256($1.count) }
-        let available: UInt256 = book.ledger.balance - min(book.ledger.balance, promised)
+        guard !hasLostStore else { throw WalletRefusal.storeLost }
+        let available: UInt256 = book.ledger.balance - min(book.ledger.balance, book.pendingDeposits)
         // What is left must cover the gas, and the bond of an exit or a challenge.
         guard total < available, available - total >= 2 * PlasmaContract.bond else {
             throw WalletRefusal.insufficientFunds(available)
@@ -84,6 +83,21 @@ package struct PlasmaWallet: Sendable {
             coin.outgoing = CoinTransfer(coin.id, previous: coin.receivedAt, to: recipient, signedBy: key, in: domain)
         }
         isRetryDue = true
+    }
+
+    /// Chooses coins that add up to the amount, and signs their transfers.
+    package mutating func pay(amount: UInt256, to recipient: Address) throws -> [CoinID] {
+        let spendable: [WalletCoin] = book.sortedCoins.filter {
+            book.status(of: $0) == .owned && book.ledger.states[$0.id]?.exit == nil
+        }
+        // Coins with a gap are tried last, so that the refusal names it.
+        let complete: [WalletCoin] = spendable.filter { book.histories[$0.id]?.gap == nil }
+        for coins in [complete, spendable] where !amount.isZero {
+            guard let chosen = exactChange(amount, from: coins.map(\.amount))?.map({ coins[$0].id }) else { continue }
+            try pay(chosen, to: recipient)
+            return chosen
+        }
+        throw WalletRefusal.noChange(amount, spendable: spendable.reduce(0) { $0 + $1.amount })
     }
 
     /// - Parameter force: Whether to risk the bond on a coin that is unverified, or whose transfer is signed.
@@ -144,6 +158,8 @@ package struct PlasmaWallet: Sendable {
 
     /// - Returns: Nil if the wallet has accepted the coin, now or earlier.
     package mutating func receive(_ offer: CoinOffer, on chain: some ChainView) async throws -> OfferObjection? {
+        // The old file may be put back, which would lose the coin.
+        guard !hasLostStore else { return .storeLost }
         guard try !book.hasAccepted(offer) else { return nil }
         guard offer.recipient.block <= book.ledger.blockCount else { return .rootMissing }
         let objection = try book.receive(offer, await book.ledger.state(of: offer.coin, book.contract, on: chain))
@@ -212,8 +228,9 @@ package struct PlasmaWallet: Sendable {
         case .refuted(_, let claimant, _): (kind, peer) = (.exitRefuted, claimant)
         case .dismissed(_, let challenger):
             (kind, peer) = (challenger == book.account ? .bondLost : .challengeAnswered, nil)
-        case .paid(_, book.account): (kind, peer) = (.exitPaid, nil)
-        case .paid(_, let claimant) where coin.isAccepted && coin.outgoing == nil: (kind, peer) = (.coinLost, claimant)
+        case .paid(_, book.account, _): (kind, peer) = (.exitPaid, nil)
+        case .paid(_, let claimant, _) where coin.isAccepted && coin.outgoing == nil:
+            (kind, peer) = (.coinLost, claimant)
         default: return
         }
         if kind != .challengeAnswered { reported[coin.id] = nil }

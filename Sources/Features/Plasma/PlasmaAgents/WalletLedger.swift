@@ -61,7 +61,7 @@ package struct WalletLedger: Sendable {
         now = ChainInstant(block: unread.head.height, second: unread.head.timestamp)
         roots += newRoots
         for (coin, state) in zip(stale, fresh) where !state.amount.isZero { states[coin] = state }
-        for case .paid(let coin, let claimant) in events { payees[coin] = claimant }
+        for case .paid(let coin, let claimant, _) in events { payees[coin] = claimant }
         return events
     }
 

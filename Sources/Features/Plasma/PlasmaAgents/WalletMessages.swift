@@ -24,7 +24,7 @@ package struct CoinOffer: Sendable {
 /// Why a wallet does not accept a coin, or not yet.
 package enum OfferObjection: Hashable, Sendable, CustomStringConvertible {
     // The wallet may accept the same offer later.
-    case rootMissing, exitOpen, walletFull
+    case rootMissing, exitOpen, walletFull, storeLost
     case gap(block: UInt64)
     // It never will.
     case unknownCoin, otherOwner
@@ -35,6 +35,7 @@ package enum OfferObjection: Hashable, Sendable, CustomStringConvertible {
         case .rootMissing: "rootMissing"
         case .exitOpen: "exitOpen"
         case .walletFull: "walletFull"
+        case .storeLost: "storeLost"
         case .gap: "gap"
         case .unknownCoin: "unknownCoin"
         case .otherOwner: "otherOwner"
@@ -47,6 +48,7 @@ package enum OfferObjection: Hashable, Sendable, CustomStringConvertible {
         case .rootMissing: "the block's root is not on chain"
         case .exitOpen: "an exit of the coin is open"
         case .walletFull: "the wallet has \(PlasmaLimits.coinsMax.grouped) coins"
+        case .storeLost: WalletRefusal.storeLost.description
         case .gap(let block): "the history lacks block \(block)"
         case .unknownCoin: "the contract does not hold the coin"
         case .otherOwner: "the history does not give the coin to this wallet"
@@ -57,8 +59,9 @@ package enum OfferObjection: Hashable, Sendable, CustomStringConvertible {
 
 /// Why a wallet does not do what its owner asks.
 package enum WalletRefusal: Error, Hashable, Sendable, CustomStringConvertible {
-    case chainUnavailable, invalidAmount, invalidRecipient, walletFull
+    case chainUnavailable, invalidAmount, invalidRecipient, walletFull, storeLost
     case insufficientFunds(UInt256)
+    case noChange(UInt256, spendable: UInt256)
     case unknownCoin(CoinID)
     case wrongStatus(CoinID, CoinStatus)
     case gap(CoinID, block: UInt64)
@@ -71,7 +74,9 @@ package enum WalletRefusal: Error, Hashable, Sendable, CustomStringConvertible {
         case .invalidAmount: "invalidAmount"
         case .invalidRecipient: "invalidRecipient"
         case .walletFull: "walletFull"
+        case .storeLost: "storeLost"
         case .insufficientFunds: "insufficientFunds"
+        case .noChange: "noChange"
         case .unknownCoin: "unknownCoin"
         case .wrongStatus: "wrongStatus"
         case .gap: "gap"
@@ -86,7 +91,10 @@ package enum WalletRefusal: Error, Hashable, Sendable, CustomStringConvertible {
         case .invalidAmount: "expected an amount that splits into equal coins of at least 1 peb"
         case .invalidRecipient: "expected an account other than the wallet's own and the zero address"
         case .walletFull: "a wallet has at most \(PlasmaLimits.coinsMax.grouped) coins"
-        case .insufficientFunds(let balance): "the account has only \(balance.formattedKLAY)"
+        case .storeLost: "the wallet has lost its store, and takes no coins until that is put back"
+        case .insufficientFunds(let balance): "only \(balance.formattedKLAY) of the account is available"
+        case .noChange(let amount, let spendable):
+            "no coins add up to \(amount.formattedKLAY). The wallet can spend \(spendable.formattedKLAY), and a coin cannot be split"
         case .unknownCoin(let coin): "the wallet does not have coin \(coin.coinText)"
         case .wrongStatus(let coin, let status): "coin \(coin.coinText) is \(status.rawValue)"
         case .gap(let coin, let block):

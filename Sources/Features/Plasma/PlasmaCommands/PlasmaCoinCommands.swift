@@ -56,24 +56,17 @@ struct PlasmaPayCommand: AsyncParsableCommand {
 
     func run() async throws {
         let fleet = try options.plasma()
-        let coins =
-            if let amount { try await choose(amount.peb, in: fleet) } else { try await fleet.coins(coin, of: wallet) }
-        try await fleet.startPayment(coins, from: wallet, to: target)
+        let choice: [String: JSONTree] =
+            if let amount { ["amount": .peb(amount.peb)] } else {
+                ["coins": try await fleet.coins(coin, of: wallet).idList]
+            }
+        let coins = try await fleet.startPayment(choice, from: wallet, to: target)
         let isAccepted = try await answering { try await fleet.finishPayment(coins, from: wallet, to: target) }
         options.print(
             ["coins": coins.idList, "amount": .peb(coins.total), "accepted": .bool(isAccepted)],
             or: isAccepted
                 ? "\(wallet) paid \(coins.summary), and \(target) has verified the history"
                 : "\(wallet) paid \(coins.summary). \(target) is not running: it gets the history when both wallets are"
-        )
-    }
-
-    private func choose(_ amount: UInt256, in fleet: PlasmaFleet) async throws -> [JSONTree] {
-        let owned = try await fleet.coins(of: wallet).filter { $0["status"] == "owned" && $0["exit"] == .null }
-        if let chosen = exactChange(amount, from: owned.map { $0.amount("amount") }) { return chosen.map { owned[$0] } }
-        throw TestnetError.operation(
-            "no coins of \(wallet) add up to \(amount.formattedKLAY)",
-            reason: "it can spend \(owned.summary), and a coin cannot be split. See \(fleet.command("coins \(wallet)"))"
         )
     }
 }

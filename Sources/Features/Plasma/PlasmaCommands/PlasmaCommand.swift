@@ -71,6 +71,8 @@ struct PlasmaUpCommand: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("The challenge period, in blocks and in seconds (default: 60).", valueName: "number"))
     var challengePeriod: UInt64?
+    @Flag(help: "Start on a child chain, although the contract's KLAY cannot be withdrawn if that is frozen.")
+    var force = false
     @OptionGroup var options: ServiceOptions
 
     func validate() throws { try checkOption(challengePeriod, PlasmaContract.challengePeriods, "challenge-period") }
@@ -80,6 +82,7 @@ struct PlasmaUpCommand: AsyncParsableCommand {
         if let existing = try fleet.configuration()?.challengePeriod, let challengePeriod, existing != challengePeriod {
             throw ValidationError("--challenge-period: the existing contract has \(existing), which cannot be changed")
         }
+        try fleet.requireRootChain(unless: force)
         try await fleet.up(period: challengePeriod ?? PlasmaContract.defaultChallengePeriod)
         try await options.printStatus(of: fleet)
     }
@@ -160,7 +163,7 @@ struct PlasmaAddCommand: AsyncParsableCommand {
     func run() async throws {
         let fleet = try options.plasma()
         _ = try fleet.node(PlasmaFleet.operatorName)
-        try fleet.create(name, account: account)
+        try await fleet.creating { try fleet.create(name, account: account) }
         try await fleet.start([fleet.node(name)])
         try await options.printStatus(of: fleet)
     }

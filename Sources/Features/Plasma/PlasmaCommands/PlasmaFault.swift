@@ -209,7 +209,7 @@ struct PlasmaFaultRun {
             case .dismissed(_, let challenger):
                 lines.append("a challenge is answered: \(name(challenger)) loses the bond of \(bond.formattedKLAY)")
                 isStopped = isStopped && challenger != owner
-            case .paid(_, let claimant):
+            case .paid(_, let claimant, _):
                 lines.append(
                     "\(name(claimant)) exits, and is paid \(Self.amount.formattedKLAY) after the challenge period")
                 (isStopped, isPaid) = (isStopped && claimant == owner, true)
@@ -224,46 +224,5 @@ struct PlasmaFaultRun {
         return PlasmaFaultOutcome(
             fault: fault, coin: coin, noticedBy: notice == nil ? "contract" : victim.name, lines: lines,
             isStopped: isStopped)
-    }
-}
-
-struct PlasmaInjectCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "inject",
-        abstract: "Have a wallet pay a coin of 1 KLAY, and try to take it back with the operator's help.",
-        discussion: """
-            spent-exit: the thief exits the coin that it has spent.
-            double-spend: the operator includes a second transfer of the thief, who exits with it.
-            forged-history: the operator includes a transfer that the victim never signed.
-            withheld-block: the operator submits a root and serves no proofs for it.
-            overwritten-root: the operator submits another root for the payment's block.
-            cancelled-exit: the thief tries to call off a forged exit once it is challenged.
-
-            With --wait, it exits with 0 if the victim keeps the coin or is paid for it, with 1 if the victim loses the coin \
-            or a bond, and with 2 if there is no verdict.
-            """)
-
-    @Argument(help: "The fault.")
-    var fault: PlasmaFault
-    @Option(help: ArgumentHelp("The wallet that pays and cheats.", valueName: "wallet"))
-    var thief = "alice"
-    @Option(help: ArgumentHelp("The wallet that is paid.", valueName: "wallet"))
-    var victim = "bob"
-    @Flag(help: "Wait for the outcome, explain it, and have the operator release withheld blocks.")
-    var wait = false
-    @OptionGroup var options: ServiceOptions
-
-    func run() async throws {
-        let outcome: PlasmaFaultOutcome? = try await answering {
-            var run = try PlasmaFaultRun(fault, in: options.plasma(), thief: thief, victim: victim)
-            let action = try await run.inject()
-            if !options.json || !wait {
-                options.print(["fault": .string(fault.rawValue), "coin": .string(run.coin.coinText)], or: action)
-            }
-            return wait ? try await run.awaitOutcome() : nil
-        }
-        guard let outcome else { return }
-        options.print(outcome.json, or: outcome.lines.joined(separator: "\n"))
-        guard outcome.isStopped else { throw ExitCode.failure }
     }
 }

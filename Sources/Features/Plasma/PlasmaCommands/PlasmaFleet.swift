@@ -1,3 +1,4 @@
+import ArgumentParser
 import Chain
 import ChainAccess
 import ChainClient
@@ -49,8 +50,10 @@ struct PlasmaFleet: ServiceFleet {
     func up(period: UInt64) async throws {
         guard !network.runningNodes.isEmpty else { throw network.isDown }
         try await requireSoundChain()
-        for name in [Self.operatorName, "alice", "bob"] where try !nodes.contains(where: { $0.name == name }) {
-            try create(name, period: period)
+        try await creating {
+            for name in [Self.operatorName, "alice", "bob"] where try !nodes.contains(where: { $0.name == name }) {
+                try create(name, period: period)
+            }
         }
         let (contract, key) = (try contract(), try node(Self.operatorName).key())
         try await contract.proxy.deploy(contract.creationCode, on: network.chainClient(), from: key)
@@ -119,7 +122,9 @@ struct PlasmaFleet: ServiceFleet {
         try await requireSoundChain()
         let ids = try await wallet(name).request("/v1/deposits", ["amount": .peb(amount), "coins": .count(count)])
             .strings("coins")
-        return try await waitForCoins(ids, of: name, "to be deposited") { $0["status"] != "pending" }
+        return try await answering {
+            try await waitForCoins(ids, of: name, "to be deposited") { $0["status"] != "pending" }
+        }
     }
 
     /// The account of a wallet, or an address.
@@ -132,7 +137,10 @@ struct PlasmaFleet: ServiceFleet {
     }
 
     /// Signs the transfers, after checking everything that can be checked before.
-    func startPayment(_ coins: [JSONTree], from name: String, to target: String) async throws {
+    ///
+    /// - Parameter choice: The field `coins` or `amount`.
+    /// - Returns: The coins.
+    func startPayment(_ choice: [String: JSONTree], from name: String, to target: String) async throws -> [JSONTree] {
         let (address, node) = try account(of: target)
         guard let node, node.name != Self.operatorName else {
             throw TestnetError.operation(
@@ -143,7 +151,19 @@ struct PlasmaFleet: ServiceFleet {
         guard try await client(Self.operatorName).status()["ready"] == true else {
             throw TestnetError.operation("the operator accepts no transfers", reason: "see \(command("status"))")
         }
-        try await wallet(name).request("/v1/payments", ["coins": coins.idList, "target": .address(address)])
+        if process(node).state == .running, case let status = try await client(node.name).status(),
+            status["ready"] != true
+        {
+            throw TestnetError.operation("\(node.name) cannot accept coins", reason: "see \(command("status"))")
+        }
+        let (payer, request) = (try wallet(name), choice.merging(["target": .address(address)]) { own, _ in own })
+        do throws(ChainError) {
+            return try await payer.request("/v1/payments", .object(request))["coins"]?.items ?? []
+        } catch {
+            guard error.isUnavailable else { throw error }
+            Console.complain("Error: \(error). It may have signed the transfers: see \(command("coins \(name)"))\n")
+            throw ExitCode(2)
+        }
     }
 
     /// - Returns: Whether the target has accepted the coins. If it is not running, they are only in a block.
@@ -168,8 +188,8 @@ struct PlasmaFleet: ServiceFleet {
     }
 
     func pay(_ coins: [JSONTree], from name: String, to target: String) async throws {
-        try await startPayment(coins, from: name, to: target)
-        _ = try await finishPayment(coins, from: name, to: target)
+        let signed = try await startPayment(["coins": coins.idList], from: name, to: target)
+        _ = try await finishPayment(signed, from: name, to: target)
     }
 
     /// The longest that an exit needs if one challenge is answered.

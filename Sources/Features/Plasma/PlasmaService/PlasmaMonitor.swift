@@ -18,21 +18,27 @@ package func plasmaMonitor(in node: NodeContext) -> NodeExtension {
         for: .plasma, checkName: "plasma", in: node, methods: { [historyMethod(in: $0)] },
         terms: { folder in
             let contract = try PlasmaNodeConfiguration(of: folder).contract(chainID: chainID)
-            return RollbackGuard.Terms(contract: contract.address) { logs throws(ChainError) in
+            return RollbackGuard.Terms(contracts: [contract.address]) { logs throws(ChainError) in
                 try commitments(in: logs, operator: contract.operatorAccount)
             }
         })
 }
 
 private func commitments(in logs: [ChainLog], operator account: Address) throws(ChainError) -> [ChainCommitment] {
-    var found: [ChainCommitment] = []
+    var (found, started): ([ChainCommitment], Set<CoinID>) = ([], [])
     for log in logs {
+        let progress = ChainCommitment.progress(subject: log.topics, level: 1)
         switch try PlasmaLog(log) {
-        case .deposited(_, let owner, _, _): found.append(ChainCommitment(log.topics, level: 1, sender: owner))
-        case .submitted: found.append(ChainCommitment(log.topics, level: 1, sender: account))
+        case .deposited(_, let owner, let amount, _): found += [.duty(of: owner), .deposit(owner, amount), progress]
+        case .submitted: found += [.duty(of: account), progress]
         // Later owners of the coin have not been given the entries before the checkpoint.
-        case .checkpointed: found.append(ChainCommitment(log.topics, level: 0, sender: account))
-        default: break
+        case .checkpointed: found.append(.duty(of: account))
+        case .paid(_, let claimant, let amount): found.append(.payout(claimant, amount))
+        case .started(let coin, _): started.insert(coin)
+        // If the start of the exit is kept, it is open again and must be challenged again.
+        case .refuted(let coin, _, _), .challenged(let coin, _), .dismissed(let coin, _):
+            if !started.contains(coin) { found += [.duty(of: nil), progress] }
+        case .revealed: break
         }
     }
     return found

@@ -159,10 +159,17 @@ struct WalletReports {
             "coinLost", "A wallet must run during every challenge period.",
             where: { book.status(of: $0) == .gone && $0.isAccepted && $0.outgoing == nil },
             { "another account was paid for \($0) of the wallet" })
+        if book.pendingDeposits > book.ledger.balance {
+            findings.append(
+                .finding(
+                    "plasma.depositUnfunded",
+                    "the wallet must deposit \(book.pendingDeposits.formattedKLAY), and has \(book.ledger.balance.formattedKLAY)",
+                    "Add KLAY with `firetower fund \(book.account)`."))
+        }
         if wallet.hasLostStore {
             findings.append(
                 .finding(
-                    "plasma.storeLost", "the wallet's store was deleted, so it does not know the coins that it had",
+                    "plasma.storeLost", WalletRefusal.storeLost.description,
                     "Restore a snapshot, or stop the node and put its \(PlasmaNodeConfiguration.recordsFile) back."))
         }
         return findings

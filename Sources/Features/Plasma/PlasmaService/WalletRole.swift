@@ -36,7 +36,7 @@ struct WalletRole: PlasmaRole {
         link = OperatorClient(client: ServiceClient(operatorFolder, timeout: Self.requestTimeout))
     }
 
-    var isReady: Bool { wallet.hasReadChain }
+    var isReady: Bool { wallet.hasReadChain && !wallet.hasLostStore }
     var status: [String: JSONTree] { reports.status(of: wallet) }
     var findings: [JSONTree] { reports.findings(of: wallet) }
 
@@ -115,11 +115,23 @@ struct WalletRole: PlasmaRole {
         case ["POST", "deposits"]:
             try body.object(["amount", "coins"])
             let count: Int = try body["coins"].present?.integer(1...PlasmaLimits.coinsMax) ?? 1
+            // The account may have been funded since the last step.
+            _ = try await step(on: chain)
             let new = try wallet.deposit(body["amount"].amount(), coins: count, salt: .random(in: 0 ... .max))
             return ["coins": .array(new.map { .string($0.coinText) })]
         case ["POST", "payments"]:
-            try scanFolders()
-            try wallet.pay(coins(besides: "target"), to: body["target"].address())
+            let (target, paid): (Address, [CoinID])
+            target = try body["target"].address()
+            if let amount = body["amount"].present {
+                try body.object(["target", "amount"])
+                paid = try wallet.pay(amount: amount.amount(), to: target)
+            } else {
+                paid = try coins(besides: "target")
+                try wallet.pay(paid, to: target)
+            }
+            // The recipient's wallet may be new.
+            steps = 0
+            return ["coins": .array(paid.compactMap { wallet.book.coins[$0] }.map { reports.json($0, of: wallet) })]
         case ["POST", "exits"]: try wallet.exit(coins(besides: "force"), force: body["force"].present?.bool() ?? false)
         case ["POST", "truncations"]: try wallet.truncate(coins())
         case ["POST", "offers"]:
