@@ -458,7 +458,7 @@ let tests: [Target] = [
             "CourtContracts", "CourtAgents", "SystemContracts", "Misconduct", "Configuration", "Simulator",
             "SampleChain", "WasmCases", "CourtCases",
         ]),
-    tests("ChannelTests", uses: ["Primitives", "Crypto", "ChannelAgents", "Configuration", "Simulator"]),
+    tests("ChannelTests", uses: ["Primitives", "Crypto", "OffChain", "ChannelAgents", "Configuration", "Simulator"]),
     tests(
         "PlasmaTests",
         uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "PlasmaAgents", "Configuration", "Simulator"]),

@@ -1,5 +1,6 @@
 import Crypto
 import Fixtures
+import OffChain
 import Primitives
 import Testing
 
@@ -155,7 +156,7 @@ private let (alice, bob, hub1, hub2, hub3) = (0, 1, 2, 3, 4)
         var bench = try await ChannelBench(channels: [(alice, bob)])
         try await bench.pay(alice, bob, 100, id: 1)
         let backup = SimulatedRecords()
-        backup.write(
+        backup.commit(
             isEmpty ? [ChannelNode.lostLogRecord] : bench.network.members[member].records.all.map { ($0.key, $0.value) }
         )
         try await bench.pay(alice, bob, 50, id: 2)

@@ -1,6 +1,7 @@
 import Crypto
 import Fixtures
 import Foundation
+import OffChain
 import Primitives
 import Testing
 

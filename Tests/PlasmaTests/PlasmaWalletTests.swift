@@ -39,6 +39,11 @@ struct PlasmaWalletTests {
         }
     }
 
+    private mutating func payWallet1() throws {
+        let recipient = nodes.wallets[1].key.address
+        try nodes.wallets[0].node?.pay([coin], to: recipient)
+    }
+
     private func status(in wallet: Int) -> CoinStatus? {
         nodes.wallets[wallet].node.flatMap { node in node.book.coins[coin].map(node.book.status(of:)) }
     }
@@ -49,7 +54,7 @@ struct PlasmaWalletTests {
     }
 
     @Test mutating func `an exit with a complete history takes two blocks`() async throws {
-        try nodes.wallets[0].node?.pay([coin], to: nodes.wallets[1].key.address)
+        try payWallet1()
         try await run(seconds: 3)
         #expect(status(in: 0) == nil)
         // More entries than one transaction takes.
@@ -65,7 +70,7 @@ struct PlasmaWalletTests {
 
     @Test mutating func `a signed transfer is never replaced, and its exit must be forced`() async throws {
         nodes.isCensoring = true
-        try nodes.wallets[0].node?.pay([coin], to: nodes.wallets[1].key.address)
+        try payWallet1()
         try await run(seconds: 2)
         var wallet = try #require(nodes.wallets[0].node)
         let (coin, other) = (coin, nodes.wallets[2].key.address)
@@ -78,7 +83,7 @@ struct PlasmaWalletTests {
 
     @Test mutating func `a coin with a gap in its history is accepted only when the block is released`() async throws {
         nodes.isCensoring = true
-        try nodes.wallets[0].node?.pay([coin], to: nodes.wallets[1].key.address)
+        try payWallet1()
         let junk = CoinTransfer(
             coin ^ 1, previous: 0, to: .zero, signedBy: nodes.operatorHost.key, in: nodes.contract.domain)
         _ = try nodes.operatorHost.node?.forge(junk, withholding: true)

@@ -110,25 +110,42 @@ extension Processes {
 
         /// Its channel nodes have made a direct payment, one over a hub, a withdrawal and a settlement.
         @Test func `keeps its payment channels and their payments`() async throws {
-            let release = Release(commit: "66317a7", storeVersion: nil, isFixture: false)
+            try await Self.resume("66317a7") { expected, run in
+                Self.expect(try await run(["channel", "up"]), "the channel nodes", has: expected["status"])
+                let repeated = try await run(["channel", "pay", "alice", "bob", "1", "--id", "7"])
+                Self.expect(repeated, "the repeated payment", has: expected["payment"])
+                let closed = try await run(["channel", "close", "alice", "hub1"])
+                #expect(closed["state"] == "settled")
+                #expect(closed["net"] == "-1004016064257028112")
+            }
+        }
+
+        /// Its wallets have paid each other, and have truncated one coin and exited another.
+        @Test func `keeps its Plasma coins and their histories`() async throws {
+            try await Self.resume("3258f32") { expected, run in
+                _ = try await run(["plasma", "up"])
+                Self.expect(try await run(["plasma", "coins"]), "the coins", has: expected["coins"])
+                _ = try await run(["plasma", "pay", "alice", "bob", "2"])
+                #expect(try await run(["plasma", "exit", "bob", "--all"])["amount"] == "3000000000000000000")
+            }
+        }
+
+        /// Starts a network of `Tests/Stores`. The body gets its expected values, and runs commands for their JSON.
+        private static func resume(
+            _ commit: String, _ body: (JSONTree, _ run: ([String]) async throws -> JSONTree) async throws -> Void
+        ) async throws {
+            let release = Release(commit: commit, storeVersion: nil, isFixture: false)
             let folder = try TemporaryFolder()
             let place = NetworkFolder("\(folder.path)/net")
-            func run(_ words: String...) async throws -> NodeProgram.Run {
+            func run(_ words: [String]) async throws -> NodeProgram.Run {
                 let run = try await NodeProgram.run(words + ["--dir", place.path])
                 try #require(run.succeeded, "\(run.testDescription)")
                 return run
             }
             do {
-                try Self.unpack(release, to: folder, place)
-                let expected = try Self.expected(release)
-                _ = try await run("up")
-                let status = try await run("channel", "up", "--json").json()
-                Self.expect(status, "the channel nodes", has: expected["status"])
-                let repeated = try await run("channel", "pay", "alice", "bob", "1", "--id", "7", "--json").json()
-                Self.expect(repeated, "the repeated payment", has: expected["payment"])
-                let closed = try await run("channel", "close", "alice", "hub1", "--json").json()
-                #expect(closed["state"] == "settled")
-                #expect(closed["net"] == "-1004016064257028112")
+                try unpack(release, to: folder, place)
+                _ = try await run(["up"])
+                try await body(expected(release)) { try await run($0 + ["--json"]).json() }
             } catch {
                 await TestNetwork.remove(place)
                 throw error
