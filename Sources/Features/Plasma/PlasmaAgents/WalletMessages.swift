@@ -87,7 +87,7 @@ package enum WalletRefusal: Error, Hashable, Sendable, CustomStringConvertible {
 
     package var description: String {
         switch self {
-        case .chainUnavailable: "the wallet cannot read the chain, or that has a proven fault"
+        case .chainUnavailable: "the node cannot read the chain, or that has a proven fault"
         case .invalidAmount: "expected an amount that splits into equal coins of at least 1 peb"
         case .invalidRecipient: "expected an account other than the wallet's own and the zero address"
         case .walletFull: "a wallet has at most \(PlasmaLimits.coinsMax.grouped) coins"

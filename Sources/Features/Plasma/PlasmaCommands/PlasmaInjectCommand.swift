@@ -14,7 +14,7 @@ struct PlasmaInjectCommand: AsyncParsableCommand {
             forged-history: the operator includes a transfer that the victim never signed.
             withheld-block: the operator submits a root and serves no proofs for it.
             overwritten-root: the operator submits another root for the payment's block.
-            cancelled-exit: the thief tries to call off a forged exit once it is challenged.
+            cancelled-exit: the thief tries to cancel a forged exit once it is challenged.
 
             With --wait, it exits with 0 if the victim keeps the coin or is paid for it, with 1 if the victim loses the coin \
             or a bond, and with 2 if there is no verdict.

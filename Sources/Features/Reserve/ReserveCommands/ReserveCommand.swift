@@ -33,7 +33,7 @@ extension ServiceOptions {
 }
 
 /// An amount of a token with 18 decimals.
-struct TokenAmount: ExpressibleByArgument {
+struct ReserveAmount: ExpressibleByArgument {
     let units: UInt256
 
     init?(argument: String) {
@@ -69,7 +69,7 @@ struct ReserveMintCommand: AsyncParsableCommand {
         commandName: "mint", abstract: "Have the dealer mint coins against the basket.")
 
     @Argument(help: ArgumentHelp("The amount.", valueName: "RSV"))
-    var amount: TokenAmount
+    var amount: ReserveAmount
     @OptionGroup var options: ServiceOptions
 
     func run() async throws { try await options.withReserve { try await $0.mint(amount.units) } }
@@ -80,7 +80,7 @@ struct ReserveBurnCommand: AsyncParsableCommand {
         commandName: "burn", abstract: "Have the dealer burn coins for their share of the basket.")
 
     @Argument(help: ArgumentHelp("The amount.", valueName: "RSV"))
-    var amount: TokenAmount
+    var amount: ReserveAmount
     @OptionGroup var options: ServiceOptions
 
     func run() async throws {
@@ -98,7 +98,7 @@ struct ReservePayCommand: AsyncParsableCommand {
     @Argument(help: "The recipient: an address, or the number of a development account. Those from 10 on have no KLAY.")
     var recipient: String
     @Argument(help: ArgumentHelp("The amount.", valueName: "RSV"))
-    var amount: TokenAmount
+    var amount: ReserveAmount
     @Option(help: ArgumentHelp("The development account that sends (default: 0).", valueName: "number"))
     var account: UInt16?
     @Option(
@@ -161,7 +161,7 @@ struct ReserveConfiscateCommand: AsyncParsableCommand {
     @Argument(help: "USD, EUR or JPY.")
     var token: String
     @Argument(help: "The amount of that token.")
-    var amount: TokenAmount
+    var amount: ReserveAmount
     @OptionGroup var options: ServiceOptions
 
     func run() async throws {
