@@ -298,8 +298,8 @@ def main():
     options = parser.parse_args()
     build = runpy.run_path(REPOSITORY / "samples/court/build.py")
     code = {name: shipped(name) for name in build["CHANNEL_FORMATS"]}
-    shipped = json.loads(build["CHANNELS"].read_text(encoding="utf-8"))
-    expect(shipped == {name: one["bytecode"] for name, one in code.items()}, "run samples/court/build.py channels")
+    embedded = json.loads(build["CHANNELS"].read_text(encoding="utf-8"))
+    expect(embedded == {name: one["bytecode"] for name, one in code.items()}, "run samples/court/build.py channels")
     reference = raidens()
     with Network(options.program, council=1, rangers=0) as network:
         node = network.nodes["cn1"]
