@@ -11,7 +11,7 @@ extension ChainStore {
         public static let transactionsMax = 16_384
         /// Their overrides with a lasting effect, in order.
         public var overrides: [Override] = []
-        /// The accounts that those blocks had changed and that had code. Some of them no longer have any.
+        /// If transactions are kept: the accounts that those blocks had changed and that had code.
         public var contracts: Set<Address> = []
         static let changedAccountsMax = 65_536
     }
@@ -30,10 +30,14 @@ extension ChainStore {
         }
         let left = try readBlocks(above: target)
         guard let newHead = try view.head(endingAt: target) else { throw view.missing("block \(target)") }
-        let changed: [Address] = try tables.history.accountsChanged(
-            above: target, through: head.height, countMax: LeftBlocks.changedAccountsMax)
         var contracts: Set<Address> = []
-        for address in changed where try tables.state.account(address)?.hasCode == true { contracts.insert(address) }
+        if eras.latest?.keepsTransactions == true {
+            let changed: [Address] = try tables.history.accountsChanged(
+                above: target, through: head.height, countMax: LeftBlocks.changedAccountsMax)
+            for address in changed where try tables.state.account(address)?.hasCode == true {
+                contracts.insert(address)
+            }
+        }
         try rewindState(to: target) { () throws(StorageError) in
             for block in left {
                 if let encoded = block.encoded {
