@@ -80,6 +80,14 @@ def receipt(rpc, sent):
     return rpc("eth_getTransactionReceipt", sent)
 
 
+class Start(unittest.TestCase):
+    def test_up_returns_once_a_rollback_would_reach_every_node(self):
+        for _ in range(3):
+            network = Network(self.addCleanup, "--like", "anvil", "--rangers", "1")
+            self.assertEqual(network.everywhere("net_peerCount"), {'"0x4"'})
+            network.succeed("down")
+
+
 class Automine(unittest.TestCase):
     @classmethod
     def setUpClass(cls):

@@ -74,7 +74,9 @@ public struct LocalNetwork: Sendable {
         guard process(node).state == .stopped else { return false }
         try await PortClaim.check(try PortClaim.all(of: [node], in: folder), canMove: false, report)
         let identity = try process(node).start(executable: executable)
-        try await Readiness(network: self, report: report).wait(for: node, identity, height: 0, within: deadline)
+        let readiness = Readiness(network: self, report: report)
+        try await readiness.wait(for: node, identity, height: 0, within: deadline)
+        try await readiness.waitForLinks(of: node)
         guard !Task.isCancelled else { throw .interrupted(running: [node.name], directory: folder.path) }
         return true
     }

@@ -17,6 +17,7 @@ public struct Readiness: Sendable {
     /// Nodes have this long from their start, or their last sign of progress, to what is awaited of them.
     public static let deadline = Duration.seconds(60)
     private static let interval = Duration.milliseconds(20)
+    private static let linkTimeout = Duration.seconds(5)
 
     /// Returns once `node` is on the network's chain and the newest sealed block that it follows is at `height` or
     /// above, or it says that it goes no further because the chain is at fault.
@@ -60,6 +61,26 @@ public struct Readiness: Sendable {
                     ?? "a ready state at \(node.url)" + (lastError.map { " (\($0))" } ?? "")
                 throw .late(node: node.name, awaited: awaited, after: deadline, log: network.process(node).log)
             }
+            await pause(Self.interval)
+        }
+    }
+
+    /// Waits until `node` is connected to the running validators, if the chain produces no blocks that would show it.
+    /// A node without those links would miss a rollback or a cheat code that follows at once.
+    ///
+    /// It gives up after `linkTimeout`, because a network may be partitioned on purpose.
+    func waitForLinks(of node: NodeRecord) async throws(TestnetError) {
+        let (isIdle, hasNoInterval) = (try network.sealsOnlyTransactions(), try network.startsWithoutInterval())
+        guard isIdle || hasNoInterval, network.disturbedLinks.isEmpty else { return }
+        let others: [NodeRecord] = network.record.council.filter { $0.name != node.name }
+        let validators: Set<Address> = Set(others.filter { network.process($0).state == .running }.map(\.address))
+        let client = network.client(node, timeout: Self.linkTimeout)
+        defer { client.close() }
+        let end = ContinuousClock.now + Self.linkTimeout
+        while ContinuousClock.now < end, !Task.isCancelled {
+            // A node that does not answer is asked again.
+            let peers: [JSONTree] = (try? await client.call("council_status"))?["peers"]?.items ?? []
+            if validators.isSubset(of: peers.compactMap(\.address)) { return }
             await pause(Self.interval)
         }
     }

@@ -200,6 +200,7 @@ public struct Up: Sendable {
         let height = target
         _ = try await together(nodes) { node throws(TestnetError) in
             try await waitFor(node, height)
+            try await readiness.waitForLinks(of: node)
             let progress = await network.progress(of: node, at: height)
             report("\(progress) after \((clock.now - begin).seconds(digits: 2)) s")
         }
