@@ -16,6 +16,8 @@ import threading
 import time
 from pathlib import Path
 
+from web3 import Web3
+
 from dashboard import PICTURES, Dashboard, Network
 from nodes import expect
 
@@ -163,9 +165,15 @@ def rollback_needs_the_depositors(channels):
     channels.run("start", "alice")
 
 
-def kept_transactions_need_the_contracts(channels):
-    response = channels.chain.web3.provider.make_request("testnet_goOn", [{"block": "0x0", "keepTransactions": True}])
-    expect("error" in response, "a close may have overtaken a deposit")
+def kept_deposits_wait_for_the_contracts(channels):
+    """The creator of the deployment proxy has no KLAY yet, so the deposits are valid transactions before it is."""
+    before = channels.nets()
+    deposits = channels.chain.eth.get_logs({"fromBlock": 0, "topics": [Web3.keccak(text="Deposit(address,uint256)")]})
+    token = deposits[0]["address"]
+    held = channels.chain.eth.get_balance(token)
+    channels.network.run("rollback", 0, "--keep-transactions")
+    channels.wait_for_nets(**before)
+    channels.chain.wait("the same KLAY in the token", lambda: channels.chain.eth.get_balance(token) == held)
 
 
 def rollback_costs_nothing(channels):
@@ -288,7 +296,7 @@ def main():
         network.check_services("channel", channels, [
             commands_pay, api_is_described_and_guarded, start_ends_a_fault, stopped_tower_protects_nothing,
             sample_sells_a_quote, rollback_needs_the_depositors, rollback_costs_nothing,
-            kept_transactions_need_the_contracts, snapshot_includes_the_nodes, kills_lose_nothing, dashboard_shows_them,
+            kept_deposits_wait_for_the_contracts, snapshot_includes_the_nodes, kills_lose_nothing, dashboard_shows_them,
             child_reset_waits_for_its_channels, lost_log_is_reported, faulty_chain_is_not_trusted])
 
 

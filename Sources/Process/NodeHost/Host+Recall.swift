@@ -10,8 +10,8 @@ struct StrandedTransactions {
     var envelopes: [Bytes] = []
     /// For how many more blocks with transactions they are offered again; all of `blocksMax` whenever the pool takes one.
     var blocksLeft: Int = 0
-    /// Accounts that had code before the rollback. A payment to one waits until it has code again, because it would
-    /// otherwise succeed as a plain transfer, and its KLAY would be lost.
+    /// Accounts that had code before the rollback. A call to one waits until it has code again, because it would
+    /// otherwise succeed as a plain transfer: its KLAY would be lost, and its sender's later calls would overtake others'.
     var contracts: Set<Address> = []
 
     static let blocksMax: Int = 8
@@ -28,8 +28,8 @@ extension Host {
             for start in stride(from: 0, to: envelopes.count, by: Self.recalledAtOnce) {
                 let chunk = Array(envelopes[start..<min(start + Self.recalledAtOnce, envelopes.count)])
                 let entries = reader.entries(for: chunk)
-                let paid: [Address] = entries.compactMap { $0?.sent.transaction.paidAccount }.filter(contracts.contains)
-                let missing: Set<Address> = reader.lackingCode(Set(paid))
+                let called: [Address] = entries.compactMap { $0?.sent.transaction.to }.filter(contracts.contains)
+                let missing: Set<Address> = reader.lackingCode(Set(called))
                 self.loop.execute { self.assumeIsolated { $0.takeBack(chunk, entries, of: era, missing: missing) } }
             }
             // Behind the last of these events: what a block has included meanwhile is let go of.
@@ -48,7 +48,7 @@ extension Host {
             if node.eras.latest?.keepsTransactions == true { recall(envelopes) }
             return
         }
-        let ready = entries.filter { $0?.sent.transaction.paidAccount.map(missing.contains) != true }
+        let ready = entries.filter { $0?.sent.transaction.to.map(missing.contains) != true }
         handle(.admitted(ready, from: .journal))
         guard stranded.blocksLeft > 0 else { return }
         let refused = entries.compactMap(\.self).filter { entry in
@@ -69,8 +69,4 @@ extension Host {
             host.stranded.blocksLeft -= 1
         }
     }
-}
-
-extension Transaction {
-    fileprivate var paidAccount: Address? { value.isZero ? nil : to }
 }

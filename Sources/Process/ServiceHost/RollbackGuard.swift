@@ -29,8 +29,6 @@ package final class RollbackGuard: Sendable {
     package struct Terms: Sendable {
         /// In the order of their deployment.
         let contracts: [Address]
-        /// Whether kept transactions can cost a service money if payments to the contracts come after other calls.
-        package var dependsOnOrder = false
         let commitments: @Sendable ([ChainLog]) throws(ChainError) -> [ChainCommitment]
 
         package init(
@@ -81,10 +79,6 @@ package final class RollbackGuard: Sendable {
         guard !discarded.isEmpty, let last = terms.contracts.last else { return nil }
         // Kept transactions restore everything, unless they depend on a deployment that may not be repeated.
         if keepsTransactions, try await !chain.code(of: last, at: .height(height)).isEmpty { return nil }
-        if keepsTransactions, terms.dependsOnOrder {
-            return "that keeps transactions could change their order, because it discards the \(kind.name) contracts. "
-                + "Leave out --keep-transactions: the \(kind.noun)s then send theirs again"
-        }
         var (duties, deposits, payouts): (Set<Address?>, [Address: UInt256], [Address: UInt256]) = ([], [:], [:])
         for commitment in discarded {
             switch commitment {

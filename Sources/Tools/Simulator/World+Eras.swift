@@ -92,10 +92,8 @@ extension World {
         let keepsTransactions = eras.latest?.keepsTransactions ?? true
         let left = keepsTransactions ? blocks[Int(height)...].flatMap(\.block.transactions) : []
         if !keepsTransactions { machines[index].disk.journal = [] }
-        let payments = (left + (machines[index].node?.pool.content.flatMap { $0.pending + $0.queued } ?? [])).filter {
-            !$0.value.isZero
-        }
-        paidContracts.formUnion(payments.compactMap(\.to).filter { hasCode($0, at: index) })
+        let kept = left + (machines[index].node?.pool.content.flatMap { $0.pending + $0.queued } ?? [])
+        calledContracts.formUnion(kept.compactMap(\.to).filter { hasCode($0, at: index) })
         machines[index].disk.goBack(to: state(after: height, at: index), by: eras, at: now)
         machines[index].unsynced = []
         milestones += 1

@@ -60,8 +60,8 @@ public struct World: Sendable {
     let executions = ExecutionCache()
     /// Transactions that some machine has decoded, with their senders.
     var recovered: [Bytes: SentTransaction] = [:]
-    /// Accounts that had code when a rollback kept a payment to them.
-    var paidContracts: Set<Address> = []
+    /// Accounts that had code when a rollback kept a call to them.
+    var calledContracts: Set<Address> = []
     static let recoveredMax = 4_096
     public var genesis: Genesis { origin.spec.genesis }
     let origin: SimulatedNetwork.Origin

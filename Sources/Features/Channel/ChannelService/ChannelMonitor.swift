@@ -13,12 +13,9 @@ extension ServiceKind {
 package func channelMonitor(in node: NodeContext) -> NodeExtension {
     ServiceMonitor.nodeExtension(for: .channel, checkName: "channels", in: node) { folder in
         let contracts = try ChannelContracts.shipped(timeout: folder.channelConfiguration().timeout)
-        var terms = RollbackGuard.Terms(contracts: [contracts.registry, contracts.token, contracts.network]) {
+        return RollbackGuard.Terms(contracts: [contracts.registry, contracts.token, contracts.network]) {
             $0.flatMap(commitments)
         }
-        // A close could overtake the partner's deposit.
-        terms.dependsOnOrder = true
-        return terms
     }
 }
 

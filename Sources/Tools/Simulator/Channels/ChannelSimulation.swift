@@ -30,12 +30,8 @@ extension Simulation {
         let end: Duration = rollbackRate == 0 ? channelBusyPhase : rollbacks.times.upperBound
         while world.oracle.violation == nil {
             if rollbacks.times.contains(now), generator.chance(rollbackRate) {
-                let (blocks, keeps) = (generator.pick(1...rollbacks.depthMax), generator.chance(25))
-                // A real node refuses to keep transactions if the rollback discards the contracts.
-                let head = Height(world.machines[0].disk.blocks.count)
-                let code: Bytes? = try? world.view(of: 0)?.code(
-                    of: contracts.network, at: .height(head - min(head, blocks)))
-                world.decide(at: 0, back: blocks, keepsTransactions: keeps && code?.isEmpty == false)
+                world.decide(
+                    at: 0, back: generator.pick(1...rollbacks.depthMax), keepsTransactions: generator.chance(25))
             }
             now += channelInterval
             _ = world.run(until: now)
