@@ -105,7 +105,8 @@ extension Processes {
         @Test
         func `is no where the fault is called off, or the network ends first`() async throws {
             try await TestNetwork.run { network in
-                let far = ["testnet", "inject", "double-commit", "--height", "+200", "--wait", "10s"]
+                // Each order repeats the one before, whose cancellation must not be taken for its result.
+                let far = ["testnet", "inject", "double-commit", "--height", "200", "--wait", "10s"]
                 func order() async throws -> NodeProgram.Job {
                     let job = try NodeProgram.Job(far + ["--dir", network.folder.path])
                     // The command prints this line once every node has the injection.

@@ -21,6 +21,11 @@ struct OrderBook: Sendable {
     /// Returns whether the order is new and there is room for it.
     mutating func take(_ order: Injection) -> Bool {
         guard !isFull, !isWaiting(order) else { return false }
+        // A client could not tell a cancelled order from this one, which repeats it.
+        reports.removeAll { report in
+            guard case .missed = report.status else { return false }
+            return (report.injection.fault, report.injection.height) == (order.fault, order.height)
+        }
         reports.append(InjectionReport(order))
         return true
     }

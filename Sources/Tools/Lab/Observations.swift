@@ -311,6 +311,11 @@ extension Observations {
         if !parts.contains(part) { add(part, to: \.parts) }
     }
 
+    /// Forgets what nodes have said of an earlier order that was cancelled, and that `act` repeats.
+    package mutating func forgetCancelledParts(of act: Act) {
+        parts.removeAll { part in if case .missed = part.outcome { act.isMeant(by: part) } else { false } }
+    }
+
     public mutating func tell(_ flag: Flag) {
         let lifetime = lifetime(of: flag.node)
         guard !isKnown(flags, { $0.node == flag.node && $0.id == flag.id && lifetime.contains($0.at) }) else { return }

@@ -91,7 +91,10 @@ public struct FaultTrial: Sendable {
         (act.fault, act.actor) = (order.fault, scheduled.actor)
         // A ranger needs no turn: it lies at once.
         if scheduled.isAtOnce { act.effect = begin }
-        notebook.tell { $0.tell(act) }
+        notebook.tell { seen in
+            seen.forgetCancelledParts(of: act)
+            seen.tell(act)
+        }
         return scheduled
     }
 
