@@ -175,6 +175,8 @@ package struct ChannelNode: Sendable {
             try book.receiveSettlement(own: own, partners: partners, in: try book.index(of: id, from: peer))
         case .closeRequest(let id):
             let index = try book.index(of: id, from: peer)
+            // Only a node without its log asks, and it repeats this request. The sync that said so may have been lost.
+            book.channels[index].session.partnerHasLostLog = true
             if book.channels[index].acceptsUpdates { book.setClosure(.final, of: index) }
         case .watch(let id, let request): try watchtower.receive(request, for: id, from: peer, &book)
         case .watchConfirmation(let id, let nonce, let count):
