@@ -72,8 +72,9 @@ extension RelayPlanner {
         guard try await chains.knownRootEra(genesis) < next.era else { return nil }
         // Without the recovery key, the record needs a quorum of the council that the child knows.
         let known = try await knownRootCouncil().hash
-        let before = try await chains.root.council(sealing: .height(next.height))
-        let signers = [next.council, before].first { $0.hash == known }
+        // Nobody has sealed block 0.
+        let before: Council? = next.height == 0 ? nil : try await chains.root.council(sealing: .height(next.height))
+        let signers = [next.council, before].compactMap(\.self).first { $0.hash == known }
         return RelayAction(
             duty: .updateCouncil, position: next.era,
             call: .mailbox(MailboxABI.followRecovery.data((record.rlp, signers?.rlp ?? []))),
