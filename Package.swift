@@ -35,7 +35,7 @@ let basics: [Target] = [
 let blocks: [Target] = [
     pure("EVM", uses: ["Primitives", "Crypto", "Curves"]),
     pure("Chain", uses: ["Primitives", "Crypto", "Trie"]),
-    pure("Validation", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain"]),
+    pure("Validation", uses: ["Primitives", "Crypto", "Trie", "ABI", "EVM", "Chain"]),
     // Ethereum's own blocks: for other people's tests and chains.
     pure("EthereumChain", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation"]),
     // How the validators of other people's permissioned networks seal their blocks.
@@ -88,6 +88,15 @@ let featureRules: [Target] = [
         uses: ["Primitives", "Health", "Crypto", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts"]),
     pure("ChannelAgents", uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "OffChain"]),
     pure("PlasmaAgents", uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "OffChain"]),
+    pure(
+        "ShardContracts",
+        uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "NativeCalls", "ChildChainContracts"]),
+    pure(
+        "ShardAgents",
+        uses: [
+            "Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "ChildChainContracts", "ChildChainAgents",
+            "ShardContracts",
+        ]),
 ]
 
 // The assembly of a chain from its genesis and its features.
@@ -213,6 +222,13 @@ let featureServices: [Target] = [
             "Primitives", "Crypto", "JSON", "Chain", "Validation", "ChainAccess", "OffChain", "PlasmaAgents",
             "RPCServer", "Configuration", "ChainClient", "NodeHost", "ServiceHost", .nio, .nioPosix, .nioHTTP1,
         ]),
+    shell(
+        "ShardService",
+        uses: [
+            "Primitives", "Health", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "ChainAccess", "OffChain",
+            "ChildChainAgents", "ShardContracts", "ShardAgents", "RPCServer", "EthRPC", "Configuration", "ChainClient",
+            "NodeHost", "ServiceHost", "ChildChainService", .logging,
+        ]),
 ]
 
 // Many nodes, simulated or as processes, what befalls them, and the program that people start.
@@ -225,7 +241,7 @@ let tools: [Target] = [
             "Primitives", "Health", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs",
             "Wasm", "ChainAccess", "OffChain", "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents",
             "ChildChainContracts", "ChildChainAgents", "CourtContracts", "CourtAgents", "ChannelAgents", "PlasmaAgents",
-            "SystemContracts", "Consensus", "Ranger", "Node", "Misconduct", "Lab",
+            "ShardContracts", "ShardAgents", "SystemContracts", "Consensus", "Ranger", "Node", "Misconduct", "Lab",
         ]),
     // Reads the scenario files of the lab.
     shell("Scenarios", uses: ["Primitives", "JSON", "FaultProofs", "Configuration", "Lab"]),
@@ -321,6 +337,13 @@ let featureCommands: [Target] = [
             "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "Configuration", "ChainClient",
             "Launcher", "Commands", .arguments,
         ]),
+    shell(
+        "ShardCommands",
+        uses: [
+            "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess", "NativeCalls", "ChildChainContracts",
+            "ChildChainAgents", "ShardContracts", "ShardAgents", "Configuration", "ChainClient", "NodeHost",
+            "ServiceHost", "ShardService", "Launcher", "Load", "Commands", .arguments,
+        ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
 ]
 
 // The executable, with the list of its features.
@@ -329,7 +352,7 @@ let executable: [Target] = [
         "NodeCommand", in: "Sources/NodeCommand",
         uses: [
             "Commands", "EconomyCommands", "ChildChainCommands", "BridgeCommands", "CourtCommands", "ChannelCommands",
-            "PlasmaCommands", "ReserveCommands",
+            "PlasmaCommands", "ReserveCommands", "ShardCommands",
         ])
 ]
 
@@ -462,6 +485,12 @@ let tests: [Target] = [
     tests(
         "PlasmaTests",
         uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "PlasmaAgents", "Configuration", "Simulator"]),
+    tests(
+        "ShardTests",
+        uses: [
+            "Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "ChainAccess", "NativeCalls",
+            "ChildChainContracts", "ShardContracts", "ShardAgents", "SystemContracts", "Simulator",
+        ]),
     tests("HealthTests", uses: ["Primitives", "Health", "EconomyAgents", "ChildChainAgents", "CourtAgents"]),
     tests("ConsensusTests", uses: ["Primitives", "Crypto", "Chain", "Consensus"]),
     tests(
@@ -622,7 +651,7 @@ extension [SwiftSetting] {
         // These wait for nodes or people, and optimizing would make their build four times as long.
         let waiting = ["Configuration", "ClientProfiles", "Lab", "Scenarios", "Launcher", "LabRunner", "Examples"]
         // These handle thousands of messages a second.
-        let busy = ["ServiceHost", "ChannelService", "PlasmaService"]
+        let busy = ["ServiceHost", "ChannelService", "PlasmaService", "ShardService"]
         let isIdleService = module.hasSuffix("Service") && !busy.contains(module)
         if waiting.contains(module) || module.hasSuffix("Commands") || isIdleService {
             release += ["-Onone"]

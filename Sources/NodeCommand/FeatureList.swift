@@ -6,6 +6,7 @@ import CourtCommands
 import EconomyCommands
 import PlasmaCommands
 import ReserveCommands
+import ShardCommands
 
 /// The features of the program. This list and Package.swift are the only places outside a feature's folder that name it.
-let features: [Feature] = [.economy, .childChains, .bridge, .court, .channels, .plasma, .reserve]
+let features: [Feature] = [.economy, .childChains, .bridge, .court, .channels, .plasma, .reserve, .shards]

@@ -17,7 +17,7 @@ SOURCES = {
     if path.is_file() and path.name not in ("build.py", "budget.sqlite")}
 DIRECTORIES = {
     "bridge": {"BridgeDeployer.vy", "TokenBridge.vy", "TwinCollectible.vy", "TwinToken.vy"},
-    **{sample: {name for name, path in SOURCES.items() if path.parent.name == sample} for sample in ("court", "shop")}}
+    **{sample: {name for name, path in SOURCES.items() if path.parent.name == sample} for sample in ("court", "shards", "shop")}}
 
 
 class Examples(unittest.TestCase):

@@ -34,7 +34,24 @@ def kubernetes_objects(path):
     return objects
 
 
+def check_shards(program):
+    """Every host that a configuration names is a Service, and the router's Secret has every file that it mounts."""
+    with tempfile.TemporaryDirectory(prefix="firetower-manifests-") as folder:
+        path = pathlib.Path(folder, "kubernetes.yaml")
+        command = [program, "prepare", "--shards", "2", "--dir", f"{folder}/net", "--kubernetes", path]
+        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+        objects = {(made["kind"], made["metadata"]["name"]): made for made in kubernetes_objects(path)}
+    assert sum(kind == "StatefulSet" for kind, _ in objects) == 6 + 2 * 11 + 1, list(objects)
+    settings = json.loads(objects["Secret", "shard2-rn1"]["stringData"]["config.json"])
+    siblings = json.loads(objects["ConfigMap", "firetower-shard2-genesis"]["data"]["shard-nodes.json"])
+    for address in [*settings["peers"], settings["parentNode"], *siblings[0]["nodes"], "router"]:
+        assert ("Service", address.removeprefix("http://").partition(":")[0]) in objects, address
+    (volume,) = objects["StatefulSet", "shards-router"]["spec"]["template"]["spec"]["volumes"]
+    assert {item["key"] for item in volume["secret"]["items"]} == set(objects["Secret", "shards-router"]["stringData"])
+
+
 def main(program):
+    check_shards(program)
     services = compose_services()
     with tempfile.TemporaryDirectory(prefix="firetower-manifests-") as folder:
         path = pathlib.Path(folder, "kubernetes.yaml")

@@ -50,6 +50,7 @@ FEATURES = {
     "network": ["NetworkTests", "ProcessTests.Processes/`Transfers sent to different nodes`"],
     "plasma": ["PlasmaTests", "plasma-nodes", "plasma-contract", "plasma-demo"],
     "reserve": ["reserve-clients"],
+    "shards": ["ShardTests", "shard-clients", "shard-demo"],
     "rpc": [
         "RPCTests", "ProcessTests.Processes/`A node over WebSocket`", "rpc-conversations", "klaytn-rpc",
     ],

@@ -149,6 +149,8 @@ class Plan:
             client("plasma-contract", *with_program("Tests/Clients/plasma_contract.py")),
             client("plasma-demo", self._program, "demo", "plasma"),
             client("reserve-clients", *with_program("Tests/Clients/reserve.py")),
+            client("shard-clients", *with_program("Tests/Clients/shards.py"), installs=["chromium"]),
+            client("shard-demo", self._program, "demo", "shards"),
             client("klaytn-tools", STEPS, "run_clients", no_tips, "klaytn_tools"),
             client("child-chain-clients", STEPS, "run_child_chain_clients"),
             client("bridge-contracts", STEPS, "run_bridge_client"),

@@ -37,6 +37,12 @@ public enum JSONTree: Hashable, Sendable {
 
     public var isNull: Bool { self == .null }
 
+    /// The object with these members added or replaced.
+    package func setting(_ changes: [String: JSONTree]) -> JSONTree {
+        guard case .object(let members) = self else { return self }
+        return .object(members.merging(changes) { $1 })
+    }
+
     /// A non-negative integer, given as a number, as a hex quantity ("0x1f") or as decimal digits.
     public var unsigned: UInt64? {
         switch self {

@@ -47,6 +47,9 @@ public enum SystemAddress {
     /// Judges claims about computations that no block could hold; native.
     public static let court = native(9)
 
+    /// On a shard: its directory, and calls to other shards. On their root: the escrow and the orders to move. Native.
+    public static let shards = native(10)
+
     /// Klaytn's precompiled contracts, on the same chains.
     public static let vmLog = low(0x3fd), feePayer = low(0x3fe), validateSender = low(0x3ff)
 

@@ -25,6 +25,8 @@ public enum BlockRule: String, CaseIterable, Hashable, Sendable {
     case feePayerBalance
     /// A transfer of Klaytn to code, or an execution of none.
     case recipient
+    /// The sender lives on another shard.
+    case senderShard
     // What the header says came of it.
     case stateRoot, receiptsRoot, logsBloom, accessListRoot
     /// All accounts together have more or less than was made and not burnt.

@@ -19,6 +19,8 @@ public struct TransactionPolicy: Hashable, Sendable {
     public var takesKlaytn: Bool = false
     /// Whether the sender and the fee payer of those types may be impersonated.
     public var takesKlaytnClaims: Bool = false
+    /// Nil unless the chain is a shard.
+    public var shard: ShardIdentity?
 
     public init(gasMax: Gas?, blobsMax: Int, takesClaims: Bool = false, economy: EconomyRules? = nil) {
         self.gasMax = gasMax
@@ -32,7 +34,7 @@ public struct TransactionPolicy: Hashable, Sendable {
         self.init(
             gasMax: rules.transactionGasMax, blobsMax: 0, takesClaims: rules.isForDevelopment, economy: rules.economy)
         (takesKlaytn, takesKlaytnClaims) = (rules.hasKlaytnTransactions, rules.hasOverrides)
-        if rules.parent != nil { envelopeBytesMax = Self.shownBytesMax }
+        if rules.parent != nil { (envelopeBytesMax, shard) = (Self.shownBytesMax, rules.shard) }
     }
 
     /// The longest transaction of a chain below another one, which somebody may have to show there: nodes take 128 KiB.

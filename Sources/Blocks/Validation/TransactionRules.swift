@@ -86,8 +86,8 @@ public struct TransactionRules: Sendable {
         if let limit = policy.envelopeBytesMax, transaction.isLong, transaction.envelope.count > limit {
             throw .tooLarge(limit: limit, found: transaction.envelope.count)
         }
-        if let chainID = transaction.chainID, chainID != block.chainID {
-            throw .wrongChain(expected: block.chainID, found: chainID)
+        if let chainID = transaction.chainID, chainID != block.chainID, chainID != policy.shard?.rules.chainID {
+            throw .wrongChain(expected: policy.shard?.rules.chainID ?? block.chainID, found: chainID)
         }
         try transaction.klaytn?.fields.checkFields()
         try checkGas(of: transaction)
@@ -110,8 +110,8 @@ public struct TransactionRules: Sendable {
         // EIP-1559
         case .dynamicFee: block.fork >= .london
         case .blob: policy.blobsMax > 0
-        // EIP-7702
-        case .setCode: block.fork >= .prague
+        // EIP-7702. On a shard, it would change accounts that live elsewhere.
+        case .setCode: block.fork >= .prague && policy.shard == nil
         case .klaytn: policy.takesKlaytn
         }
     }

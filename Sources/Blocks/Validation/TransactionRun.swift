@@ -13,7 +13,7 @@ public func runTransaction<State: StateReader>(
     _ transaction: Transaction, from sender: Address, in context: TransactionContext,
     journal: inout Journal<State>, machine: Machine
 ) throws(ValidationFailure<State.Failure>) -> TransactionOutcome {
-    let run = TransactionRun(transaction, from: sender, in: context)
+    let run = TransactionRun(transaction, from: sender, in: context, on: machine)
     return try run.apply(to: &journal) {
         (journal: inout Journal<State>, message, environment) throws(State.Failure) -> Outcome in
         try journal.run(message, in: environment, on: machine)
@@ -25,7 +25,7 @@ public func runTransaction<State: StateReader>(
     _ transaction: Transaction, from sender: Address, in context: TransactionContext,
     journal: inout Journal<State>, machine: Machine, tracer: inout some Tracer
 ) throws(ValidationFailure<State.Failure>) -> TransactionOutcome {
-    let run = TransactionRun(transaction, from: sender, in: context)
+    let run = TransactionRun(transaction, from: sender, in: context, on: machine)
     return try run.apply(to: &journal) {
         (journal: inout Journal<State>, message, environment) throws(State.Failure) -> Outcome in
         try journal.run(message, in: environment, on: machine, tracer: &tracer)
@@ -44,8 +44,10 @@ private struct TransactionRun {
     let context: TransactionContext
     /// Peb per gas that the sender pays. Below the base fee only where nobody asked for `.feeCap`; then all is burned.
     let price: UInt256
+    let machine: Machine
 
-    init(_ transaction: Transaction, from sender: Address, in context: TransactionContext) {
+    init(_ transaction: Transaction, from sender: Address, in context: TransactionContext, on machine: Machine) {
+        self.machine = machine
         self.transaction = transaction
         self.sender = sender
         self.context = context
@@ -69,6 +71,7 @@ private struct TransactionRun {
             throw .invalid(error)
         }
         if context.policy.takesKlaytn { try checkParties(on: &journal) }
+        if let shard = context.policy.shard { try checkHome(on: shard, &journal) }
         do throws(State.Failure) {
             return try run(account, on: &journal, executing: execute)
         } catch {
@@ -129,6 +132,22 @@ private struct TransactionRun {
         }
         guard let (rule, expected, found) = broken, !context.exemptions.contains(rule) else { return }
         throw .invalid(BlockFault(rule: rule, expected: expected, found: found, transactionIndex: context.index))
+    }
+
+    private func checkHome<State: StateReader>(
+        on shard: ShardIdentity, _ journal: inout Journal<State>
+    ) throws(ValidationFailure<State.Failure>) {
+        guard !context.exemptions.contains(.senderShard) else { return }
+        let found: String?
+        do throws(State.Failure) {
+            found = try ShardExecution(shard: shard, transaction: transaction).breach(by: sender, in: &journal)
+        } catch {
+            throw .unreadable(error)
+        }
+        guard let found else { return }
+        let expected: String = "a sender of shard \(shard.number)"
+        throw .invalid(
+            BlockFault(rule: .senderShard, expected: expected, found: found, transactionIndex: context.index))
     }
 
     /// Raises the nonce, and takes the gas of the whole limit and the blobs.
@@ -241,7 +260,13 @@ private struct TransactionRun {
             caller: sender, target: transaction.to.map { .call($0) } ?? .create(nonce: transaction.nonce),
             value: transaction.value, input: transaction.data, gas: gas - spare)
         message.runsCode = transaction.klaytn?.fields.type.runsCode ?? true
-        let outcome = try execute(&journal, message, environment)
+        let outcome =
+            if let shard = context.policy.shard {
+                try ShardExecution(shard: shard, transaction: transaction)
+                    .run(message, in: environment, on: &journal, machine: machine, executing: execute)
+            } else {
+                try execute(&journal, message, environment)
+            }
         let gasLeft = outcome.gasLeft == 0 ? 0 : outcome.gasLeft + spare
         let gasUsed = gasUsed(gasLeft: gasLeft, refund: journal.refund)
         let peakGasUsed = self.gasUsed(gasLeft: gasLeft, refund: 0)

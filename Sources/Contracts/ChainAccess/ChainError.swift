@@ -30,7 +30,7 @@ public enum ChainError: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 /// A node's error response. This is the only place where its code and text are interpreted.
-public struct NodeRejection: Hashable, Sendable, CustomStringConvertible {
+public struct NodeRejection: Error, Hashable, Sendable, CustomStringConvertible {
     public enum Kind: Hashable, Sendable {
         case reverted
         case unknownMethod
@@ -55,10 +55,12 @@ public struct NodeRejection: Hashable, Sendable, CustomStringConvertible {
     public let method: String
     public let code: Int64
     public let message: String
+    /// The revert data of a call, in hex.
+    public let data: String?
     public let kind: Kind
 
-    public init(node: String, method: String, code: Int64, message: String) {
-        (self.node, self.method, self.code, self.message) = (node, method, code, message)
+    public init(node: String, method: String, code: Int64, message: String, data: String? = nil) {
+        (self.node, self.method, self.code, self.message, self.data) = (node, method, code, message, data)
         kind = Kind(code: code, message: message)
     }
 

@@ -46,7 +46,9 @@ package struct SystemCall<State: StateReader>: ~Copyable {
 
     package var block: BlockEnvironment { environment.block }
     /// The sender of the transaction.
-    var origin: Address { environment.origin }
+    package var origin: Address { environment.origin }
+    /// On a shard: the transaction that has caused this call.
+    package var shardTransaction: Hash32 { environment.shardTransaction ?? .zero }
 
     // MARK: Ending it
 
@@ -72,6 +74,16 @@ package struct SystemCall<State: StateReader>: ~Copyable {
     /// the day on which somebody estimates it and the block that they end up in.
     package func reserve(_ amount: Gas) throws(Failure) {
         guard gas.left >= amount else { throw .halted(.outOfGas) }
+    }
+
+    /// Runs `body` without charging for it. For work that must not fail, and whose amount earlier charges have bounded.
+    package mutating func unmetered<Result>(
+        _ body: (inout SystemCall) throws(Failure) -> Result
+    ) throws(Failure) -> Result {
+        let own: GasMeter = gas
+        defer { gas = own }
+        gas = GasMeter(Gas(Int64.max))
+        return try body(&self)
     }
 
     // MARK: Storage
@@ -122,11 +134,11 @@ package struct SystemCall<State: StateReader>: ~Copyable {
     // MARK: Anything
 
     /// Changes the state directly, at a price that was charged already: for contracts that may change what is not theirs.
-    package mutating func amend(
-        _ change: (inout Journal<State>) throws(State.Failure) -> Void
-    ) throws(Failure) {
+    package mutating func amend<Result>(
+        _ change: (inout Journal<State>) throws(State.Failure) -> Result
+    ) throws(Failure) -> Result {
         try requireWritable()
-        do throws(State.Failure) { try change(&journal) } catch { throw .unreadable(error) }
+        do throws(State.Failure) { return try change(&journal) } catch { throw .unreadable(error) }
     }
 
     /// Calls `target` in the contract's name, whose code runs with `allowance` gas. What is left of that comes back.
@@ -135,9 +147,18 @@ package struct SystemCall<State: StateReader>: ~Copyable {
     package mutating func run(
         _ target: Address, value: UInt256, _ input: Bytes, gas allowance: Gas, on machine: Machine
     ) throws(Failure) -> (succeeded: Bool, output: Bytes) {
-        try requireWritable()
-        try charge(allowance)
         let message = CallMessage(caller: address, target: .call(target), value: value, input: input, gas: allowance)
+        return try run(message, on: machine) { _ in }
+    }
+
+    /// The same for any caller, in an environment that `adjust` has changed.
+    package mutating func run(
+        _ message: CallMessage, on machine: Machine, adjust: (inout Environment) -> Void
+    ) throws(Failure) -> (succeeded: Bool, output: Bytes) {
+        try requireWritable()
+        try charge(message.gas)
+        var environment: Environment = environment
+        adjust(&environment)
         do throws(State.Failure) {
             let outcome = try journal.run(message, in: environment, on: machine)
             gas.restore(outcome.gasLeft)

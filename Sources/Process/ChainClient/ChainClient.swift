@@ -66,6 +66,17 @@ public final class ChainClient: Sendable {
         return results
     }
 
+    /// For requests that may be repeated and fail one by one: nil for each that has succeeded.
+    package func rejections(of calls: [RPCRequest]) async throws(ChainError) -> [NodeRejection?] {
+        var results: [NodeRejection?] = []
+        while results.count < calls.count {
+            let batch = Array(calls[results.count...].prefix(Self.batchMax))
+            let outcomes = try await withFailover { (node, _) throws(ChainError) in try await node.outcomes(of: batch) }
+            results += outcomes.map { if case .failure(let rejection) = $0 { rejection } else { nil } }
+        }
+        return results
+    }
+
     /// The result of a request that must not take effect twice, such as a cheat code. It is sent to one node only.
     public func requestOnce(_ call: RPCRequest) async throws(ChainError) -> JSONTree {
         try await requestOnce(call, thenRead: [])[0]
@@ -102,24 +113,29 @@ public final class ChainClient: Sendable {
 extension RPCClient {
     /// The results of one batch. The first error is thrown, classified.
     func results(of calls: [RPCRequest]) async throws(ChainError) -> [JSONTree] {
-        let answers: [Result<JSONTree, RPCRefusal>]
-        do throws(RPCClientError) {
-            answers = try await batch(calls)
-        } catch {
-            switch error {
-            case .refused(let refusal): throw rejection(of: calls[0], refusal)
-            case .answerTooLarge: throw rejection(of: calls[0], RPCRefusal(code: 0, message: error.description))
-            default: throw .unavailable(reason: error.description)
-            }
-        }
-        return try zip(calls, answers).map { (call, answer) throws(ChainError) in
-            try answer.mapError { rejection(of: call, $0) }.get()
+        try await outcomes(of: calls).map { (outcome) throws(ChainError) in
+            try outcome.mapError(ChainError.rejected).get()
         }
     }
 
-    private func rejection(of call: RPCRequest, _ refusal: RPCRefusal) -> ChainError {
-        .rejected(
-            NodeRejection(node: endpoint.description, method: call.method, code: refusal.code, message: refusal.message)
-        )
+    fileprivate func outcomes(of calls: [RPCRequest]) async throws(ChainError) -> [Result<JSONTree, NodeRejection>] {
+        do throws(RPCClientError) {
+            return zip(calls, try await batch(calls)).map { call, answer in
+                answer.mapError { rejection(of: call, $0) }
+            }
+        } catch {
+            switch error {
+            case .refused(let refusal): throw .rejected(rejection(of: calls[0], refusal))
+            case .answerTooLarge:
+                throw .rejected(rejection(of: calls[0], RPCRefusal(code: 0, message: error.description)))
+            default: throw .unavailable(reason: error.description)
+            }
+        }
+    }
+
+    private func rejection(of call: RPCRequest, _ refusal: RPCRefusal) -> NodeRejection {
+        NodeRejection(
+            node: endpoint.description, method: call.method, code: refusal.code, message: refusal.message,
+            data: refusal.data)
     }
 }

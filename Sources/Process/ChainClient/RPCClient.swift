@@ -147,7 +147,9 @@ public final class RPCClient: Sendable {
     private func outcome(of answer: JSONValue) throws(RPCClientError) -> Result<JSONValue, RPCRefusal> {
         if let error = answer["error"], !error.isNull {
             let message = error["message"]?.string ?? error.string ?? "no message"
-            return .failure(RPCRefusal(code: error["code"]?.int64 ?? 0, message: address.redacting(message)))
+            return .failure(
+                RPCRefusal(
+                    code: error["code"]?.int64 ?? 0, message: address.redacting(message), data: error["data"]?.string))
         }
         guard let result = answer["result"] else {
             throw .malformed(endpoint, reason: "neither result nor error in \(answer.kind)")

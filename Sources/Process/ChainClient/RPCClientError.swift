@@ -38,8 +38,12 @@ public enum RPCClientError: Error, Sendable, CustomStringConvertible {
 public struct RPCRefusal: Error, Hashable, Sendable, CustomStringConvertible {
     public let code: Int64
     public let message: String
+    /// The revert data of a call, in hex.
+    public let data: String?
 
-    public init(code: Int64, message: String) { (self.code, self.message) = (code, message) }
+    public init(code: Int64, message: String, data: String? = nil) {
+        (self.code, self.message, self.data) = (code, message, data)
+    }
 
     public var description: String { "\(message) (code \(code))" }
 

@@ -72,6 +72,10 @@ public struct TestnetManifest: Hashable, Sendable {
     public var features: [FeatureEntry] = []
     /// Whether other chains can stand below this one.
     public var children = true
+    /// The number of shards below this chain. Nil for none.
+    public var shards: UInt8?
+    /// So many of the validators, the last ones, have no seat at first. It does not come from the file.
+    public var standbyValidators: Int = 0
     /// The chain that this one stands below; nil for most.
     public var parent: ParentTerms?
     /// What a new child needs to follow its root's rollbacks. It comes from the parent chain, not from the file.
@@ -104,6 +108,7 @@ public struct TestnetManifest: Hashable, Sendable {
         "logLevel", "allowFaultInjection", "limits", "rpcHost", "rpcHostNames", "rpcOrigins", "unlockAccounts",
         "allowUnprotected", "recoverByItself", "rulesChange", "hosts", "development", "codeBytesMax",
         "economy", "children", "parent", "parentNode", "klaytnTransactions", "court", "rangersChallenge", "features",
+        "shards",
     ]
 
     /// Reads `file` over the defaults.
@@ -172,6 +177,9 @@ public struct TestnetManifest: Hashable, Sendable {
             throw root["rangersChallenge"].fault("false unless \"court\" is enabled")
         }
         children = try root["children"].present?.bool() ?? children
+        let counts: ClosedRange<Int> = Int(ShardRules.counts.lowerBound)...Int(ShardRules.counts.upperBound)
+        shards = try root["shards"].present.map { (field) throws(ConfigurationError) in UInt8(try field.integer(counts))
+        }
         parent = try root["parent"].present?.parentTerms()
         parentNode = try root["parentNode"].present?.string()
         committeeSizeMax = try root["committeeSizeMax"].present?.integer(1...Self.councilMax)

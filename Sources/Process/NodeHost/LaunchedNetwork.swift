@@ -10,6 +10,8 @@ package protocol LaunchedNetwork: NetworkService {
     var addresses: [Address] { get }
     /// The chains that were launched below this one, each before its own children.
     var descendants: [LaunchedChain] { get }
+    /// Where the router listens, if the network has shards.
+    var routerEndpoint: Endpoint { get }
     /// The file that lists the descendants that were deleted. It may not exist.
     var deletedChainsPath: String { get }
 }

@@ -53,6 +53,13 @@ package struct NodeContext: Sendable {
         try stored.storage(contract, slot, at: stored.headHeight)
     }
 
+    /// The slots that a contract has or has had.
+    package func slots(of contract: Address, countMax: Int) throws -> [UInt256] {
+        try stored.slots(of: contract, at: stored.headHeight, countMax: countMax)
+    }
+
+    package var headHeight: Height { stored.headHeight }
+
     /// Whether the node has completed the rollback that starts `era`, or a later one.
     package func hasEntered(era: UInt64) async -> Bool {
         await host.moment { $0.eras.latest?.era ?? 0 >= era }.answer

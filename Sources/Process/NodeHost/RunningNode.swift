@@ -323,7 +323,7 @@ extension NodeConfiguration {
 
 extension DevelopmentWallet {
     /// The keys, derived anew.
-    fileprivate var keys: [AccountKey] {
+    package var keys: [AccountKey] {
         get throws(KeyError) {
             let wallet = HDWallet(mnemonic: mnemonic)
             var keys: [AccountKey] = []

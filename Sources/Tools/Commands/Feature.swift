@@ -5,6 +5,7 @@ package import Health
 package import JSON
 package import LabRunner
 package import Launcher
+package import Load
 package import NativeCalls
 package import NodeHost
 import Page
@@ -35,6 +36,8 @@ package struct Feature: Sendable {
     package var statusLines: (@Sendable (LocalNetwork) async -> [String])?
     /// Fields for each node's object in `status --json`.
     package var statusFields: (@Sendable (LocalNetwork) async -> [String: JSONTree])?
+    /// Runs `load` on a network that the feature routes for. It returns nil for any other.
+    package var load: (@Sendable (LocalNetwork, LoadOptions) async throws -> (lines: [String], hasSucceeded: Bool)?)?
     /// What `add` does for a new node.
     package var membership: MembershipHooks?
     /// The steps and expectations that it adds to scenario files.

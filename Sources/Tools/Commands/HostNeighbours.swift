@@ -34,6 +34,8 @@ struct HostNeighbours: LaunchedNetwork {
         }
     }
 
+    var routerEndpoint: Endpoint { network.routerEndpoint }
+
     var deletedChainsPath: String { begun.folder.top.deletedChainsPath }
 
     func nodes() async -> [NetworkNode] {

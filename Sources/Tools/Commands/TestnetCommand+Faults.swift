@@ -97,6 +97,15 @@ struct LoadCommand: AsyncParsableCommand {
     var data: String?
     @Option(help: "The number of sending accounts. They are funded first.")
     var senders = 200
+    @Option(
+        help: ArgumentHelp(
+            "With shards: the share of transfers to another shard (default: random recipients).", valueName: "percent"))
+    var crossing: Int?
+    @Option(
+        help: ArgumentHelp(
+            "With shards: draw senders by Zipf's law with this exponent. The busiest start on shard 1.",
+            valueName: "exponent"))
+    var zipf: Double?
     @OptionGroup var options: FolderOptions
 
     func validate() throws {
@@ -109,6 +118,8 @@ struct LoadCommand: AsyncParsableCommand {
             let known = LoadOptions.Kind.allCases.map(\.rawValue).joined(separator: ", ")
             throw ValidationError("--kind: expected one of \(known), found \(kind)")
         }
+        try checkOption(crossing, 0...100, "crossing")
+        try checkOption(zipf, 0...4, "zipf")
         _ = try call()
     }
 
@@ -130,7 +141,16 @@ struct LoadCommand: AsyncParsableCommand {
         var load = LoadOptions(
             transfersPerSecond: tps > 0 ? tps : nil, duration: duration.duration,
             kind: LoadOptions.Kind(rawValue: kind) ?? .transfer, senders: senders)
-        load.call = try call()
+        (load.call, load.crossingPercent, load.zipfExponent) = (try call(), crossing, zipf)
+        for hook in Feature.installed.compactMap(\.load) {
+            guard let (lines, hasSucceeded) = try await hook(options.network(), load) else { continue }
+            for line in lines { say(line) }
+            guard hasSucceeded else { throw ExitCode.failure }
+            return
+        }
+        guard crossing == nil, zipf == nil else {
+            throw ValidationError("--crossing and --zipf require a network with shards")
+        }
         let report = try await LoadGenerator(try options.network(), load).run { say($0) }
         for line in report.lines { say(line) }
         // A transfer that was taken and never came is the network's failure, and the command's.

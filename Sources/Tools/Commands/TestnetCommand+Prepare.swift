@@ -18,6 +18,8 @@ struct PrepareCommand: ParsableCommand {
     var manifest: String?
     @Flag(help: "Configure each node for its own container, with the node's name, such as cn1, as its host name.")
     var containers = false
+    @Option(help: ArgumentHelp("Also create this many shards, and their router.", valueName: "number"))
+    var shards: Int?
     @Option(
         help: ArgumentHelp(
             "Also write Kubernetes objects for `kubectl apply --server-side -f` to this file.", valueName: "file"))
@@ -27,13 +29,17 @@ struct PrepareCommand: ParsableCommand {
     @OptionGroup var options: FolderOptions
 
     func validate() throws {
+        try checkShardCount(shards)
         guard image == nil || kubernetes != nil else { throw ValidationError("--image requires --kubernetes") }
     }
 
     func run() throws {
         var wishes = Up.Wishes()
         wishes.manifest = try manifest.map { try TestnetManifest(file: $0) }
-        if containers { (wishes.hosts, wishes.rpcHost) = (.byName, Container.rpcHost) }
+        wishes.shards = shards.map(UInt8.init)
+        if containers || (kubernetes != nil && wishes.merged.shards != nil) {
+            (wishes.hosts, wishes.rpcHost) = (.byName, Container.rpcHost)
+        }
         let up = Up(options.folder, executable: try ThisProgram.path(), deadline: .zero)
         let network = try up.prepare(wishes) { say($0) }
         for line in Reports.nodes(network) { say(line) }

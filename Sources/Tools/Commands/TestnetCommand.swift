@@ -1,4 +1,5 @@
 package import ArgumentParser
+import Chain
 import ChainClient
 import Configuration
 package import Launcher
@@ -164,6 +165,11 @@ struct UpCommand: AsyncParsableCommand {
     var canHaveChildren = false
     @Option(
         help: ArgumentHelp(
+            "Create this many shards below a new network, and a router on the port below the base port.",
+            valueName: "number"))
+    var shards: Int?
+    @Option(
+        help: ArgumentHelp(
             "Take the place of anvil or hardhat: use its client version, its chain id and automine.",
             valueName: "tool"))
     var like: String?
@@ -188,6 +194,7 @@ struct UpCommand: AsyncParsableCommand {
         }
         try checkOption(council, 1...TestnetManifest.councilMax, "council")
         try checkOption(rangers, 0...TestnetManifest.rangersMax, "rangers")
+        try checkShardCount(shards)
         if basePort != 0 { try checkOption(basePort, 1024...TestnetManifest.basePortMax, "base-port") }
     }
 
@@ -195,7 +202,7 @@ struct UpCommand: AsyncParsableCommand {
         var wishes = Up.Wishes()
         wishes.manifest = try manifest.map { try TestnetManifest(file: $0) }
         wishes.council = council
-        wishes.rangers = rangers
+        (wishes.rangers, wishes.shards) = (rangers, shards.map(UInt8.init))
         wishes.blockTime = blockTime?.duration
         wishes.basePort = basePort
         (wishes.locksAccounts, wishes.tool) = (isLocked, like.flatMap { EmulatedTool(rawValue: $0) })
@@ -305,6 +312,10 @@ package func interruptible<Value: Sendable, Failure: Error>(
 package func checkOption<Value: Comparable>(_ value: Value?, _ range: ClosedRange<Value>, _ name: String) throws {
     guard let value, !range.contains(value) else { return }
     throw ValidationError("--\(name): expected \(range.lowerBound) to \(range.upperBound), found \(value)")
+}
+
+func checkShardCount(_ count: Int?) throws {
+    try checkOption(count, Int(ShardRules.counts.lowerBound)...Int(ShardRules.counts.upperBound), "shards")
 }
 
 /// Prints a line at once, also into a pipe.

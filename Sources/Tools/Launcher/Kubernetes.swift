@@ -9,6 +9,8 @@ public struct Kubernetes: Sendable {
     public let network: LocalNetwork
     /// The container image, as a registry or the cluster's machines know it.
     public let image: String
+    /// The name of the chain if it is a shard. Its objects then begin with that.
+    var shard: String?
 
     public init(_ network: LocalNetwork, image: String) {
         (self.network, self.image) = (network, image)
@@ -20,24 +22,34 @@ public struct Kubernetes: Sendable {
     static let configMapBytesMax = 1 << 20
     /// The name of the Service for clients that do not mind which node answers.
     private static let everybody = "firetower"
-    private static let genesisName = "firetower-genesis"
-    private static let settingsPath = "/etc/firetower/node"
+    static let settingsPath = "/etc/firetower/node"
     private static let genesisFolder = "/etc/firetower/genesis"
-    private static let dataPath = "/var/lib/firetower"
+    static let dataPath = "/var/lib/firetower"
+
+    private var application: String { Self.everybody + (shard.map { "-\($0)" } ?? "") }
+    private var genesisName: String { "\(application)-genesis" }
+
+    private func name(of node: NodeRecord) -> String { (shard.map { "\($0)-" } ?? "") + node.name }
 
     /// The objects as one YAML stream, in the order in which they are to be made.
     public func yaml() throws(TestnetError) -> String {
-        var objects = [try genesis()]
-        for node in network.record.nodes { objects += [try secret(node), service(node), statefulSet(node)] }
-        objects.append(clients)
-        if let budget = budget(sparing: try network.genesis().committee.faultTolerance) { objects.append(budget) }
-        return objects.map(\.yaml).joined(separator: "---\n")
+        try (chainObjects() + shardObjects()).map(\.yaml).joined(separator: "---\n")
     }
 
-    private func object(
+    func chainObjects() throws(TestnetError) -> [JSONTree] {
+        var objects = [try genesis()]
+        for node in network.record.nodes {
+            objects += [try secret(node), service(node), statefulSet(node, running: pod(node))]
+        }
+        objects.append(clients)
+        if let budget = budget(sparing: try network.genesis().committee.faultTolerance) { objects.append(budget) }
+        return objects
+    }
+
+    func object(
         _ kind: String, _ name: String, api: String = "v1", of node: NodeRecord? = nil, _ members: [String: JSONTree]
     ) -> JSONTree {
-        let marks = node.map(labels) ?? ["app.kubernetes.io/name": .string(Self.everybody)]
+        let marks = node.map(labels) ?? ["app.kubernetes.io/name": .string(application)]
         let own: [String: JSONTree] = [
             "apiVersion": .string(api), "kind": .string(kind),
             "metadata": ["name": .string(name), "labels": .object(marks)],
@@ -47,7 +59,7 @@ public struct Kubernetes: Sendable {
 
     private func labels(_ node: NodeRecord) -> [String: JSONTree] {
         [
-            "app.kubernetes.io/name": .string(Self.everybody), "app.kubernetes.io/instance": .string(node.name),
+            "app.kubernetes.io/name": .string(application), "app.kubernetes.io/instance": .string(name(of: node)),
             "app.kubernetes.io/component": .string(node.role.rawValue),
         ]
     }
@@ -63,8 +75,11 @@ public struct Kubernetes: Sendable {
                     "its genesis is \(bytes.count.counted("byte")), but a ConfigMap is limited to "
                     + Self.configMapBytesMax.grouped)
         }
-        return object(
-            "ConfigMap", Self.genesisName, ["data": ["genesis.json": .string(String(decoding: bytes, as: UTF8.self))]])
+        var files: [String: JSONTree] = ["genesis.json": .string(String(decoding: bytes, as: UTF8.self))]
+        if shard != nil {
+            files[ShardRules.nodesFileName] = try text(of: "\(network.folder.path)/\(ShardRules.nodesFileName)")
+        }
+        return object("ConfigMap", genesisName, ["data": .object(files)])
     }
 
     /// The node's configuration with the paths and names of its pod. It is a secret too: it may hold a mnemonic.
@@ -74,7 +89,7 @@ public struct Kubernetes: Sendable {
             (try SettingsFile.read(folder.keyPath(of: node.name)), try podSettings(node))
         }
         return object(
-            "Secret", node.name, of: node,
+            "Secret", name(of: node), of: node,
             [
                 "stringData": [
                     "key": .string(String(decoding: key, as: UTF8.self)),
@@ -88,10 +103,10 @@ public struct Kubernetes: Sendable {
         (settings.keyPath, settings.genesisPath) = ("key", "\(Self.genesisFolder)/genesis.json")
         // A new file system has a folder of its own at its root.
         settings.dataDirectory = "\(Self.dataPath)/data"
-        settings.announce = Endpoint(host: node.name, port: node.listen.port)
+        settings.announce = Endpoint(host: name(of: node), port: node.listen.port)
         settings.peers = settings.peers.map { peer in
             let known = network.record.nodes.first { $0.listen == peer }
-            return known.map { Endpoint(host: $0.name, port: peer.port) } ?? peer
+            return known.map { Endpoint(host: name(of: $0), port: peer.port) } ?? peer
         }
         settings.listen = Endpoint(host: "0.0.0.0", port: node.listen.port)
         settings.rpc = Endpoint(host: "0.0.0.0", port: settings.rpc.port)
@@ -103,7 +118,7 @@ public struct Kubernetes: Sendable {
     /// Without an address of its own: the name leads to the pod, wherever that is now.
     private func service(_ node: NodeRecord) -> JSONTree {
         object(
-            "Service", node.name, of: node,
+            "Service", name(of: node), of: node,
             [
                 "spec": [
                     "clusterIP": "None",
@@ -119,10 +134,10 @@ public struct Kubernetes: Sendable {
     /// JSON-RPC of whichever node is ready.
     private var clients: JSONTree {
         object(
-            "Service", Self.everybody,
+            "Service", application,
             [
                 "spec": [
-                    "selector": ["app.kubernetes.io/name": .string(Self.everybody)],
+                    "selector": ["app.kubernetes.io/name": .string(application)],
                     "ports": [["name": "rpc", "port": 8545, "targetPort": "rpc"]],
                 ]
             ])
@@ -132,13 +147,13 @@ public struct Kubernetes: Sendable {
     private func budget(sparing tolerance: Int) -> JSONTree? {
         guard tolerance > 0 else { return nil }
         return object(
-            "PodDisruptionBudget", "firetower-council", api: "policy/v1",
+            "PodDisruptionBudget", "\(application)-council", api: "policy/v1",
             [
                 "spec": [
                     "maxUnavailable": .integer(Int64(tolerance)),
                     "selector": [
                         "matchLabels": [
-                            "app.kubernetes.io/name": .string(Self.everybody), "app.kubernetes.io/component": "council",
+                            "app.kubernetes.io/name": .string(application), "app.kubernetes.io/component": "council",
                         ]
                     ],
                 ]
@@ -149,14 +164,14 @@ public struct Kubernetes: Sendable {
         [("rpc", node.rpc.port), ("peers", node.listen.port)] + (node.webSocket.map { [("websocket", $0.port)] } ?? [])
     }
 
-    private func statefulSet(_ node: NodeRecord) -> JSONTree {
+    func statefulSet(_ node: NodeRecord, running pod: JSONTree) -> JSONTree {
         object(
-            "StatefulSet", node.name, api: "apps/v1", of: node,
+            "StatefulSet", name(of: node), api: "apps/v1", of: node,
             [
                 "spec": [
-                    "replicas": 1, "serviceName": .string(node.name),
+                    "replicas": 1, "serviceName": .string(name(of: node)),
                     "selector": ["matchLabels": .object(labels(node))],
-                    "template": ["metadata": ["labels": .object(labels(node))], "spec": pod(node)],
+                    "template": ["metadata": ["labels": .object(labels(node))], "spec": pod],
                     "volumeClaimTemplates": [
                         [
                             "metadata": ["name": "data"],
@@ -169,7 +184,7 @@ public struct Kubernetes: Sendable {
             ])
     }
 
-    private func pod(_ node: NodeRecord) -> JSONTree {
+    func pod(_ node: NodeRecord) -> JSONTree {
         [
             "automountServiceAccountToken": false, "enableServiceLinks": false,
             "securityContext": [
@@ -182,7 +197,7 @@ public struct Kubernetes: Sendable {
                     "maxSkew": 1, "topologyKey": "kubernetes.io/hostname", "whenUnsatisfiable": "ScheduleAnyway",
                     "labelSelector": [
                         "matchLabels": [
-                            "app.kubernetes.io/name": .string(Self.everybody),
+                            "app.kubernetes.io/name": .string(application),
                             "app.kubernetes.io/component": .string(node.role.rawValue),
                         ]
                     ],
@@ -190,13 +205,13 @@ public struct Kubernetes: Sendable {
             ],
             "containers": [container(node)],
             "volumes": [
-                ["name": "node", "secret": ["secretName": .string(node.name), "defaultMode": 0o440]],
-                ["name": "genesis", "configMap": ["name": .string(Self.genesisName)]],
+                ["name": "node", "secret": ["secretName": .string(name(of: node)), "defaultMode": 0o440]],
+                ["name": "genesis", "configMap": ["name": .string(genesisName)]],
             ],
         ]
     }
 
-    private func container(_ node: NodeRecord) -> JSONTree {
+    func container(_ node: NodeRecord) -> JSONTree {
         func probe(_ path: String, every seconds: Int64, failures: Int64) -> JSONTree {
             [
                 "httpGet": ["path": .string(path), "port": "rpc"], "periodSeconds": .integer(seconds),

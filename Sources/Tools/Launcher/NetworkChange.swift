@@ -135,6 +135,7 @@ struct Demand {
         if wishes.locksAccounts { options.insert("unlockAccounts") }
         if wishes.hasEconomy { options.insert("economy") }
         if wishes.canHaveChildren { options.insert("children") }
+        if wishes.shards != nil { options.insert("shards") }
         if wishes.hosts != nil { options.insert("hosts") }
         if wishes.rpcHost != nil { options.insert("rpcHost") }
         if wishes.parentNode != nil { options.insert("parentNode") }
@@ -201,9 +202,14 @@ struct Demand {
                 "klaytnTransactions", manifest.klaytnTransactions == rules.hasKlaytnTransactions,
                 "Klaytn transaction types \(rules.hasKlaytnTransactions ? "enabled" : "disabled")"
             ),
+            (
+                "shards", manifest.shards == rules.shards?.count,
+                rules.shards.map { "\($0.count) shards" } ?? "no shards"
+            ),
             ("court", manifest.court == rules.hasCourt, rules.hasCourt ? "a court" : "no court"),
             (
-                "features", manifest.features == rules.features.withoutAmendments,
+                "features",
+                manifest.features == rules.features.withoutAmendments.filter { $0.name != ShardRules.featureName },
                 rules.features.withoutAmendments.isEmpty ? "no features" : "different features"
             ),
             ("mnemonic", isMnemonic(of: record), "accounts from a different mnemonic"),

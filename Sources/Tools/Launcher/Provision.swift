@@ -48,6 +48,7 @@ public struct Provision: Sendable {
         let mnemonic = try Self.mnemonic(of: manifest)
         try Self.checkEmulation(of: manifest)
         try Self.checkFees(of: manifest)
+        try Self.checkShards(of: manifest)
         var checked = manifest
         checked.mnemonic = mnemonic
         var provision = Provision(checked, in: folder)
@@ -103,6 +104,7 @@ public struct Provision: Sendable {
                 try SettingsFile.write([], to: "\(data)/\(NodeConfiguration.neverVotedMark)")
             }
         }
+        try writeShards(of: genesis, through: nodes[0], accounts: accounts)
         var record = NetworkRecord(
             chainID: manifest.chainID, genesisHash: genesis.hash, basePort: manifest.basePort,
             blockTime: manifest.blockTime, mnemonic: manifest.mnemonic, nodes: nodes, accounts: accounts)
@@ -203,7 +205,7 @@ public struct Provision: Sendable {
         _ wallet: HDWallet, _ keys: [NodeKey], _ accounts: [AccountRecord], _ timestampMilliseconds: UInt64
     ) throws(TestnetError) -> Genesis {
         var members: [CouncilMember] = []
-        for (index, key) in keys.prefix(manifest.council).enumerated() {
+        for (index, key) in keys.prefix(manifest.council - manifest.standbyValidators).enumerated() {
             members.append(CouncilMember(publicKey: key.publicKey, rewardAddress: try rewardAddress(index, wallet)))
         }
         var rules = ChainRules(
@@ -220,6 +222,7 @@ public struct Provision: Sendable {
         rules.hasCourt = manifest.court
         let recoveryKey = decisionKey.flatMap { try? NodeKey($0) }?.publicKey
         rules.features = manifest.features + manifest.amendments(recoveryKey: recoveryKey)
+        if let shards = try shardRules(wallet) { rules.features.append(shards.entry) }
         (rules.canHaveChildren, rules.parent) = (manifest.children, manifest.parent)
         rules.isForDevelopment = manifest.isForDevelopment
         rules.codeBytesMax = manifest.codeBytesMax ?? rules.codeBytesMax
@@ -233,7 +236,7 @@ public struct Provision: Sendable {
             accounts.filter { !named.contains($0.address) && !$0.balance.isZero }
             .map { GenesisAccount(address: $0.address, balance: $0.balance) }
             + manifest.alloc.filter { !$0.isEmpty || !$0.storage.isEmpty }
-            + (try purses(wallet, except: named))
+            + (try purses(wallet, except: named)) + shardOperatorAccounts(under: rules)
         let proxy = try deploymentProxy().filter { !named.contains($0.address) }
         let challengers = try challengers(keys.dropFirst(manifest.council))
         do {
@@ -252,7 +255,10 @@ public struct Provision: Sendable {
 
     /// A child chain has the CREATE2 proxy from the start.
     private func deploymentProxy() throws(TestnetError) -> [GenesisAccount] {
-        guard manifest.parent != nil else { return [] }
+        manifest.parent == nil ? [] : try proxyAccounts()
+    }
+
+    func proxyAccounts() throws(TestnetError) -> [GenesisAccount] {
         do throws(ChainError) { return try DeploymentProxy().genesisAccounts } catch { throw .chain(error) }
     }
 

@@ -31,6 +31,8 @@ public struct Up: Sendable {
         public var hasEconomy = false
         /// Other chains can stand below the new one.
         public var canHaveChildren = false
+        /// The number of shards below the new one.
+        public var shards: UInt8?
         /// The tool whose defaults and client version the network has.
         public var tool: EmulatedTool?
         /// The chain that a new one is to stand below.
@@ -61,6 +63,7 @@ public struct Up: Sendable {
             if locksAccounts { merged.unlockAccounts = false }
             if hasEconomy { merged.economy = merged.economy ?? EconomyRules() }
             if canHaveChildren { merged.children = true }
+            merged.shards = shards ?? merged.shards
             if let parent { merged.stand(below: parent) }
             merged.parentNode = parentNode ?? merged.parentNode
             merged.hosts = hosts ?? merged.hosts
@@ -97,6 +100,7 @@ public struct Up: Sendable {
             _ = try Provision.mnemonic(of: wishes.merged)
             try Provision.checkFees(of: wishes.merged)
             try Provision.checkEmulation(of: wishes.merged)
+            try Provision.checkShards(of: wishes.merged)
             try await makeRoom(for: wishes.merged, report)
         }
         try folder.make()
@@ -159,7 +163,8 @@ public struct Up: Sendable {
         let record = try Provision(manifest, in: folder).write(timestampMilliseconds: System.wallMilliseconds())
         report(
             "created \(folder.path): \(manifest.council.counted("validator")), \(manifest.rangers.counted("ranger")), "
-                + "block time \(manifest.blockTime.text)" + (manifest.emulation.tool.map { ", like \($0)" } ?? ""))
+                + (manifest.shards.map { "\($0) shards, " } ?? "") + "block time \(manifest.blockTime.text)"
+                + (manifest.emulation.tool.map { ", like \($0)" } ?? ""))
         return LocalNetwork(folder: folder, record: record)
     }
 

@@ -30,6 +30,10 @@ public struct LoadOptions: Sendable {
 
     /// For `Kind.call`.
     public var call: Call?
+    /// With shards: the share of transfers to another shard. Nil for random recipients.
+    public var crossingPercent: Int?
+    /// With shards: the exponent of the Zipf distribution that senders are drawn from. Nil if they take turns.
+    public var zipfExponent: Double?
     /// Numbers of made-up accounts that get the coin in turn, so that the state grows; nil: the senders pay each other.
     public var strangers: Range<Int>?
     /// The load ends after about so many, whatever time is left.

@@ -1,4 +1,4 @@
-internal import ABI
+package import ABI
 internal import Chain
 internal import ChainAccess
 package import ChainClient
@@ -16,11 +16,11 @@ package struct LoadToken: Sendable {
     /// More than a transfer takes, also to an account that had none.
     package static let transferGas: Gas = 70_000
     private static let creationGas: Gas = 1_000_000
-    private static let supply: UInt256 = 1_000_000_000
+    package static let supply: UInt256 = 1_000_000_000
 
     // MARK: Calls (Contract ABI Specification)
 
-    private static let transferMethod = ABIMethod<(Address, UInt256), Bool>.nonpayable(
+    package static let transferMethod = ABIMethod<(Address, UInt256), Bool>.nonpayable(
         "transfer", "to", "amount", returns: "success")
     private static let balanceOf = ABIMethod<Address, UInt256>.view("balanceOf", "owner", returns: "amount")
 

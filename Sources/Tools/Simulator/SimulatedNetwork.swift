@@ -1,6 +1,8 @@
 import Chain
 import Crypto
+import NativeCalls
 import Primitives
+import ShardContracts
 import SystemContracts
 import Validation
 
@@ -50,9 +52,12 @@ enum SimulatedNetwork {
         }
 
         init(_ genesis: Genesis, hasElectedCouncil: Bool = false) {
-            spec = genesis.spec(verifying: SimulatedScheme())
+            guard let spec = try? genesis.spec(features: [.shards], verifying: SimulatedScheme()) else {
+                preconditionFailure("a simulated chain has no other features")
+            }
+            self.spec = spec
             self.hasElectedCouncil = hasElectedCouncil
-            if !hasElectedCouncil { spec.succession = nil }
+            if !hasElectedCouncil { self.spec.succession = nil }
             rota = Rota(genesis)
             block = genesis.block()
             ledger = MemoryLedger(genesis)
@@ -152,7 +157,7 @@ enum SimulatedNetwork {
     static let counter = address("counter")
     // CALLDATASIZE PUSH1 20 JUMPI PUSH0 SLOAD PUSH1 1 ADD DUP1 PUSH0 SSTORE
     // DUP1 CALLER SSTORE PUSH0 MSTORE STOP STOP STOP JUMPDEST PUSH0 PUSH0 REVERT
-    private static let counterCode: Bytes = [
+    static let counterCode: Bytes = [
         0x36, 0x60, 20, 0x57, 0x5f, 0x54, 0x60, 1, 0x01, 0x80, 0x5f, 0x55,
         0x80, 0x33, 0x55, 0x5f, 0x52, 0x00, 0x00, 0x00, 0x5b, 0x5f, 0x5f, 0xfd,
     ]

@@ -67,6 +67,8 @@ extension Oracle {
         case coinLoss(String)
         /// A transfer or an exit did not end.
         case plasmaStalled(String)
+        /// A forged block of a shard has become final, or an account's state is not what its receipts say.
+        case shardLoss(String)
         /// Too much happened: something is looping.
         case endless(steps: Int)
 
@@ -107,6 +109,7 @@ extension Oracle {
                 "cross-chain messages: \(down.grouped) undelivered to the child chain, \(up.grouped) to the parent chain"
             case .wrongSupply(let chain, let expected, let found):
                 "supply: chain \(chain) has \(found) peb, expected \(expected)"
+            case .shardLoss(let what): "shards: \(what)"
             case .messageMishandled(let chain, let why): "exactly once: chain \(chain) \(why)"
             case .forgeryFinal(let chain, let height): "finality: invalid block \(height) of chain \(chain) is final"
             case .discardedFinal(let chain, let height): "finality: chain \(chain) has discarded final block \(height)"

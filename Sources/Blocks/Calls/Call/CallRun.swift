@@ -54,7 +54,7 @@ public struct CallRun {
         var context = TransactionContext(
             in: block, policy: profile.policy(of: header), natives: natives, gasLeft: .max, blobGasLeft: .max,
             // Also a contract, and an account with any key, may be asked what it would do.
-            precompileMoves: moves, exemptions: [.senderNotEOA, .senderKey])
+            precompileMoves: moves, exemptions: [.senderNotEOA, .senderKey, .senderShard])
         context.supposedFeePayer = request.feePayer
         self.context = context
     }

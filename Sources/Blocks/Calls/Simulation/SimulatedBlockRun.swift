@@ -113,7 +113,7 @@ struct SimulatedBlockRun: ~Copyable {
         var context = TransactionContext(
             in: block, policy: profile.policy(of: header), natives: natives, gasLeft: .max, blobGasLeft: .max,
             index: calls.count, precompileMoves: moves, logsTransfers: simulation.tracesTransfers,
-            exemptions: [.senderNotEOA, .senderKey])
+            exemptions: [.senderNotEOA, .senderKey, .senderShard])
         context.supposedFeePayer = call.feePayer
         var tracer = LastOpcode()
         let outcome: TransactionOutcome

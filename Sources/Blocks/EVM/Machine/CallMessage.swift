@@ -51,6 +51,10 @@ public struct Outcome: Hashable, Sendable {
     /// The contract that a successful creation made.
     public let created: Address?
 
+    package init(status: Status, gasLeft: Gas, created: Address?) {
+        (self.status, self.gasLeft, self.created) = (status, gasLeft, created)
+    }
+
     public var succeeded: Bool { status == .success }
 }
 

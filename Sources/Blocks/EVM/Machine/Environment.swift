@@ -61,6 +61,8 @@ public struct Environment: Sendable {
     public var logsTransfers: Bool
     /// Who pays the fee, or a share of it, where that is not `origin` alone.
     public var feePayer: Address?
+    /// On a shard: the transaction that has caused this execution, which may have started on another shard.
+    public var shardTransaction: Hash32?
 
     public init(
         block: BlockEnvironment, origin: Address, gasPrice: UInt256 = 0, blobHashes: [Hash32] = [],

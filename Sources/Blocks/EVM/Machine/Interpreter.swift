@@ -88,6 +88,7 @@ extension CallStack {
                 if !overlay.accounts[number].isLoaded { return lack(.account(number), rule, r) }
                 r.gas &-= overlay.accessCost(number, environment.block.fork) &- DynamicGas.warmAccess
                 if r.gas < 0 { return .halted(.outOfGas) }
+                if environment.shardTransaction != nil { overlay.noteBalanceRead(number) }
                 r.top = overlay.accounts[number].current?.balance ?? 0
             case .origin: r.push(UInt256(environment.origin))
             case .caller: r.push(UInt256(frame.caller))

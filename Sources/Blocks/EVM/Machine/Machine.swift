@@ -9,6 +9,9 @@ public final class Machine {
 
     /// What the last message returned, reverted with, or created.
     public var output: Bytes { stack.returnData.copy }
+
+    /// For a message that is made to fail after it has run.
+    package func replaceOutput(with reason: Bytes) { stack.returnData.set(reason) }
 }
 
 extension Journal {

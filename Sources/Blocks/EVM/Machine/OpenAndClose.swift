@@ -51,7 +51,7 @@ extension CallStack {
                 &tracer, created: nil)
         }
         let checkpoint = overlay.checkpoint()
-        overlay.markCreated(callee.account)
+        overlay.markCreated(callee.account, by: callee.payer)
         if environment.block.fork.clearsEmptyAccounts {
             overlay.raiseNonce(callee.account)
         } else {

@@ -49,6 +49,12 @@ public struct Journal<State: StateReader>: ~Copyable {
         overlay.credit(index, amount)
     }
 
+    /// - Precondition: The account has at least `amount` peb.
+    package mutating func debit(_ address: Address, _ amount: UInt256) throws(State.Failure) {
+        let index = try loaded(address)
+        overlay.debit(index, amount)
+    }
+
     // MARK: Storage
 
     /// The word in `slot` as it is now. Reading it in this way leaves no trace in the access list.

@@ -55,7 +55,9 @@ struct Overlay: ~Copyable {
 
     enum Undo: BitwiseCopyable {
         case account(index: Int32, Account?, wasTouched: Bool)
-        case created(index: Int32)
+        case created(index: Int32, creator: Int32)
+        /// There is nothing to undo. It is here so that a failed call forgets it.
+        case balanceRead(index: Int32)
         case destroyed(index: Int32)
         case warmAccount(index: Int32)
         case warmCell(index: Int32)
@@ -73,7 +75,7 @@ struct Overlay: ~Copyable {
     /// Accounts and cells that the transaction under way has mentioned, in this order.
     private var listedAccounts = Buffer<Int32>(capacity: 64)
     private var listedCells = Buffer<Int32>(capacity: 64)
-    private var undo = Buffer<Undo>(capacity: 64)
+    private(set) var undo = Buffer<Undo>(capacity: 64)
     var codes = CodeShelf()
     var logs = LogBook()
     /// Whether an empty account that was touched stays, as before EIP-161.
@@ -175,10 +177,13 @@ struct Overlay: ~Copyable {
         accounts[index].current = account
     }
 
-    mutating func markCreated(_ index: Int) {
+    mutating func markCreated(_ index: Int, by creator: Int) {
         accounts[index].isCreated = true
-        undo.append(.created(index: Int32(truncatingIfNeeded: index)))
+        undo.append(.created(index: Int32(truncatingIfNeeded: index), creator: Int32(truncatingIfNeeded: creator)))
     }
+
+    @inline(never)
+    mutating func noteBalanceRead(_ index: Int) { undo.append(.balanceRead(index: Int32(truncatingIfNeeded: index))) }
 
     mutating func markDestroyed(_ index: Int) {
         guard !accounts[index].isDestroyed else { return }
@@ -284,6 +289,13 @@ struct Overlay: ~Copyable {
         transients[index].word = word
     }
 
+    mutating func clearTransients() {
+        for index in 0..<transients.count where !transients[index].word.isZero {
+            undo.append(.transient(index: Int32(truncatingIfNeeded: index), transients[index].word))
+            transients[index].word = 0
+        }
+    }
+
     private func transientPosition(_ slot: UInt256, _ account: Int) -> Int {
         transientTable.find(keys.half(of: account, slot)) {
             transients[$0].slot == slot && Int(transients[$0].account) == account
@@ -308,7 +320,8 @@ struct Overlay: ~Copyable {
         case .account(let index, let account, let wasTouched):
             replace(Int(index), by: account)
             accounts[Int(index)].isTouched = wasTouched
-        case .created(let index): accounts[Int(index)].isCreated = false
+        case .created(let index, _): accounts[Int(index)].isCreated = false
+        case .balanceRead: break
         case .destroyed(let index): accounts[Int(index)].isDestroyed = false
         case .warmAccount(let index): accounts[Int(index)].isWarm = false
         case .warmCell(let index): cells[Int(index)].isWarm = false

@@ -28,6 +28,7 @@ extension ChainLineage {
         guard let recovery = try await root.latestRecovery() else { return nil }
         // Read first: if the node rolls back during the search, it rejects a record that follows this era.
         let own = try await child.latestRecovery()
+        if genesis.isShard { return try await shardRollback(with: recovery, after: own, genesis) }
         let head = try await child.height()
         guard let (suspect, hasFollowed) = try await inbox(before: recovery, at: head, genesis), suspect.count > 0,
             let reference = try await referenceHeight(after: recovery, hasFollowed: hasFollowed),

@@ -1,4 +1,4 @@
-import Chain
+package import Chain
 package import ChainAccess
 import ChildChainContracts
 import NativeCalls
@@ -68,6 +68,9 @@ package struct LineageGenesis: Sendable {
     let tree: ChainTreeRules?
     let parentHasTreeRules: Bool
     let parentHasStagedProofs: Bool
+    package let shard: ShardIdentity?
+
+    var isShard: Bool { shard != nil }
 
     /// - Throws: If the child's genesis names another parent.
     package init(of chains: ChainLineage<some ChainView>) async throws(ChainError) {
@@ -83,7 +86,7 @@ package struct LineageGenesis: Sendable {
         rootIdentity = try await chains.root.genesis().identity
         let parentRules = try await chains.parent.genesis().rules
         (tree, parentHasTreeRules) = (child.rules.tree, parentRules.hasTreeRules)
-        parentHasStagedProofs = parentRules.hasStagedProofs
+        (parentHasStagedProofs, shard) = (parentRules.hasStagedProofs, child.rules.shard)
     }
 
     /// The hash that the child's votes are signed for in the era of `recovery`.

@@ -59,6 +59,14 @@ extension ChainView {
         through height: Height, where condition: (BlockID) async throws(ChainError) -> Bool
     ) async throws(ChainError) -> Height {
         var (low, high) = (Height(0), height)
+        // The block is usually a recent one.
+        for distance: Height in [1, 2, 4, 16] where distance < height {
+            guard try await condition(.height(height - distance)) else {
+                low = height - distance + 1
+                break
+            }
+            high = height - distance
+        }
         while low < high {
             let middle = low + (high - low) / 2
             if try await condition(.height(middle)) { high = middle } else { low = middle + 1 }

@@ -89,7 +89,7 @@ extension ChainView {
 
     /// The highest block up to `head` that the council of block `first` sealed. A light client that knows only that
     /// council cannot verify a later one.
-    func lastBlock(sealedByCouncilOf first: Height, through head: Height) async throws(ChainError) -> Height {
+    package func lastBlock(sealedByCouncilOf first: Height, through head: Height) async throws(ChainError) -> Height {
         let council = try await council(sealing: .height(first)).hash
         var (low, high) = (first, head)
         while low < high {

@@ -3,16 +3,22 @@ package import ChainAccess
 import ChildChainContracts
 import FaultProofs
 import NativeCalls
-import Primitives
+package import Primitives
 
 /// A transaction that a relayer should send.
-struct RelayAction {
+package struct RelayAction: Sendable {
     let duty: Relayer.Duty
     /// How far the duty has come. It changes when any relayer's transaction has succeeded.
-    var position: UInt64 = 0
+    let position: UInt64
     let call: ContractCall
+    /// Nil to estimate it.
+    let gasLimit: Gas?
     /// Logged when the transaction has succeeded.
     let logLine: String?
+
+    package init(duty: Relayer.Duty, position: UInt64 = 0, call: ContractCall, gasLimit: Gas? = nil, logLine: String?) {
+        (self.duty, self.position, self.call, self.gasLimit, self.logLine) = (duty, position, call, gasLimit, logLine)
+    }
 }
 
 /// Works out the next transaction of each of a relayer's duties from the state of the chains. Nil means that there is

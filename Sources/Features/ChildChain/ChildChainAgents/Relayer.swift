@@ -10,11 +10,25 @@ package import Primitives
 /// It reads all that it has to do from the chains, so it can be killed at any time and several can run at once. It
 /// never waits for a block: each duty has at most one pending transaction, and is planned again when that has a result.
 package struct Relayer: Sendable {
-    /// In the order of urgency.
-    enum Duty: Int, CaseIterable {
-        case refute, publishBlocks, endorse, checkpoint, deliverToParent, updateCouncil, deliverToChild
+    package struct Duty: Hashable, Sendable {
+        /// Lower is more urgent.
+        let rank: Int
+        let isOnParent: Bool
 
-        var isOnParent: Bool { self != .updateCouncil && self != .deliverToChild }
+        static let (refute, publishBlocks) = (Duty(rank: 0, isOnParent: true), Duty(rank: 1, isOnParent: true))
+        static let (endorse, checkpoint) = (Duty(rank: 2, isOnParent: true), Duty(rank: 3, isOnParent: true))
+        static let deliverToParent = Duty(rank: 4, isOnParent: true)
+        static let updateCouncil = Duty(rank: 5, isOnParent: false)
+        static let deliverToChild = Duty(rank: 6, isOnParent: false)
+        static let builtIn: [Duty] = [
+            refute, publishBlocks, endorse, checkpoint, deliverToParent, updateCouncil, deliverToChild,
+        ]
+
+        /// A duty that the relayer's owner plans, and passes to `perform`.
+        package static func further(_ number: Int, isOnParent: Bool) -> Duty {
+            Duty(rank: builtIn.count + number, isOnParent: isOnParent)
+        }
+
         /// What is in the last good checkpoint of a frozen chain must still become final and be delivered.
         var outlastsFreeze: Bool { self == .endorse || self == .deliverToParent }
         /// After a failure. A refutation races against the challenge period.
@@ -35,8 +49,8 @@ package struct Relayer: Sendable {
     private var parentSender: TransactionSender
     private var childSender: TransactionSender
     private var gap = MissingBlockDetector()
-    /// By the raw value of the duty.
-    private var duties = Duty.allCases.map { _ in DutyState() }
+    private var states: [Duty: DutyState] = [:]
+    private var duties: [Duty] { states.keys.sorted { $0.rank < $1.rank } }
 
     /// A transaction that is pending for this long is reported as a problem.
     private static let pendingTimeMax = Duration.seconds(60)
@@ -58,12 +72,14 @@ package struct Relayer: Sendable {
         childSender = TransactionSender(key: key, ownsAccount: ownsAccount)
     }
 
+    package var account: Address { parentSender.account }
+
     /// The number of transactions without a result.
     package var pendingCount: Int { parentSender.pending.count + childSender.pending.count }
 
     /// Why duties currently fail, each reason once.
     package var problems: [ChainError] {
-        duties.compactMap(\.failure).reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
+        duties.compactMap { self[$0].failure }.reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
     }
 
     /// Collects results, and submits a transaction for each duty that needs one.
@@ -74,21 +90,39 @@ package struct Relayer: Sendable {
         let lines = await collectResults(on: chains, at: now)
         let registration: RegistryCall.Standing
         do throws(ChainError) { registration = try await linkState(of: chains) } catch {
-            for duty in Duty.allCases { self[duty].failure = error }
+            for duty in Duty.builtIn { self[duty].failure = error }
             return lines
         }
-        for duty in Duty.allCases where self[duty].pending == nil && now >= self[duty].retryAt {
+        for duty in Duty.builtIn where isDue(duty, at: now) {
             do throws(ChainError) {
-                if let action = try await plan(duty, on: chains, registration, at: now) {
-                    try await submit(action, on: chains, at: now)
-                } else {
-                    self[duty] = DutyState()
-                }
+                try await carryOut(plan(duty, on: chains, registration, at: now), for: duty, on: chains, at: now)
             } catch {
                 fail(duty, with: error, at: now)
             }
         }
         return lines
+    }
+
+    /// Plans a further duty and submits its transaction, unless the previous one is pending or has just failed.
+    package mutating func perform(
+        _ duty: Duty, on chains: ChainLineage<some ChainView>, at now: Duration,
+        plan: () async throws(ChainError) -> RelayAction?
+    ) async {
+        guard isDue(duty, at: now) else { return }
+        do throws(ChainError) { try await carryOut(plan(), for: duty, on: chains, at: now) } catch {
+            fail(duty, with: error, at: now)
+        }
+    }
+
+    private func isDue(_ duty: Duty, at now: Duration) -> Bool {
+        self[duty].pending == nil && now >= self[duty].retryAt
+    }
+
+    private mutating func carryOut(
+        _ action: RelayAction?, for duty: Duty, on chains: ChainLineage<some ChainView>, at now: Duration
+    ) async throws(ChainError) {
+        guard let action else { return self[duty] = DutyState() }
+        try await submit(action, on: chains, at: now)
     }
 
     /// - Throws: While nothing may be relayed in either direction.
@@ -109,7 +143,7 @@ package struct Relayer: Sendable {
     package mutating func collectResults(on chains: ChainLineage<some ChainView>, at now: Duration) async -> [String] {
         var lines: [String] = []
         for isParent in [true, false] {
-            let waiting = Duty.allCases.filter { $0.isOnParent == isParent && self[$0].pending != nil }
+            let waiting = duties.filter { $0.isOnParent == isParent && self[$0].pending != nil }
             let chain = isParent ? chains.parent : chains.child
             do throws(ChainError) {
                 let results =
@@ -129,8 +163,8 @@ package struct Relayer: Sendable {
     }
 
     private subscript(duty: Duty) -> DutyState {
-        get { duties[duty.rawValue] }
-        set { duties[duty.rawValue] = newValue }
+        get { states[duty] ?? DutyState() }
+        set { states[duty] = newValue }
     }
 
     private mutating func plan(
@@ -139,16 +173,18 @@ package struct Relayer: Sendable {
         guard !registration.isFrozen || duty.outlastsFreeze else { return nil }
         let planner = RelayPlanner(chains: chains, genesis: genesis)
         switch duty {
+        // A shard's own agent submits and endorses its checkpoints, and its blocks cannot be demanded.
+        case .publishBlocks where genesis.isShard, .endorse where genesis.isShard: return nil
         case .refute: return try await planner.refutation(by: parentSender.account)
         case .publishBlocks: return try await planner.blockPublication(noticing: &gap, at: now)
         case .endorse: return isRanger ? try await planner.endorsement(by: parentSender.account) : nil
         case .checkpoint:
             if let action = try await planner.resumption(after: registration.era) { return action }
-            return try await planner.checkpoint(every: checkpointInterval)
+            return genesis.isShard ? nil : try await planner.checkpoint(every: checkpointInterval)
         case .deliverToParent: return try await planner.deliveryToParent()
         case .updateCouncil: return try await planner.councilUpdate()
         // The child cannot verify the root's latest seals before it knows the new council.
-        case .deliverToChild:
+        default:
             let isCurrent = self[.updateCouncil].pending == nil && self[.updateCouncil].reverting == nil
             return isCurrent ? try await planner.deliveryToChild() : nil
         }
@@ -163,8 +199,8 @@ package struct Relayer: Sendable {
         do throws(ChainError) {
             let id =
                 action.duty.isOnParent
-                ? try await parentSender.submit(action.call, on: chain)
-                : try await childSender.submit(action.call, on: chain)
+                ? try await parentSender.submit(action.call, gasLimit: action.gasLimit, on: chain)
+                : try await childSender.submit(action.call, gasLimit: action.gasLimit, on: chain)
             (self[action.duty].pending, self[action.duty].failure) = ((id, action, now), nil)
         } catch {
             guard error.rejection == .reverted else { throw error }

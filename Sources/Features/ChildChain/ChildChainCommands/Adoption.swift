@@ -25,7 +25,8 @@ extension LocalNetwork {
     /// - Returns: Whether there was anything to do. A chain without a parent is settled.
     /// - Throws: Where the accounts have too little there, or no node of the parent answers.
     package func settle() async throws -> Bool {
-        guard let parent = try await parentClient() else { return false }
+        // The router registers a shard, whose accounts have their KLAY from its genesis.
+        guard try genesis().rules.shard == nil, let parent = try await parentClient() else { return false }
         let (keys, id) = (try developmentKeys(), record.chainID)
         guard let first = keys.first else {
             throw TestnetError.operation(

@@ -116,7 +116,8 @@ extension LocalNetwork {
             return
         }
         do {
-            guard let parent = try await parentClient(),
+            // The router looks after the rangers of a shard.
+            guard try genesis().rules.shard == nil, let parent = try await parentClient(),
                 try await parent.registration(of: record.chainID)?.isFrozen == false
             else { return }
             try await body(RelayerAccounts(of: self, parent: parent, owner: owner), key)

@@ -15,8 +15,12 @@ extension ChainFeature {
 }
 
 extension ChainSpec {
-    /// Tells the mailbox of a child chain when an era follows a rollback of the root.
+    /// Tells the mailbox of a child chain when an era follows a rollback of the root, and the registry of a root with
+    /// shards when it begins one.
     package mutating func connectMailbox() {
+        if rules.parent == nil, rules.shards != nil {
+            eraOpening = { [.bySystem(to: ChainRegistry.address, ShardRegistryABI.beginEra.data($0.era))] }
+        }
         guard rules.parent != nil, rules.hasTreeRules else { return }
         eraOpening = { record in
             record.rootEra.map { [.bySystem(to: Mailbox.address, MailboxABI.awaitRecovery.data($0))] } ?? []

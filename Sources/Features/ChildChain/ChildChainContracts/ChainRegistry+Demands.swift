@@ -47,6 +47,7 @@ extension ChainRegistry {
     private func demand<State: StateReader>(
         _ call: inout SystemCall<State>, of id: UInt64, _ height: Height
     ) throws(NativeFailure<State.Failure>) {
+        try call.require(!isShard(id), "a shard that withholds blocks is handed to its reserve instead")
         var (child, now) = (try ChildChain(id, &call), call.moment)
         try call.require(!child.terms.isFrozen, "chain \(id) is frozen")
         try call.require(child.terms.demanded == 0, "somebody asks for a block of chain \(id) already")

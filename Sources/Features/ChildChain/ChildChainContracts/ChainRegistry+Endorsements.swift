@@ -37,7 +37,7 @@ extension ChainRegistry {
         try setRangers(&call, id, rangers)
     }
 
-    private func setRangers<State: StateReader>(
+    func setRangers<State: StateReader>(
         _ call: inout SystemCall<State>, _ id: UInt64, _ rangers: [Address]
     ) throws(NativeFailure<State.Failure>) {
         let child = try ChildChain(id, &call)
@@ -46,6 +46,7 @@ extension ChainRegistry {
         try call.require(
             rangers.count <= ChildChain.rangersMax,
             "a chain has at most \(ChildChain.rangersMax) rangers, not \(rangers.count)")
+        try call.require(!rangers.isEmpty || !isShard(id), "a shard needs rangers")
         try call.setStorage(child.slot(.rangerCount), to: UInt256(UInt64(rangers.count)))
         for (index, ranger) in rangers.enumerated() {
             try call.setStorage(child.slot(ofRanger: index), to: UInt256(ranger))
@@ -81,6 +82,7 @@ extension ChainRegistry {
     private func endorse<State: StateReader>(
         _ call: inout SystemCall<State>, _ id: UInt64, _ blocks: [Hash32], received: UInt64, receivedHash: Hash32
     ) throws(NativeFailure<State.Failure>) {
+        try call.require(!isShard(id), "the rangers of a shard endorse by majority: call attest")
         let child = try ChildChain(id, &call)
         let rangers = try child.rangers(&call)
         try call.require(rangers.contains(call.caller), "\(call.caller) is not a ranger of chain \(id)")
@@ -105,7 +107,7 @@ extension ChildChain {
 
     fileprivate func slot(ofRanger index: Int) -> UInt256 { slot(.terms) &+ UInt256(1_024 + UInt64(index)) }
 
-    fileprivate func rangers<State: StateReader>(
+    func rangers<State: StateReader>(
         _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) -> [Address] {
         var rangers: [Address] = []
@@ -116,7 +118,7 @@ extension ChildChain {
     }
 
     /// Oldest first. They are always the latest checkpoints.
-    fileprivate func unendorsed<State: StateReader>(
+    func unendorsed<State: StateReader>(
         _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) -> [Found] {
         var found: [Found] = []

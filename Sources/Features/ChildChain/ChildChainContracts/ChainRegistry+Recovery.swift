@@ -38,6 +38,9 @@ extension ChainRegistry {
         let delivered = try call.storage(child.slot(.deliveredHeight)).truncatedToUInt64
         try call.require(
             next.height >= delivered, "messages from block \(delivered) of chain \(id) have been delivered")
+        if isShard(id), case let endorsed = try child.lastEndorsed(&call).commitment.height, next.height < endorsed {
+            throw call.reverted("other shards may have received messages from block \(endorsed) of chain \(id)")
+        }
         guard
             let kept = try child.newest(
                 &call, where: { $0.height < next.height || ($0.height == next.height && $0.block == next.block) })

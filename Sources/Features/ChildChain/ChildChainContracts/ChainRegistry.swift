@@ -41,7 +41,10 @@ struct ChainRegistry: SystemContract {
     var rules: ChainRules { context.rules }
     var scheme: any SignatureScheme { context.scheme }
 
-    init(_ context: ChainContext) { self.context = context }
+    /// Nil unless this chain is the root of shards.
+    let shards: ShardRules?
+
+    init(_ context: ChainContext) { (self.context, shards) = (context, context.rules.shards) }
 
     func functions<State: StateReader>() -> [SystemFunction<State>] {
         [
@@ -57,7 +60,7 @@ struct ChainRegistry: SystemContract {
                 try close(&call, id, leaving: 0)
             },
         ] + views() + demands() + (rules.hasTreeRules ? treeFunctions() : [])
-            + (rules.hasStagedProofs ? stagedRefutation() : [])
+            + (rules.hasStagedProofs ? stagedRefutation() : []) + (shards == nil ? [] : shardFunctions())
     }
 
     private func treeFunctions<State: StateReader>() -> [SystemFunction<State>] {
@@ -117,10 +120,20 @@ struct ChainRegistry: SystemContract {
         try call.require(
             id != rules.chainID && id != rules.parent?.chainID && rules.parent?.line.contains(id) != true,
             "chain id \(id) is that of this chain, or of one above it")
+        try call.require(
+            !isShard(id) && id != shards?.chainID && genesis.rules.shards == nil, "chain id \(id) is for shards")
+        try add(genesis, window: window, &call)
+        return id
+    }
+
+    func add<State: StateReader>(
+        _ genesis: Genesis, window: UInt64, _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) {
+        let id: UInt64 = genesis.rules.chainID
         let isTaken = try ChildChain.exists(id, &call)
         try call.require(!isTaken, "there is a child with chain id \(id) already")
         try call.require(
-            ChildChain.windows.contains(window),
+            ChildChain.windows.contains(window) || isShard(id),
             "a window has \(ChildChain.windows.lowerBound) to \(ChildChain.windows.upperBound) blocks, and not \(window)"
         )
         try call.require(
@@ -128,7 +141,6 @@ struct ChainRegistry: SystemContract {
             "a child has at least \(Self.bondMin.inKLAY) at stake, and not \(call.value.inKLAY)")
         try ChildChain.create(genesis, window: window, under: rules, &call)
         try call.emit(Self.registered, id, call.caller, genesis.hash, call.value)
-        return id
     }
 
     /// Freezes a child and returns its council's stake. Its owner may do that once its last checkpoint is final.
@@ -138,6 +150,7 @@ struct ChainRegistry: SystemContract {
     private func close<State: StateReader>(
         _ call: inout SystemCall<State>, _ id: UInt64, leaving remainder: UInt256
     ) throws(NativeFailure<State.Failure>) {
+        try call.require(!isShard(id), "a shard cannot be closed")
         var child = try ChildChain(id, &call)
         let owner = Address(lastBytesOf: try call.storage(child.slot(.owner)).hash)
         try call.require(call.caller == owner, "only \(owner), who has registered chain \(id), can close it")
@@ -157,7 +170,7 @@ struct ChainRegistry: SystemContract {
 
     // MARK: Commitments
 
-    private func commit<State: StateReader>(
+    func commit<State: StateReader>(
         _ call: inout SystemCall<State>, to id: UInt64, _ header: Bytes, _ extensionBytes: Bytes, _ council: Bytes
     ) throws(NativeFailure<State.Failure>) {
         var child = try ChildChain(id, &call)
@@ -235,17 +248,30 @@ struct ChainRegistry: SystemContract {
         let reward = try seize(guilty, of: judged, child, &call)
         try dropDemand(of: &child, above: good.commitment.height, &call)
         let remaining = judged.members.filter { !guilty.contains($0.address) }
-        guard let next = try? Council(remaining, committeeSize: judged.committeeSize) else {
+        let next: Council? = try? Council(remaining, committeeSize: judged.committeeSize)
+        if isShard(id) {
+            // Without a reserve the guilty may have to stay. They can only stall the shard until it has one.
+            let council: Council = try child.reserve(&call) ?? next ?? judged
+            return try handOver(&child, to: council, guilty: guilty, reward: reward, &call)
+        }
+        guard let next else {
             try child.freeze(after: good.index, under: rules, &call)
             return try call.emit(Self.frozen, id, good.commitment.height)
         }
+        try beginEra(of: &child, chain, after: good, council: next, guilty: guilty, reward: reward, &call)
+    }
+
+    func beginEra<State: StateReader>(
+        of child: inout ChildChain, _ chain: ChainIdentity, after good: ChildChain.Found, council next: Council,
+        guilty: [Address], reward: UInt256, _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) {
         let continuation = Continuation(
             era: child.terms.era + 1, height: good.commitment.height, block: good.commitment.block, council: next,
             decidedAt: call.block.timestamp &* 1_000, keepsTransactions: true,
             previous: try call.storage(child.slot(.identity)).hash)
         try child.goOn(by: continuation, of: chain, after: good.index, under: rules, &call)
         try call.emit(
-            Self.wentBack, id, call.caller, good.commitment.height, guilty, reward, continuation.rlp)
+            Self.wentBack, child.id, call.caller, good.commitment.height, guilty, reward, continuation.rlp)
     }
 
     /// What a proof shows of a chain that had sealed something wrong, and the last commitment below that.

@@ -58,6 +58,8 @@ struct ChildChain {
         case genesis, recoveryKeyX, recoveryKeyY, rangerCount
         /// The highest block of the child that has proven a delivered message. Also only with the amendment.
         case deliveredHeight
+        /// Only for a shard: the block of this chain that last saw it make progress, and the length of its reserve.
+        case progress, reserveBytes
     }
 
     /// A commitment and its place among all.

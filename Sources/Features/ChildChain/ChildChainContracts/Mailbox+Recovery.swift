@@ -12,14 +12,15 @@ public enum RootRecoverySlots {
     public static let (era, identity): (UInt256, UInt256) = (4, 5)
     /// The number and hash of the parent's messages that had been received then. Only these can have been discarded.
     public static let (received, receivedHash): (UInt256, UInt256) = (6, 7)
+    /// No genesis and no recovery record hashes to this.
+    public static let noIdentity: UInt256 = 1
 }
 
 // After a rollback the root's validators sign for a new era, and the council may have changed.
 extension Mailbox {
     static let followedRecovery = ContractEvent<UInt64, UInt64>("FollowedRecovery", .plain("era"), .plain("height"))
 
-    /// No genesis and no recovery record hashes to this.
-    private static let noIdentity: UInt256 = 1
+    private static let noIdentity: UInt256 = RootRecoverySlots.noIdentity
 
     func recoveries<State: StateReader>() -> [SystemFunction<State>] {
         [
@@ -58,6 +59,10 @@ extension Mailbox {
         let next = record.continuation
         let era = try knownRootEra(&call)
         try call.require(next.era > era, "chain \(terms.chainID) is known to be in era \(era) already")
+        // A shard's nodes read here whether it has rolled back with the root, so this must not come first.
+        if shards != nil, try call.storage(RootRecoverySlots.identity) != Self.noIdentity || next.era != era + 1 {
+            throw call.reverted("this shard has not rolled back with era \(next.era) of chain \(terms.chainID)")
+        }
         try call.charge(SystemGas.hashing(council.count))
         let (genesis, known) = (ChainIdentity(chainID: terms.chainID, genesis: root.genesis), try top(&call).council)
         let signers = (try? Council(rlp: council)).flatMap { $0.hash == known ? $0 : nil }

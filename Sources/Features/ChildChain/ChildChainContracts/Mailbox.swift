@@ -47,9 +47,10 @@ struct Mailbox: SystemContract {
     let rules: ChainRules
     let scheme: any SignatureScheme
     let tree: ChainTreeRules?
+    let shards: ShardRules?
 
     init(_ rules: ChainRules, verifying scheme: any SignatureScheme) {
-        (self.rules, self.scheme, tree) = (rules, scheme, rules.tree)
+        (self.rules, self.scheme, tree, shards) = (rules, scheme, rules.tree, rules.shards)
     }
 
     var amendedEvents: [ABIEvent] {
@@ -102,7 +103,7 @@ struct Mailbox: SystemContract {
         return try post(letter, on: Lane(to: chain), &call)
     }
 
-    private func post<State: StateReader>(
+    func post<State: StateReader>(
         _ letter: Letter, on lane: Lane, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) -> UInt64 {
         let last = try call.storage(lane.slot(.sent)).asUInt64 ?? 0
@@ -124,6 +125,8 @@ struct Mailbox: SystemContract {
     ) throws(NativeFailure<State.Failure>) {
         guard !value.isZero else { return }
         if lane.chain == rules.parent?.parentID { return try call.burn(value) }
+        // KLAY moves between shards without the root, so they have one escrow.
+        if shards?.number(ofChain: lane.chain) != nil { return try call.transfer(value, to: SystemAddress.shards) }
         try call.setStorage(lane.slot(.held), to: try call.storage(lane.slot(.held)) &+ value)
     }
 
@@ -133,6 +136,12 @@ struct Mailbox: SystemContract {
     ) throws(NativeFailure<State.Failure>) -> Bool {
         guard !value.isZero else { return true }
         if lane.chain == rules.parent?.parentID {
+            try call.mint(value, to: Self.address)
+            return true
+        }
+        if shards?.number(ofChain: lane.chain) != nil {
+            guard try value <= call.balance(of: SystemAddress.shards) else { return false }
+            try call.amend { (journal) throws(State.Failure) in try journal.debit(SystemAddress.shards, value) }
             try call.mint(value, to: Self.address)
             return true
         }
@@ -149,6 +158,22 @@ struct Mailbox: SystemContract {
         _ witness: [Bytes], _ encoded: [Bytes]
     ) throws(NativeFailure<State.Failure>) {
         try call.require(try call.storage(Self.senderSlot).isZero, "a letter is being delivered already")
+        let letters = try receive(encoded, from: chain, first: first, witness, &call) {
+            (known, call) throws(NativeFailure<State.Failure>) in
+            try stateRoot(of: chain, header, council, known, &call)
+        }
+        let (machine, lane) = (Machine(), Lane(to: chain))
+        for (number, letter) in zip(first..., letters) { try open(letter, number, from: lane, on: machine, &call) }
+        try call.setStorage(Self.senderSlot, to: 0)
+    }
+
+    /// Checks that these are the next messages from `chain`, and counts them as received.
+    ///
+    /// - Parameter provenRoot: Returns the state root of a final block of that chain.
+    func receive<State: StateReader>(
+        _ encoded: [Bytes], from chain: UInt64, first: UInt64, _ witness: [Bytes], _ call: inout SystemCall<State>,
+        provenRoot: (WitnessLedger, inout SystemCall<State>) throws(NativeFailure<State.Failure>) -> Hash32
+    ) throws(NativeFailure<State.Failure>) -> [Letter] {
         try call.require(
             (1...Self.deliveredMax).contains(encoded.count), "one call brings 1 to \(Self.deliveredMax) letters")
         let lane = Lane(to: chain)
@@ -157,7 +182,7 @@ struct Mailbox: SystemContract {
             first == received + 1, "\(received) letters of chain \(chain) have come: the next is not \(first)")
         try call.charge(SystemGas.hashing(witness.reduce(0) { $0 + $1.count }))
         let known = WitnessLedger(root: .zero, witness: witness)
-        let root = try stateRoot(of: chain, header, council, known, &call)
+        let root = try provenRoot(known, &call)
         let (letters, hash) = try read(encoded, after: try call.storage(lane.slot(.receivedHash)).hash, &call)
         let last = first + UInt64(letters.count) - 1
         let shown: UInt256
@@ -170,9 +195,7 @@ struct Mailbox: SystemContract {
             shown == UInt256(hash), "chain \(chain) has not sent these letters after the \(first - 1) that have come")
         try call.setStorage(lane.slot(.received), to: UInt256(last))
         try call.setStorage(lane.slot(.receivedHash), to: UInt256(hash))
-        let machine = Machine()
-        for (number, letter) in zip(first..., letters) { try open(letter, number, from: lane, on: machine, &call) }
-        try call.setStorage(Self.senderSlot, to: 0)
+        return letters
     }
 
     /// As Solidity's contracts revert with it, so that clients read each reason in the same way.
@@ -212,7 +235,7 @@ struct Mailbox: SystemContract {
                 // It would send letters in its own name, and those tell contracts that letters of theirs have failed.
                 (false, Self.reason("a mailbox gets no letters"))
             } else {
-                try call.run(letter.to, value: letter.value, letter.data, gas: letter.gas, on: machine)
+                try run(letter.to, value: letter.value, letter.data, gas: letter.gas, on: machine, &call)
             }
         let told = Bytes(output.prefix(Letter.reasonMax))
         try call.emit(Self.delivered, lane.chain, letter.to, number, succeeded, told)
@@ -231,7 +254,7 @@ struct Mailbox: SystemContract {
         // So that nobody brings letters in the meantime.
         try call.setStorage(Self.senderSlot, to: UInt256(lane.chain) << 160 | UInt256(Self.address))
         let told = MailboxABI.letterReturned.data((lane.chain, letter.answers, letter.data))
-        let (hasTaken, _) = try call.run(letter.to, value: letter.value, told, gas: letter.gas, on: machine)
+        let (hasTaken, _) = try run(letter.to, value: letter.value, told, gas: letter.gas, on: machine, &call)
         // Who does not know that call has the money all the same.
         if !hasTaken { try call.transfer(letter.value, to: letter.to) }
         try call.emit(Self.returned, lane.chain, letter.to, letter.answers, letter.value, letter.data)
@@ -273,12 +296,21 @@ struct Mailbox: SystemContract {
         guard !terms.line.isEmpty else {
             return try top(&call).check(encoded, by: council, &call).header.stateRoot
         }
-        guard let line = try? HeaderLine(rlp: encoded), line.below.count == terms.line.count else {
+        return try headers(in: encoded, down: terms.line, council, known, &call).bottom.stateRoot
+    }
+
+    /// The first and the last header of a `HeaderLine` that leads from the root through these chains.
+    func headers<State: StateReader>(
+        in encoded: Bytes, down chains: [UInt64], _ council: Bytes, _ known: WitnessLedger,
+        _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) -> (top: Header, bottom: Header) {
+        guard let line = try? HeaderLine(rlp: encoded), line.below.count == chains.count else {
             throw call.reverted(
-                "expected a sealed header of chain \(terms.chainID), and one of each chain down from there")
+                "expected a sealed header of chain \(rules.parent?.chainID ?? 0), and one of each chain down from there"
+            )
         }
         var upper = try top(&call).check(line.top.rlp, by: council, &call).header
-        for (id, header) in zip(terms.line, line.below) {
+        for (id, header) in zip(chains, line.below) {
             try call.charge(SystemGas.hashing(header.rlp.count))
             let isFinal: Bool
             do throws(StateGap) {
@@ -290,7 +322,7 @@ struct Mailbox: SystemContract {
             try call.require(isFinal, "block \(header.number) of chain \(id) is not committed to, or not final yet")
             upper = header
         }
-        return upper.stateRoot
+        return (line.top.header, upper)
     }
 
     /// What is known of the chain at the top.

@@ -1,6 +1,6 @@
 import Chain
 import ChainAccess
-import ChainClient
+package import ChainClient
 import ChildChainAgents
 import Configuration
 import Crypto
@@ -34,6 +34,8 @@ package final class ParentLink: Sendable {
     package let period: Height = 10
 
     private static let interval = Duration.milliseconds(250)
+    /// Longer, because dozens of nodes share the machine, and no challenge period is running out.
+    private static let shardInterval = Duration.seconds(1)
     private static let monitorInterval = Duration.seconds(1)
     private static let probeTimeout = Duration.seconds(1)
     /// Short, because a paused node of an ancestor delays each health report by this much.
@@ -113,7 +115,7 @@ package final class ParentLink: Sendable {
         }
         guard var relayer = state.relayer else {
             report(problems, as: kind)
-            return await pause(Self.interval)
+            return await pause(genesis.shard == nil ? Self.interval : Self.shardInterval)
         }
         await relayer.stepAndWait(on: chains, since: state.start) { host.log.info("\($0)") }
         state.relayer = relayer
@@ -146,7 +148,8 @@ package final class ParentLink: Sendable {
             let chains = ChainLineage(
                 ancestors: try await parent.withAncestors(known: known?.ancestors ?? []), child: own)
             let genesis = try await LineageGenesis(of: chains)
-            if let relayKey, state.relayer == nil {
+            // A shard's relayer is part of its own agent.
+            if let relayKey, state.relayer == nil, genesis.shard == nil {
                 // Without cancelling, a transaction that an earlier process left behind could block all later ones.
                 state.relayer = Relayer(
                     key: relayKey, genesis: genesis, checkpointInterval: period, ownsAccount: true,
@@ -278,6 +281,11 @@ extension ParentLink: ParentService {
         let parent = if let known { known } else { try await ChainClient([configured]) }
         return try await parent.checkpointHeight(of: chain.chainID)
     }
+}
+
+/// The configured node of the parent chain, and the others that this node has found through it.
+package func knownParentNodes(of node: NodeContext, configured: RPCAddress) -> [RPCAddress] {
+    ParentNodeFile(in: node.settings.dataDirectory, configured: configured).read()
 }
 
 /// A cache of the parent's nodes, so that a node can start while the one in its configuration is down.

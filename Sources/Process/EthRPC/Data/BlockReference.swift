@@ -4,7 +4,7 @@ package import Primitives
 package import RPCServer
 
 /// Which block a caller means.
-package enum BlockReference: Equatable {
+package enum BlockReference: Equatable, Sendable {
     /// latest, safe and finalized are one: a sealed block is final.
     case latest
     case pending

@@ -1,10 +1,10 @@
 package import Chain
-import JSON
+package import JSON
 package import Primitives
-import RPCServer
+package import RPCServer
 
 /// Which logs a caller wants: eth_getLogs' argument.
-package struct LogFilter {
+package struct LogFilter: Sendable {
     enum Span: Equatable {
         case block(Hash32)
         case range(from: BlockReference, to: BlockReference)
@@ -22,7 +22,15 @@ package struct LogFilter {
     /// Alternatives of one position, and addresses.
     static let alternativesMax = 1_000
 
-    init(_ argument: JSONValue) throws(ArgumentError) {
+    /// The first and the last block that it means.
+    package var bounds: (from: BlockReference, to: BlockReference) {
+        switch span {
+        case .block(let hash): (.hash(hash), .hash(hash))
+        case .range(let from, let to): (from, to)
+        }
+    }
+
+    package init(_ argument: JSONValue) throws(ArgumentError) {
         guard let object = argument.object else {
             throw ArgumentError("expected a filter object, found \(argument.kind)")
         }

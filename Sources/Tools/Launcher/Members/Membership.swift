@@ -1,7 +1,7 @@
 public import Chain
 internal import ChainClient
 public import Configuration
-internal import Crypto
+package import Crypto
 internal import Governance
 internal import JSON
 public import Primitives
@@ -51,6 +51,28 @@ public struct Membership: Sendable {
         if role == .ranger { try await network.fundChallenger(of: node, report) }
         if role == .council { try await voteIn(node) }
         return node
+    }
+
+    /// Puts new validators in the place of all others, after the parent chain has given them the seats. They take over the
+    /// ports, so that rangers find them at once. It can be repeated after an interruption.
+    package mutating func replaceValidators(by keys: [NodeKey]) async throws(TestnetError) {
+        let lock = try FolderLock(network.folder)
+        defer { _ = lock }
+        network = try LocalNetwork(network.folder)
+        let wanted: [NodeKey] = keys.sorted { $0.publicKey.address < $1.publicKey.address }
+        let old: [NodeRecord] = network.record.council.filter { node in
+            !wanted.contains { $0.publicKey.address == node.address }
+        }
+        // A new name, so that reports of a fault do not seem to be about the successor.
+        var number: Int = network.record.council.compactMap { Int($0.name.dropFirst(2)) }.max() ?? 0
+        _ = try await network.stopAll(old)
+        for node in old { try forget(node) }
+        for key in wanted where !network.record.nodes.contains(where: { $0.address == key.publicKey.address }) {
+            number += 1
+            _ = try await make(.council, key: key, firstNumber: number)
+        }
+        for node in network.record.council { _ = try network.process(node).start(executable: executable) }
+        report("replaced the validators by \(network.record.council.map(\.name).joined(separator: ", "))")
     }
 
     /// Lets a node that is there already into the council.
@@ -196,7 +218,9 @@ public struct Membership: Sendable {
 
     // MARK: Files
 
-    private mutating func make(_ role: NodeRole) async throws(TestnetError) -> NodeRecord {
+    private mutating func make(_ role: NodeRole, key: NodeKey = NodeKey(), firstNumber: Int = 1)
+        async throws(TestnetError) -> NodeRecord
+    {
         let (folder, record) = (network.folder, network.record)
         let count = role == .council ? record.council.count : record.rangers.count
         let countMax = role == .council ? TestnetManifest.councilMax : TestnetManifest.rangersMax
@@ -207,8 +231,7 @@ public struct Membership: Sendable {
                     "the network already has the maximum of \(count.counted(role == .council ? "validator" : "ranger"))"
             )
         }
-        let key = NodeKey()
-        let node = try NodeRecord(role, key.publicKey.address, in: network)
+        let node = try NodeRecord(role, key.publicKey.address, in: network, firstNumber: firstNumber)
         let settings = try configured { () throws(ConfigurationError) in
             try NodeConfiguration(file: folder.configPath(of: example.name))
         }
@@ -299,11 +322,14 @@ extension LocalNetwork {
 
 extension NodeRecord {
     /// A further node of a network: the lowest name and the lowest ports that are free.
-    fileprivate init(_ role: NodeRole, _ address: Address, in network: LocalNetwork) throws(TestnetError) {
+    fileprivate init(_ role: NodeRole, _ address: Address, in network: LocalNetwork, firstNumber: Int)
+        throws(TestnetError)
+    {
         let record = network.record
         let prefix = role == .council ? "cn" : "rn"
         let ports = Ports(base: record.basePort)
-        let number = (1...).first { number in !record.nodes.contains { $0.name == "\(prefix)\(number)" } } ?? 0
+        let number =
+            (firstNumber...).first { number in !record.nodes.contains { $0.name == "\(prefix)\(number)" } } ?? 0
         let place = (0...).first { place in !record.nodes.contains { $0.listen.port == ports.listen(place).port } } ?? 0
         let hasAccount = try network.genesis().rules.economy != nil || role == .council
         self.init(

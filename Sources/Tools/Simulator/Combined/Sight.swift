@@ -60,8 +60,14 @@ extension MemoryLedger {
 extension World {
     func sight() -> Sight {
         let last = oracle.sealedBlocks.last { oracle.ledger(after: $0.block.hash) != nil }?.block ?? origin.block
-        let ledger = oracle.ledger(after: last.hash) ?? origin.ledger
-        return Sight(
+        return sight(after: last, oracle.ledger(after: last.hash) ?? origin.ledger)
+    }
+
+    /// Nil if the block is invalid.
+    func sight(after block: Block) -> Sight? { oracle.ledger(after: block.hash).map { sight(after: block, $0) } }
+
+    private func sight(after last: Block, _ ledger: MemoryLedger) -> Sight {
+        Sight(
             state: SimulatedCalls.State(spec: origin.spec, block: last, ledger: ledger, isInNextBlock: false),
             calls: calls, oracle: oracle, genesisSupply: origin.supply)
     }

@@ -20,25 +20,29 @@ extension Simulation {
 
 extension CombinedSimulation {
     fileprivate var report: SimulationReport {
-        var scenario = worlds[0].scenario
-        scenario.seed = plan.seed
-        var report = SimulationReport(
-            scenario: scenario, violation: violation, height: Height(worlds[0].oracle.sealedBlocks.count),
-            digest: worlds.reduce(0) { $0 ^ $1.digest }, trace: trace, faultsRecorded: worlds[0].oracle.faults.count,
-            world: worlds[0])
-        (report.descendants, report.plan) = (Array(worlds.dropFirst()), plan.description)
+        var report = SimulationReport(seed: plan.seed, worlds: worlds, named: ["root", "child", "grandchild"])
+        report.plan = plan.description
         return report
     }
+}
 
-    /// What happened on all chains, in the order of time.
-    private var trace: [String] {
-        let lines = zip(["root", "child", "grandchild"], worlds).flatMap { name, world in
+extension SimulationReport {
+    /// Of a root and the chains below it.
+    init(seed: Seed, worlds: [World], named names: [String]) {
+        var scenario = worlds[0].scenario
+        scenario.seed = seed
+        // What happened on all chains, in the order of time.
+        let lines = zip(names, worlds).flatMap { name, world in
             world.trace.map { line in
                 let parts = line.split(separator: " ms  ", maxSplits: 1)
                 return (time: Int(parts[0]) ?? 0, text: "\(parts[0]) ms  \(name): \(parts.dropFirst().joined())")
             }
         }
-        return lines.enumerated().sorted { ($0.element.time, $0.offset) < ($1.element.time, $1.offset) }
-            .map(\.element.text)
+        let trace = lines.enumerated().sorted { ($0.element.time, $0.offset) < ($1.element.time, $1.offset) }
+        self.init(
+            scenario: scenario, violation: worlds.lazy.compactMap(\.oracle.violation).first,
+            height: Height(worlds[0].oracle.sealedBlocks.count), digest: worlds.reduce(0) { $0 ^ $1.digest },
+            trace: trace.map(\.element.text), faultsRecorded: worlds[0].oracle.faults.count, world: worlds[0])
+        descendants = Array(worlds.dropFirst())
     }
 }

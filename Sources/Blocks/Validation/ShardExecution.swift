@@ -1,0 +1,102 @@
+package import ABI
+import Chain
+import EVM
+package import Primitives
+
+/// The functions of a shard's contract that only the chain calls, in the course of a transaction.
+package enum ShardHooks {
+    /// Turns a transaction whose recipient is elsewhere into a message.
+    package static let forward = ABIMethod<(Address, Address, UInt256, UInt64, Bytes), Void>.nonpayable(
+        "forward", "from", "to", "value", "gas", "data")
+    /// Takes an `AccountActivity`. If it reverts, the transaction fails with that reason.
+    package static let settle = ABIMethod<([Address], [Address], [Address], [Address]), Void>.nonpayable(
+        "settle", "credited", "created", "creators", "balancesRead")
+}
+
+/// How a transaction runs on a shard (docs/shard-protocol.md). One that concerns only local accounts pays for two reads
+/// of the directory, and never reaches the shard's contract.
+struct ShardExecution {
+    let shard: ShardIdentity
+    let transaction: Transaction
+
+    /// The hooks are not paid for: a wallet gives a transfer 21,000 gas, wherever its recipient lives.
+    private static let hookGas: Gas = 1 << 40
+
+    /// Why the shard must not include the transaction. Relayers and voters live anywhere, so any account may call a
+    /// native contract, if it signs for this very shard.
+    func breach<State: StateReader>(
+        by sender: Address, in journal: inout Journal<State>
+    ) throws(State.Failure) -> String? {
+        let isForShard: Bool = transaction.chainID == shard.rules.chainID(ofShard: shard.number)
+        if isForShard, transaction.to.map(SystemAddress.nativeRange.contains) == true { return nil }
+        let entry: DirectoryEntry = try entry(of: sender, in: &journal)
+        if entry.isActive(on: shard.number) { return nil }
+        return entry.isMoving ? "one that is moving" : "one of shard \(entry.home)"
+    }
+
+    /// - Parameter execute: Runs a message on `machine`.
+    func run<State: StateReader>(
+        _ message: CallMessage, in environment: Environment, on journal: inout Journal<State>, machine: Machine,
+        executing execute: (inout Journal<State>, CallMessage, Environment) throws(State.Failure) -> Outcome
+    ) throws(State.Failure) -> Outcome {
+        var environment: Environment = environment
+        environment.shardTransaction = transaction.hash
+        if let recipient = transaction.to, try !isLocal(recipient, in: &journal) {
+            let input: Bytes = ShardHooks.forward.data(
+                (message.caller, recipient, message.value, message.gas, message.input))
+            let outcome: Outcome = try execute(&journal, Self.hook(input), environment)
+            // The gas travels with the message, and none of it comes back.
+            return Outcome(status: outcome.status, gasLeft: outcome.succeeded ? 0 : message.gas, created: nil)
+        }
+        if let recipient = transaction.to, try journal.peek(recipient)?.hasCode != true {
+            return try execute(&journal, message, environment)
+        }
+        // Contracts see the same chain id and block numbers on every shard. Votes count the shard's own blocks.
+        if transaction.to != SystemAddress.council {
+            environment.block.chainID = shard.rules.chainID
+            environment.block.number = try journal.peek(SystemAddress.shards, DirectoryEntry.rootHeightSlot)
+                .truncatedToUInt64
+        }
+        let checkpoint: Checkpoint = journal.checkpoint()
+        let outcome: Outcome = try execute(&journal, message, environment)
+        var activity: AccountActivity = journal.activity(since: checkpoint)
+        activity.credited = try foreign(among: activity.credited, in: &journal)
+        // A delivery has judged each message by itself. If it failed as a whole, its lane would be blocked for ever.
+        let isDelivery: Bool = transaction.to == SystemAddress.shards || transaction.to == SystemAddress.mailbox
+        activity.balancesRead = isDelivery ? [] : try foreign(among: activity.balancesRead, in: &journal)
+        guard !activity.isEmpty else { return outcome }
+        let input: Bytes = ShardHooks.settle.data(
+            (activity.credited, activity.created, activity.creators, activity.balancesRead))
+        let scratch = Machine()
+        guard try !journal.run(Self.hook(input), in: environment, on: scratch).succeeded else { return outcome }
+        journal.revert(to: checkpoint)
+        machine.replaceOutput(with: scratch.output)
+        return Outcome(status: .reverted, gasLeft: outcome.gasLeft, created: nil)
+    }
+
+    private static func hook(_ input: Bytes) -> CallMessage {
+        CallMessage(caller: SystemAddress.caller, target: .call(SystemAddress.shards), input: input, gas: hookGas)
+    }
+
+    private func entry<State: StateReader>(
+        of account: Address, in journal: inout Journal<State>
+    ) throws(State.Failure) -> DirectoryEntry {
+        let word: UInt256 = try journal.peek(SystemAddress.shards, DirectoryEntry.slot(of: account))
+        return DirectoryEntry(word: word, of: account, under: shard.rules)
+    }
+
+    private func isLocal<State: StateReader>(
+        _ account: Address, in journal: inout Journal<State>
+    ) throws(State.Failure) -> Bool {
+        if ShardRules.isOnEveryShard(account) { return true }
+        return try entry(of: account, in: &journal).isActive(on: shard.number)
+    }
+
+    private func foreign<State: StateReader>(
+        among accounts: [Address], in journal: inout Journal<State>
+    ) throws(State.Failure) -> [Address] {
+        var found: [Address] = []
+        for account in accounts where try !isLocal(account, in: &journal) { found.append(account) }
+        return found
+    }
+}

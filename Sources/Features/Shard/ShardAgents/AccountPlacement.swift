@@ -1,0 +1,78 @@
+import Chain
+package import Primitives
+
+/// Where each account lives after each block of the router.
+package struct AccountPlacement: Sendable {
+    enum Change {
+        case created(Address, owner: Address)
+        /// The owner comes first.
+        case departed([Address], to: UInt8)
+        case arrived([Address])
+    }
+
+    package struct Move: Sendable {
+        package let owner: Address
+        package let contracts: Int
+        package let from: UInt8
+        package let to: UInt8
+        package let departedAt: Height
+        package fileprivate(set) var arrivedAt: Height?
+    }
+
+    private struct Stay {
+        let shard: UInt8
+        let since: Height
+        /// The account has left `shard`, and has not arrived.
+        var isInTransit: Bool = false
+    }
+
+    /// The latest ones, oldest first.
+    package private(set) var moves: [Move] = []
+    private let rules: ShardRules
+    private var stays: [Address: [Stay]] = [:]
+    private var owners: [Address: Address] = [:]
+
+    private static let movesMax: Int = 200
+
+    init(_ rules: ShardRules) { self.rules = rules }
+
+    /// Nil unless a contract was created at this address.
+    package func owner(ofContract address: Address) -> Address? { owners[address] }
+
+    /// While the account is in transit, the shard that it has left.
+    package func home(of account: Address) -> (shard: UInt8, isInTransit: Bool) {
+        stays[account]?.last.map { ($0.shard, $0.isInTransit) } ?? (rules.defaultHome(of: account), false)
+    }
+
+    /// Where to read the state that the account had after block `height`. Nothing happens to an account in transit, so
+    /// it is read at its arrival. Nil until then.
+    package func state(of account: Address, at height: Height) -> (shard: UInt8, block: Height)? {
+        let stays: [Stay] = stays[account] ?? []
+        guard let index = stays.lastIndex(where: { $0.since <= height }) else {
+            return (rules.defaultHome(of: account), height)
+        }
+        guard stays[index].isInTransit else { return (stays[index].shard, height) }
+        return index + 1 < stays.count ? (stays[index + 1].shard, stays[index + 1].since) : nil
+    }
+
+    mutating func apply(_ change: Change, on shard: UInt8, at height: Height) {
+        switch change {
+        case .created(let contract, let owner):
+            owners[contract] = owner
+            stays[contract, default: []].append(Stay(shard: shard, since: height))
+        case .departed(let accounts, let target):
+            // A bare address may have been moved while a contract was created at it elsewhere.
+            for account in accounts where home(of: account).shard == shard {
+                stays[account, default: []].append(Stay(shard: shard, since: height, isInTransit: true))
+            }
+            guard let owner = accounts.first else { return }
+            moves.append(Move(owner: owner, contracts: accounts.count - 1, from: shard, to: target, departedAt: height))
+            if moves.count > Self.movesMax { moves.removeFirst() }
+        case .arrived(let accounts):
+            for account in accounts where home(of: account).isInTransit {
+                stays[account, default: []].append(Stay(shard: shard, since: height))
+            }
+            if let index = moves.lastIndex(where: { $0.owner == accounts.first }) { moves[index].arrivedAt = height }
+        }
+    }
+}

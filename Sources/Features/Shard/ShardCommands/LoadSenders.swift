@@ -1,0 +1,119 @@
+import Chain
+import ChainAccess
+import ChainClient
+import Crypto
+import JSON
+import Launcher
+import Load
+import Primitives
+import ShardService
+
+#if canImport(Glibc)
+    import Glibc
+#else
+    import Darwin
+#endif
+
+/// The accounts of a load on shards: who sends next, and to whom.
+struct LoadSenders {
+    let addresses: [Address]
+    private let keys: [AccountKey]
+    private var nonces: [UInt64]
+    private var homes: [Address: UInt8] = [:]
+    /// The indices of the accounts on each shard.
+    private var residents: [UInt8: [Int]] = [:]
+    /// The running sum of the senders' weights. Empty if they take turns.
+    private let weights: [Double]
+    private let (chainID, crossingPercent): (UInt64, Int?)
+    private let senderCount: Int
+    private var turn: Int = 0
+    /// Contracts that are called, whose homes are asked for too.
+    private var contracts: Set<Address> = []
+
+    /// With a Zipf distribution, one in so many senders is among the busiest, who all start on shard 1.
+    private static let busiestShare: Int = 100
+
+    init(_ options: LoadOptions, in network: ShardNetwork, onlyShard: UInt8?) async throws {
+        let rules: ShardRules = network.rules
+        var (keys, seed): ([AccountKey], Hash32) = ([], keccak256(Bytes(("load " + network.root.record.mnemonic).utf8)))
+        // The accounts after the senders only receive, so that every shard has somebody to pay.
+        let busiest: Int = options.zipfExponent == nil ? 0 : max(1, options.senders / Self.busiestShare)
+        while keys.count < options.senders + Int(rules.count) {
+            seed = keccak256(seed.bytes)
+            let key = try AccountKey(seed)
+            let wanted: UInt8? =
+                keys.count >= options.senders
+                ? UInt8(keys.count - options.senders + 1) : onlyShard ?? (keys.count < busiest ? 1 : nil)
+            if wanted ?? rules.defaultHome(of: key.address) == rules.defaultHome(of: key.address) { keys.append(key) }
+        }
+        (self.keys, addresses, senderCount) = (keys, keys.map(\.address), options.senders)
+        (chainID, crossingPercent) = (rules.chainID, options.crossingPercent)
+        var sum: Double = 0
+        weights =
+            options.zipfExponent.map { exponent in
+                (1...options.senders).map { rank in
+                    sum += pow(Double(rank), -exponent)
+                    return sum
+                }
+            } ?? []
+        _ = try await network.ask("eth_blockNumber")
+        let calls = addresses.map { RPCRequest("eth_getTransactionCount", .string($0.hex), "pending") }
+        nonces = try await network.router.request(calls).map { try $0.uint64() }
+        try await locate(addresses, in: network)
+    }
+
+    private mutating func locate(_ accounts: [Address], in network: ShardNetwork) async throws {
+        let found = try await network.router.request(accounts.map { RPCRequest("shard_locate", .string($0.hex)) })
+        let known: [Address: UInt8] = homes
+        for (account, place) in zip(accounts, found) {
+            homes[account] = UInt8(clamping: try place.field("shard").uint64())
+        }
+        if homes != known { residents = Dictionary(grouping: addresses.indices) { homes[addresses[$0]] ?? 0 } }
+    }
+
+    /// Follows the moves. If the router does not respond, the share of crossing transfers is off for a moment.
+    mutating func refreshHomes(in network: ShardNetwork) async {
+        let moves: [JSONTree] = (try? await network.ask(ShardRouter.statusMethodName))?["moves"]?.items ?? []
+        let moved: [Address] = moves.compactMap { move in
+            guard let owner = try? move.field("owner").accountAddress(), let home = homes[owner] else { return nil }
+            return move["to"]?.unsigned == UInt64(home) ? nil : owner
+        }
+        try? await locate(moved + contracts, in: network)
+    }
+
+    mutating func nextPair() -> (sender: Int, recipient: Int, isAcross: Bool) {
+        turn += 1
+        var sender: Int = turn % senderCount
+        if let total = weights.last {
+            let point: Double = .random(in: 0..<total)
+            var range: Range<Int> = weights.indices
+            while range.count > 1 {
+                let middle: Int = (range.lowerBound + range.upperBound) / 2
+                range = weights[middle - 1] <= point ? middle..<range.upperBound : range.lowerBound..<middle
+            }
+            sender = range.lowerBound
+        }
+        let home: UInt8? = homes[addresses[sender]]
+        var recipient: Int = .random(in: addresses.indices)
+        if let crossingPercent {
+            let isAcross: Bool = Int.random(in: 0..<100) < crossingPercent
+            recipient =
+                residents.filter { ($0.key != home) == isAcross }.values.randomElement()?.randomElement() ?? sender
+        }
+        return (sender, recipient, homes[addresses[recipient]] != home)
+    }
+
+    mutating func isAcross(_ sender: Int, _ contract: Address?) -> Bool {
+        guard let contract else { return false }
+        contracts.insert(contract)
+        return homes[contract] != homes[addresses[sender]]
+    }
+
+    mutating func sign(_ call: ContractCall, gas: Gas, by sender: Int) -> Transaction {
+        defer { nonces[sender] += 1 }
+        let content = Transaction.Content(
+            chainID: chainID, nonce: nonces[sender], maxFeePerGas: 0, gasLimit: gas, to: call.to, value: call.value,
+            data: call.data)
+        return .signed(content, by: keys[sender])
+    }
+}

@@ -1,0 +1,49 @@
+import Chain
+package import Commands
+import Launcher
+import NativeCalls
+import ShardContracts
+import ShardService
+
+extension Feature {
+    /// Shards that talk to each other, behind one address.
+    package static var shards: Feature {
+        let summary: String = "Four shards balance their load, and survive a malicious committee. Under two minutes."
+        var feature = Feature(
+            chain: .shards, node: { try shardExtension(in: $0) },
+            commands: [FeatureCommand(ShardsCommand.self, in: "Shard")],
+            demos: [Demo("shards", summary: summary) { try await ShardDemo($0).run() }])
+        feature.afterUp = { network, _ in try await startRouter(of: network) }
+        feature.beforeChildReset = { folder in
+            guard try LocalNetwork(folder).genesis().rules.shard != nil else { return }
+            throw TestnetError.operation(
+                "a shard cannot be deleted by itself, because the other shards count on its accounts",
+                reason: "leave out --child to delete the whole network")
+        }
+        feature.statusLines = { network in
+            guard let shards = try? ShardNetwork(around: network), shards.root.folder.path == network.folder.path,
+                let status = try? await shards.ask(ShardRouter.statusMethodName)
+            else { return [] }
+            let overview = ShardOverview(status, in: shards)
+            return [overview.headline] + overview.table
+        }
+        feature.load = { network, options in
+            guard let shards = try ShardNetwork(around: network) else { return nil }
+            let report = try await ShardLoad(shards, options, from: network.genesis().rules.shard?.number).run {
+                say($0)
+            }
+            return (report.lines, report.hasSucceeded)
+        }
+        feature.dashboardFiles = embeddedFiles
+        return feature
+    }
+}
+
+/// The router starts with the root, so that it registers the shards while their nodes start.
+private func startRouter(of network: LocalNetwork) async throws {
+    guard let shards = try ShardNetwork(around: network) else { return }
+    try await shards.startRouter(executable: ThisProgram.path())
+    guard let shard = try network.genesis().rules.shard, shard.number == shard.rules.count else { return }
+    try await interruptible { try await shards.waitUntilReady(shard.number) }
+    say("router: \(shards.routerURL), chain id \(shards.rules.chainID), for HTTP and WebSocket clients of all shards")
+}

@@ -1,0 +1,155 @@
+import ABI
+import Chain
+import ChainAccess
+import ChainClient
+import ChildChainAgents
+import Commands
+import Configuration
+import Crypto
+import JSON
+import Launcher
+import Primitives
+import ServiceHost
+import ShardContracts
+import ShardService
+
+/// A root with its shards and their router, as its directory describes them.
+struct ShardNetwork: Sendable {
+    let root: LocalNetwork
+    let rules: ShardRules
+
+    /// For what takes some blocks of several chains, on a machine that has much to do.
+    var timeout: Duration { .seconds(60) + root.record.blockTime * 30 }
+
+    /// Nil unless the network is a root with shards, or one of those.
+    init?(around network: LocalNetwork) throws {
+        let own: ChainRules = try network.genesis().rules
+        guard let rules = own.shards, let folder = own.parent == nil ? network.folder : network.folder.enclosing else {
+            return nil
+        }
+        (root, self.rules) = (try LocalNetwork(folder), rules)
+    }
+
+    init(_ options: FolderOptions) throws {
+        guard let network = try ShardNetwork(around: options.network()) else {
+            throw TestnetError.operation("this network has no shards", reason: "create a new one with `up --shards 4`")
+        }
+        self = network
+    }
+
+    func shard(_ number: UInt8) throws -> LocalNetwork { try LocalNetwork(root.folder.shard(number)) }
+
+    func rangers(of number: UInt8) throws -> [RPCAddress] {
+        try shard(number).record.rangers.map { RPCAddress($0.rpc) }
+    }
+
+    func operatorKey() throws -> AccountKey {
+        try Provision.shardOperator(of: HDWallet(mnemonic: root.record.mnemonic))
+    }
+
+    // MARK: The router
+
+    var routerFolder: ServiceFolder { ServiceFolder(.shards, "router", in: root.folder.path) }
+    var routerProcess: NodeProcess { NodeProcess(NetworkFolder.routerName, in: root.folder) }
+    var routerEndpoint: Endpoint { root.routerEndpoint }
+    var routerURL: String { "http://\(routerEndpoint)" }
+    var router: ChainClient { ChainClient([RPCAddress(routerEndpoint)], chainID: rules.chainID) }
+
+    func isBalancing() throws -> Bool { try routerFolder.document()["balancer"].bool() }
+
+    func startRouter(executable: String) async throws {
+        try root.requireOwnProcesses(to: "start the router")
+        try await root.folder.exclusively("router-start") {
+            _ = try routerProcess.start(executable: executable, command: ["shards"])
+        }
+    }
+
+    /// Returns when the router serves, and the root knows this shard.
+    func waitUntilReady(_ number: UInt8) async throws {
+        let chain: ChainClient = root.chainClient()
+        try await wait(for: "the router to register shard \(number)") {
+            let id: UInt64 = rules.chainID(ofShard: number)
+            guard try await chain.registration(of: id) != nil else { return false }
+            return (try? await RPCClient(routerEndpoint).hindrances())?.isEmpty == true
+        }
+    }
+
+    func wait(for what: String, until condition: () async throws -> Bool) async throws {
+        let end: ContinuousClock.Instant = .now + timeout
+        var notice = WaitNotice(root.chainClient())
+        while try await !condition() {
+            guard root.record.hosts != nil || routerProcess.state != .stopped else {
+                throw TestnetError.died(node: "the router", log: routerProcess.log)
+            }
+            guard !Task.isCancelled else { throw TestnetError.waitGivenUp }
+            guard .now < end else {
+                throw TestnetError.operation(
+                    "timed out after \(timeout.text) waiting for \(what)", reason: "see \(root.command("shards"))")
+            }
+            await notice.reportIfDue()
+            await pause(.milliseconds(50))
+        }
+    }
+
+    func ask(_ method: String, _ parameters: JSONTree...) async throws -> JSONTree {
+        do throws(ChainError) { return try await router.request(RPCRequest(method, parameters: parameters)) } catch {
+            guard error.isUnavailable else { throw error }
+            throw TestnetError.operation(
+                "the router is not responding at \(routerURL)", reason: "run \(root.command("up"))")
+        }
+    }
+
+    // MARK: Accounts
+
+    struct Location {
+        let shard: UInt8
+        let owner: Address
+        let isMoving: Bool
+    }
+
+    func locate(_ account: Address) async throws -> Location {
+        let found: JSONTree = try await ask("shard_locate", .string(account.hex))
+        return Location(
+            shard: UInt8(clamping: try found.field("shard").uint64()), owner: try found.field("owner").accountAddress(),
+            isMoving: found["isMoving"] == true)
+    }
+
+    /// Why the group of `owner` cannot leave this shard. Nil if it can.
+    func obstacle(toMoving owner: Address, from number: UInt8) async throws -> String? {
+        let chain = ChainClient(try rangers(of: number), chainID: rules.chainID(ofShard: number))
+        if ShardRules.isOnEveryShard(owner) { return "every shard has this system contract" }
+        guard try await chain.code(of: owner, at: .latest).isEmpty else {
+            return "it belongs to the CREATE2 proxy, which stays"
+        }
+        let contracts: [Address] = try await chain.read(ShardABI.group, owner, of: SystemAddress.shards).1
+        guard contracts.count <= ShardABI.groupContractsMax else {
+            return "its group has more than \(ShardABI.groupContractsMax) contracts"
+        }
+        let counts = try await chain.request(contracts.map { RPCRequest("shard_slotCount", .string($0.hex)) })
+        let slots: UInt64 = try counts.reduce(0) { try $0 + $1.uint64() }
+        guard slots > ShardABI.groupSlotsMax else { return nil }
+        return "its group has \(slots.grouped) storage slots, and at most \(ShardABI.groupSlotsMax.grouped) can move"
+    }
+
+    /// Moves a group, and returns when the router finds it on its new shard.
+    func move(_ location: Location, to target: UInt8) async throws {
+        let (owner, chain) = (location.owner, root.chainClient())
+        if let reason = try await obstacle(toMoving: owner, from: location.shard) {
+            throw TestnetError.operation("cannot move \(owner)", reason: reason)
+        }
+        let call = ContractCall(ShardOrdersABI.move, (owner, location.shard, target), to: SystemAddress.shards)
+        let receipt: ChainReceipt = try await chain.send(call, from: operatorKey())
+        try await wait(for: "\(owner) to reach shard \(target)") {
+            if let reason = try await chain.refusal(ofOrderIn: receipt) {
+                throw TestnetError.operation("shard \(location.shard) has refused to move \(owner)", reason: reason)
+            }
+            let now: Location = try await locate(owner)
+            return now.shard == target && !now.isMoving
+        }
+    }
+
+    func setPinned(_ isPinned: Bool, _ owner: Address) async throws {
+        let call = ContractCall(ShardOrdersABI.pin, (owner, isPinned), to: SystemAddress.shards)
+        try await root.chainClient().send(call, from: operatorKey())
+    }
+}

@@ -1,0 +1,192 @@
+import ABI
+import ArgumentParser
+import Chain
+import ChainAccess
+import ChainClient
+import Commands
+import Configuration
+import Crypto
+import JSON
+import Launcher
+import NodeHost
+import Primitives
+import ServiceHost
+import ShardContracts
+import ShardService
+
+struct ShardsCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "shards", abstract: "Show the shards' load and placement, and move or pin accounts.",
+        subcommands: [
+            ShardsStatusCommand.self, ShardsLocateCommand.self, ShardsMoveCommand.self, ShardsPinCommand.self,
+            ShardsBalancerCommand.self, ShardsKillRouterCommand.self, ShardsRunCommand.self,
+        ], defaultSubcommand: ShardsStatusCommand.self)
+}
+
+struct ShardsStatusCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "status", abstract: "Show each shard's load, the busiest accounts and the latest moves.")
+
+    @OptionGroup var options: ServiceOptions
+
+    func run() async throws {
+        let network = try ShardNetwork(options.folder)
+        guard case .object(var status) = try await network.ask(ShardRouter.statusMethodName) else { return }
+        (status["url"], status["balancer"]) = (.string(network.routerURL), .bool(try network.isBalancing()))
+        options.print(.object(status), or: ShardOverview(.object(status), in: network).lines.joined(separator: "\n"))
+    }
+}
+
+/// An account on the command line: an address, or the number of a development account.
+struct ShardAccountOptions: ParsableArguments {
+    @Argument(help: "An address, or the number of a development account. A contract stands for its whole group.")
+    var account: String
+    @OptionGroup var service: ServiceOptions
+
+    func resolve() async throws -> (network: ShardNetwork, location: ShardNetwork.Location) {
+        let network = try ShardNetwork(service.folder)
+        let accounts: [Address] = network.root.record.accounts.map(\.address)
+        let numbered: Address? = Int(account).flatMap { accounts.indices.contains($0) ? accounts[$0] : nil }
+        guard let address = numbered ?? (try? Address(hex: account)) else {
+            throw ValidationError("expected an address or a number from 0 to \(accounts.count - 1), found \(account)")
+        }
+        return (network, try await network.locate(address))
+    }
+
+    /// Prints where the group is now.
+    func report(on owner: Address, in network: ShardNetwork) async throws {
+        let location: ShardNetwork.Location = try await network.locate(owner)
+        let isPinned: Bool = try await network.root.chainClient().read(
+            ShardOrdersABI.isPinned, owner, of: SystemAddress.shards)
+        service.print(
+            [
+                "owner": .string(owner.hex), "shard": .integer(Int64(location.shard)),
+                "isMoving": .bool(location.isMoving),
+                "isPinned": .bool(isPinned),
+            ],
+            or: "the group of \(owner) is \(location.isMoving ? "leaving" : "on") shard \(location.shard)"
+                + (isPinned ? ", and is pinned" : ""))
+    }
+}
+
+struct ShardsLocateCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "locate", abstract: "Show an account's shard and group.")
+
+    @OptionGroup var options: ShardAccountOptions
+
+    func run() async throws {
+        let (network, location) = try await options.resolve()
+        try await options.report(on: location.owner, in: network)
+    }
+}
+
+struct ShardsMoveCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "move", abstract: "Move an account to another shard, with all contracts that it has created.")
+
+    @OptionGroup var options: ShardAccountOptions
+    @Option(help: ArgumentHelp("The number of the shard.", valueName: "shard"))
+    var to: Int
+    @Flag(help: "Also pin it, so that the balancer leaves it there.")
+    var pin = false
+
+    func run() async throws {
+        let (network, found) = try await options.resolve()
+        try checkOption(to, 1...Int(network.rules.count), "to")
+        let (target, pins) = (UInt8(to), pin)
+        try await interruptible {
+            if pins { try await network.setPinned(true, found.owner) }
+            try await network.wait(for: "an earlier move to end") { try await !network.locate(found.owner).isMoving }
+            let location: ShardNetwork.Location = try await network.locate(found.owner)
+            if location.shard != target { try await network.move(location, to: target) }
+        }
+        try await options.report(on: found.owner, in: network)
+    }
+}
+
+struct ShardsPinCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "pin", abstract: "Keep the balancer from moving an account and its contracts.")
+
+    @OptionGroup var options: ShardAccountOptions
+    @Flag(help: "Let the balancer move it again.")
+    var undo = false
+
+    func run() async throws {
+        let (network, location) = try await options.resolve()
+        try await network.setPinned(!undo, location.owner)
+        try await options.report(on: location.owner, in: network)
+    }
+}
+
+struct ShardsBalancerCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(commandName: "balancer", abstract: "Turn the balancer on or off.")
+
+    enum Setting: String, CaseIterable, ExpressibleByArgument { case on, off }
+
+    @Argument(help: "Whether busy accounts move at the end of each epoch.")
+    var setting: Setting
+    @OptionGroup var options: ServiceOptions
+
+    func run() throws {
+        let settings: JSONTree = ["balancer": .bool(setting == .on)]
+        try SettingsFile.write(
+            settings.json(pretty: true), to: ShardNetwork(options.folder).routerFolder.path("config.json"))
+        options.print(settings, or: "the balancer is \(setting.rawValue)")
+    }
+}
+
+struct ShardsKillRouterCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "kill-router", abstract: "End the router at once, as a crash would. `up` starts it again.")
+
+    @OptionGroup var options: ServiceOptions
+
+    func run() async throws {
+        let wasRunning: Bool = try await ShardNetwork(options.folder).routerProcess.kill() == .killed
+        options.print(
+            ["killed": .bool(wasRunning)], or: wasRunning ? "the router was killed" : "the router was not running")
+    }
+}
+
+struct ShardsRunCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "run", abstract: "Run the router in the foreground, as `up` does in the background.")
+
+    @Option(
+        help: ArgumentHelp(
+            "The router's configuration: shards-router/config.json in the network's directory.", valueName: "file"))
+    var config: String
+    @Option(
+        help: ArgumentHelp(
+            "Where to keep accepted transactions (default: beside the configuration).", valueName: "directory"))
+    var data: String?
+
+    func run() async throws {
+        let launch = try ServiceLaunch(.shards, config: config)
+        guard let network = try ShardNetwork(around: launch.network), let first = network.root.record.nodes.first else {
+            throw ValidationError("--config: the network in \(launch.network.folder.path) has no shards")
+        }
+        let (record, node) = (
+            network.root.record, try NodeConfiguration(file: network.root.folder.configPath(of: first.name))
+        )
+        let settings = ShardRouter.Settings(
+            rules: network.rules, listen: Endpoint(host: node.rpc.host, port: network.routerEndpoint.port),
+            hostNames: node.rpcHostNames + [network.routerEndpoint.host], origins: node.rpcOrigins,
+            keys: try node.developmentAccounts?.keys ?? [],
+            poolPath: (data.map { $0 + "/" } ?? launch.folder.path("")) + "transactions.sqlite")
+        // Validators may have sealed an invalid block, at which rangers stop.
+        let router = try ShardRouter(
+            settings, root: (record.rangers + record.council).map { RPCAddress($0.rpc) }, rootID: record.chainID,
+            rangers: network.rules.numbers.map(network.rangers)
+        ) { launch.log($0) }
+        let duties = try ShardOperator(network, router: router) { launch.log($0) }
+        try await interruptible {
+            try await withThrowingDiscardingTaskGroup { group in
+                group.addTask { await duties.run() }
+                group.addTask { try await router.run() }
+            }
+        }
+    }
+}

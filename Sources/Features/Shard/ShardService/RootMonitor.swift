@@ -1,0 +1,107 @@
+import Chain
+import ChainAccess
+import ChainClient
+import Configuration
+import EthRPC
+import Health
+import JSON
+import NodeHost
+import Primitives
+import RPCServer
+package import ServiceHost
+import Validation
+
+extension ServiceKind {
+    package static let shards = ServiceKind("shards", noun: "router")
+}
+
+extension HealthFinding.Code {
+    static let routerDown = Self("shard.routerDown")
+    static let routerBehind = Self("shard.routerBehind")
+    static let shardStalled = Self("shard.stalled")
+    static let shardBacklog = Self("shard.backlog")
+    static let shardMoveStuck = Self("shard.moveStuck")
+    static let shardOperatorFailing = Self("shard.operatorFailing")
+    static let shardAgentFailing = Self("shard.agentFailing")
+}
+
+/// Lets a node of the root tell of the shards: where their nodes are, and what the router knows about them.
+struct RootMonitor: Sendable {
+    private let node: NodeContext
+
+    static let nodesMethodName: String = "shard_nodes"
+    private static let timeout: Duration = .seconds(2)
+
+    init(_ node: NodeContext) { self.node = node }
+
+    var nodeExtension: NodeExtension {
+        var result = NodeExtension(methods: { _ in [nodesMethod, statusMethod] })
+        guard node.network != nil else { return result }
+        result.healthChecks = { _ in [await healthCheck()] }
+        result.rollbackObjection = { await objection(keepsTransactions: $1) }
+        result.afterRollback = {
+            // It answers once it has followed. One that is not running follows when it starts.
+            _ = try? await router(timeout: .seconds(20)).call(ShardRouter.followMethodName)
+        }
+        return result
+    }
+
+    private var nodesMethod: RPCMethod {
+        RPCMethod(
+            Self.nodesMethodName, "Returns the JSON-RPC URLs of each shard's nodes, validators first.",
+            result: "array of objects",
+            .reading { _, writer in
+                let shards: [JSONTree] = (node.network?.descendants ?? []).compactMap { chain in
+                    chain.rules.shard.map {
+                        [
+                            "shard": .integer(Int64($0.number)),
+                            "nodes": .array(chain.nodes.map { .string("http://\($0)") }),
+                        ]
+                    }
+                }
+                writer.value(JSONValue(.array(shards)))
+            })
+    }
+
+    private var statusMethod: RPCMethod {
+        RPCMethod(
+            ShardRouter.statusMethodName, ShardRouter.statusSummary, result: "object",
+            .asking { _, writer throws(RPCError) in
+                do { writer.value(JSONValue(try await router().call(ShardRouter.statusMethodName))) } catch {
+                    throw .server("the router is not responding: \(error.readableDescription)")
+                }
+            })
+    }
+
+    private func router(timeout: Duration = Self.timeout) throws -> RPCClient {
+        guard let endpoint = node.network?.routerEndpoint else {
+            throw ChainError.unavailable(reason: "this node does not know its address")
+        }
+        return RPCClient(endpoint, timeout: timeout)
+    }
+
+    private func healthCheck() async -> HealthCheck {
+        guard let status = try? await router().call(ShardRouter.statusMethodName) else {
+            let finding = HealthFinding(
+                .routerDown, .warning, subject: "router", "the router is not responding", advice: "Run `firetower up`.")
+            return HealthCheck("shards", [finding])
+        }
+        return HealthCheck("shards", (status["findings"]?.items ?? []).map(HealthFinding.init(reported:)))
+    }
+
+    /// Shards drop their transactions in any rollback. A halted root has no other way to continue.
+    private func objection(keepsTransactions: Bool) async -> String? {
+        let nodes: [RPCAddress] = await node.network?.nodes().compactMap { try? RPCAddress(parsing: $0.url) } ?? []
+        guard keepsTransactions, await !ChainClient.hasHalted(at: nodes) else { return nil }
+        return "the shards cannot keep their transactions, because those would run in another order. "
+            + "Leave out --keep-transactions"
+    }
+}
+
+extension HealthFinding {
+    fileprivate init(reported json: JSONTree) {
+        self.init(
+            Code(json["code"]?.text ?? ""), .warning, subject: json["subject"]?.text ?? "", json["message"]?.text ?? "",
+            advice: json["advice"]?.text)
+    }
+}

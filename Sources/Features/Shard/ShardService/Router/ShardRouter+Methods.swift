@@ -1,0 +1,232 @@
+import Chain
+import ChainAccess
+import ChainClient
+import Crypto
+import EthRPC
+import JSON
+import Primitives
+import RPCServer
+import ShardAgents
+import Synchronization
+
+// The router's table of methods.
+extension ShardRouter {
+    private typealias Body = @Sendable (Arguments) async throws(RPCError) -> JSONTree
+
+    private static let argument = Parameter.Kind("as for a node")
+    private static let feeHistoryBlocksMax: Height = 1_024
+
+    var methods: [RPCMethod] {
+        chainMethods + stateMethods + blockMethods + sendingMethods + eventMethods + rollbackMethods + shardMethods
+    }
+
+    /// - Parameter parameters: Their names. One that ends in a question mark is optional.
+    private func method(_ name: String, _ summary: String, _ parameters: String..., body: @escaping Body) -> RPCMethod {
+        let declared: [Parameter] = parameters.map {
+            $0.hasSuffix("?") ? .optional(String($0.dropLast()), Self.argument) : .required($0, Self.argument)
+        }
+        return RPCMethod(
+            name, summary, declared, result: "as from a node",
+            .asking { arguments, writer throws(RPCError) in writer.value(JSONValue(try await body(arguments))) })
+    }
+
+    private var chainMethods: [RPCMethod] {
+        let constants: [(name: String, summary: String, result: JSONTree)] = [
+            ("eth_chainId", "the chain id of all shards", .quantity(rules.chainID)),
+            ("net_version", "the same in decimal", .string(String(rules.chainID))),
+            ("net_listening", "true", true), ("eth_syncing", "false", false),
+            ("web3_clientVersion", "the router's name", "Firetower/router"),
+            ("eth_gasPrice", "0: shards have no fees", "0x0"), ("eth_maxPriorityFeePerGas", "0", "0x0"),
+            (
+                "eth_accounts", "the accounts that the router signs for",
+                .array(settings.keys.map { .string($0.address.hex) })
+            ),
+        ]
+        return constants.map { name, summary, result in method(name, "Returns \(summary).") { _ in result } } + [
+            method("eth_blockNumber", "Returns the number of the root's latest indexed block.") { _ throws(RPCError) in
+                .quantity(try await self.indexed { $0.head })
+            },
+            method("eth_feeHistory", "Returns fees of 0.", "count", "newest", "percentiles?") {
+                arguments throws(RPCError) in
+                guard let last = try await self.height(of: arguments.block(1)) else { throw .headerNotFound }
+                let count: Height = min(
+                    JSONTree(try arguments.required(0)).unsigned ?? 0, last + 1, Self.feeHistoryBlocksMax)
+                func repeated(_ value: JSONTree, _ count: Int) -> JSONTree {
+                    .array(Array(repeating: value, count: count))
+                }
+                return [
+                    "oldestBlock": .quantity(last + 1 - count), "baseFeePerGas": repeated("0x0", Int(count) + 1),
+                    "gasUsedRatio": repeated(.number(0), Int(count)),
+                    "reward": repeated(repeated("0x0", min(arguments[2]?.array?.count ?? 0, 100)), Int(count)),
+                ]
+            },
+        ]
+    }
+
+    private var stateMethods: [RPCMethod] {
+        let home: String = "Asks the account's home, at the block that was final there."
+        return ["eth_getBalance", "eth_getTransactionCount", "eth_getCode"].map { name in
+            method(name, home, "account", "block?") { arguments throws(RPCError) in
+                try await self.readAccount(name, arguments, blockAt: 1)
+            }
+        }
+            + ["eth_call", "eth_estimateGas"].map { name in
+                method(name, "Runs a call on its recipient's shard.", "call", "block?", "overrides?") {
+                    arguments throws(RPCError) in try await self.execute(name, arguments.values)
+                }
+            } + [
+                method("eth_getStorageAt", home, "account", "slot", "block?") { arguments throws(RPCError) in
+                    try await self.readAccount("eth_getStorageAt", arguments, blockAt: 2)
+                },
+                method("eth_getProof", "Not supported.", "account", "slots", "block?") { _ throws(RPCError) in
+                    throw .server(
+                        "the router's blocks prove no state: find the account's shard with shard_locate, and ask there")
+                },
+                method("debug_traceTransaction", "Traces the part that ran on the sender's shard.", "hash", "options?")
+                {
+                    arguments throws(RPCError) in try await self.askSendersShard("debug_traceTransaction", arguments)
+                },
+            ]
+    }
+
+    private var blockMethods: [RPCMethod] {
+        func aboutBlock(
+            _ name: String, _ read: @escaping @Sendable (RouterBlock, Arguments) async throws(RPCError) -> JSONTree
+        ) -> RPCMethod {
+            method(name, "Reads a block of the router.", "block", "detail?") { arguments throws(RPCError) in
+                guard let block = try await self.block(arguments.blockOrHash(0)) else { return .null }
+                return try await read(block, arguments)
+            }
+        }
+        return ["Number", "Hash"].flatMap { key in
+            [
+                aboutBlock("eth_getBlockBy\(key)") { block, arguments throws(RPCError) in
+                    try await self.json(of: block, transactions: arguments.flag(1) ?? false)
+                },
+                aboutBlock("eth_getBlockTransactionCountBy\(key)") { block, _ in
+                    .quantity(UInt64(block.transactions.count))
+                },
+                aboutBlock("eth_getTransactionByBlock\(key)AndIndex") { block, arguments throws(RPCError) in
+                    guard case let index = Int(clamping: try arguments.quantity(1)), index < block.transactions.count
+                    else { return .null }
+                    return try await self.transactions(index..<index + 1, of: block)[0]
+                },
+            ]
+        } + [
+            aboutBlock("eth_getBlockReceipts") { block, _ throws(RPCError) in
+                .array(try await self.receipts(block.transactions.indices, of: block))
+            },
+            method("eth_getTransactionByHash", "Returns a transaction.", "hash") { arguments throws(RPCError) in
+                try await self.transaction(arguments.hash(0))
+            },
+            method(
+                "eth_getTransactionReceipt", "Returns a receipt, once all that the transaction has caused is final.",
+                "hash"
+            ) {
+                arguments throws(RPCError) in try await self.receipt(of: arguments.hash(0))
+            },
+            method("eth_getLogs", "Returns the logs of all shards that match.", "filter") {
+                arguments throws(RPCError) in
+                try await self.logs(matching: arguments.read(0, LogFilter.init))
+            },
+        ]
+    }
+
+    private var sendingMethods: [RPCMethod] {
+        [
+            RPCMethod(
+                "eth_sendRawTransaction", "Sends a transaction to its sender's shard.",
+                [.required("transaction", .data)],
+                result: "hash",
+                .together { calls in
+                    await self.submit(calls.map { call in Result { () throws(RPCError) in try call.data(0) } })
+                }),
+            method("eth_sendTransaction", "Signs for a development account, and sends.", "transaction") {
+                arguments throws(RPCError) in .string(try await self.send(arguments.required(0)).hex)
+            },
+        ]
+    }
+
+    private var eventMethods: [RPCMethod] {
+        [
+            method("eth_newFilter", "Starts to collect logs.", "filter") { arguments throws(RPCError) in
+                try self.feed.install(.logs(arguments.read(0, LogFilter.init)))
+            },
+            method("eth_newBlockFilter", "Starts to collect block hashes.") { _ throws(RPCError) in
+                try self.feed.install(.heads)
+            },
+            method("eth_getFilterChanges", "Returns what a filter has collected.", "id") { arguments throws(RPCError) in
+                .array(try self.feed.poll(arguments.read(0, wideQuantityArgument), takesChanges: true).changes)
+            },
+            method("eth_getFilterLogs", "Returns all logs of a filter.", "id") { arguments throws(RPCError) in
+                let topic = try self.feed.poll(arguments.read(0, wideQuantityArgument), takesChanges: false).topic
+                guard case .logs(let filter) = topic else { throw .server("filter not found") }
+                return try await self.logs(matching: filter)
+            },
+            method("eth_uninstallFilter", "Removes a filter.", "id") { arguments throws(RPCError) in
+                .bool(self.feed.uninstall(try arguments.read(0, wideQuantityArgument)))
+            },
+            RPCMethod(
+                "eth_subscribe", "Subscribes to newHeads or logs.",
+                [.required("topic", .text), .optional("filter", Self.argument)],
+                result: "quantity",
+                .subscribing { arguments, caller, writer throws(RPCError) in
+                    let name: String = try arguments.read(0, textArgument)
+                    guard name == "newHeads" || name == "logs" else { throw .unknownSubscription(name, in: "eth") }
+                    let filter: LogFilter = try Arguments(values: [arguments[1] ?? [:]]).read(0, LogFilter.init)
+                    let topic: RouterFeed.Topic = name == "logs" ? .logs(filter) : .heads
+                    writer.quantity(
+                        try caller.subscribe(to: topic, as: "eth_subscription", in: self.feed.subscriptions))
+                }),
+            RPCMethod(
+                "eth_unsubscribe", "Ends a subscription.", [.required("id", .wideQuantity)], result: "true",
+                .subscribing { arguments, caller, writer throws(RPCError) in
+                    try caller.unsubscribe(arguments.read(0, wideQuantityArgument))
+                    writer.value(true)
+                }),
+        ]
+    }
+
+    private var rollbackMethods: [RPCMethod] {
+        ["evm_snapshot", "evm_revert", "council_decision"].map { name in
+            method(name, "Asks the root, with which all shards roll back.", "argument?") { arguments throws(RPCError) in
+                let request = RPCRequest(name, parameters: arguments.values.map(JSONTree.init))
+                return try await self.relaying { () throws(ChainError) in try await self.root.requestOnce(request) }
+            }
+        } + [
+            method(Self.followMethodName, "Returns once the router has followed the root's latest rollback.") {
+                _ throws(RPCError) in
+                try await self.followRoot()
+                return true
+            }
+        ]
+    }
+
+    private func followRoot() async throws(RPCError) {
+        let era: UInt64 = try await relaying { () throws(ChainError) in try await root.latestRecovery()?.era ?? 0 }
+        while state.withLock({ $0.era < era }), !Task.isCancelled {
+            _ = try await indexed { $0.head }
+            await pause(.milliseconds(5))
+        }
+    }
+
+    private var shardMethods: [RPCMethod] {
+        [
+            method(Self.statusMethodName, Self.statusSummary) { _ in self.status },
+            method(
+                "shard_locate", "Returns an account's shard, the owner of its group, and whether it is moving.",
+                "account"
+            ) {
+                arguments throws(RPCError) in
+                let account: Address = try arguments.address(0)
+                let (home, owner) = try await self.indexed {
+                    ($0.placement.home(of: account), $0.placement.owner(ofContract: account) ?? account)
+                }
+                return [
+                    "shard": .count(home.shard), "owner": .string(owner.hex), "isMoving": .bool(home.isInTransit),
+                    "url": .string("http://\(self.shard(home.shard).address.endpoint)"),
+                ]
+            },
+        ]
+    }
+}

@@ -1,0 +1,191 @@
+import ABI
+import Chain
+import ChainAccess
+import ChainClient
+import Crypto
+import EVM
+import JSON
+import OffChain
+import Primitives
+import RPCServer
+import ShardAgents
+import ShardContracts
+import Validation
+
+// A transaction goes to its sender's shard, and again to the next one if the sender moves before it is included.
+extension ShardRouter {
+    private static let resendInterval: Duration = .milliseconds(250)
+    /// Blocks after which a transaction that a shard has accepted is offered again. The gap doubles each time.
+    private static let resendBlocks: Height = 6
+    /// Blocks after which a transaction that no shard has included is given up.
+    private static let lifetimeBlocks: Height = 1_000
+    private static let resentMax: Int = 5_000
+
+    func submit(_ envelopes: [Result<Bytes, RPCError>]) async -> [Result<Hash32, RPCError>] {
+        let decoded: [Result<RouterPool.Entry, RPCError>] = envelopes.map { $0.flatMap(decode) }
+        let entries: [RouterPool.Entry] = decoded.compactMap { try? $0.get() }
+        var refusals: [Hash32: RPCError] = [:]
+        do {
+            _ = try await indexed { $0.head }
+            var added: [RouterPool.Entry] = []
+            for (entry, admission) in zip(entries, try pool.add(entries)) {
+                switch admission {
+                case .added: added.append(entry)
+                case .known: refusals[entry.transaction.hash] = .server("already known")
+                case .full: refusals[entry.transaction.hash] = .server("txpool is full")
+                }
+            }
+            let refused: [Hash32: NodeRejection] = await offer(added)
+            try pool.remove(Array(refused.keys))
+            refusals.merge(refused.mapValues { RPCError(code: Int($0.code), message: $0.message) }) { $1 }
+        } catch {
+            let failure: RPCError = error as? RPCError ?? .internalError("cannot store the transaction: \(error)")
+            return decoded.map { _ in .failure(failure) }
+        }
+        return decoded.map { result in
+            result.flatMap { entry in
+                refusals[entry.transaction.hash].map { .failure($0) } ?? .success(entry.transaction.hash)
+            }
+        }
+    }
+
+    private func decode(_ envelope: Bytes) -> Result<RouterPool.Entry, RPCError> {
+        var policy = TransactionPolicy(gasMax: TransactionSender.gasMax, blobsMax: 0)
+        policy.shard = ShardIdentity(rules: rules, number: 1)
+        do throws(TransactionError) {
+            let transaction = try Transaction(envelope: envelope)
+            try TransactionRules(chainID: rules.chainID, fork: .osaka, policy: policy).check(transaction)
+            return .success(RouterPool.Entry(transaction: transaction, sender: try transaction.recoverSender()))
+        } catch {
+            return .failure(.server("\(error)"))
+        }
+    }
+
+    /// Offers each transaction to its sender's home. One that cannot be judged now stays for a later turn.
+    ///
+    /// - Returns: Those that a shard has refused.
+    private func offer(_ entries: [RouterPool.Entry]) async -> [Hash32: NodeRejection] {
+        let routes: (head: Height, homes: [UInt8?])? = peek { index in
+            (index.head, entries.map { index.placement.home(of: $0.sender) }.map { $0.isInTransit ? nil : $0.shard })
+        }
+        guard let (head, homes) = routes else { return [:] }
+        return await withTaskGroup(of: [Hash32: NodeRejection].self) { group in
+            for number in Set(homes.compactMap(\.self)) {
+                let own: [RouterPool.Entry] = zip(entries, homes).filter { $1 == number }.map(\.0)
+                group.addTask { await self.offer(own, to: number, at: head) }
+            }
+            return await group.reduce(into: [:]) { $0.merge($1) { $1 } }
+        }
+    }
+
+    private func offer(_ entries: [RouterPool.Entry], to number: UInt8, at head: Height) async -> [Hash32:
+        NodeRejection]
+    {
+        let calls = entries.map { RPCRequest("eth_sendRawTransaction", .string($0.transaction.envelope.hex)) }
+        var (accepted, refused): ([Hash32], [(entry: RouterPool.Entry, rejection: NodeRejection)]) = ([], [])
+        pool.noteOffer(of: entries.map(\.transaction.hash), acceptedBy: nil, at: head)
+        do throws(ChainError) {
+            for (entry, rejection) in zip(entries, try await shard(number).rejections(of: calls)) {
+                guard let rejection, rejection.kind != .alreadyKnown else {
+                    accepted.append(entry.transaction.hash)
+                    continue
+                }
+                if rejection.kind != .stopped, rejection.kind != .syncing { refused.append((entry, rejection)) }
+            }
+            pool.noteOffer(of: accepted, acceptedBy: number, at: head)
+            // The sender may have left in a block that is not final yet.
+            let homes = try await shard(number).read(
+                ShardABI.home, each: refused.map(\.entry.sender), of: SystemAddress.shards)
+            return zip(refused, homes).reduce(into: [:]) { all, pair in
+                if pair.1.1 { all[pair.0.entry.transaction.hash] = pair.0.rejection }
+            }
+        } catch {
+            // The shard's health reports that its rangers do not respond.
+            return [:]
+        }
+    }
+
+    func resendTransactions() async {
+        var last: Height?
+        while !Task.isCancelled {
+            await pause(Self.resendInterval)
+            guard let head = peek({ $0.head }), head != last else { continue }
+            last = head
+            do { try await resend(at: head) } catch { log("cannot update the stored transactions: \(error)") }
+        }
+    }
+
+    private func resend(at head: Height) async throws(RecordFailure) {
+        let all: [RouterPool.Entry] = pool.all
+        let homes: [UInt8] = peek { index in all.map { index.placement.home(of: $0.sender).shard } } ?? []
+        var (due, expired): ([RouterPool.Entry], [Hash32]) = ([], [])
+        for (entry, home) in zip(all, homes) {
+            let (first, last) = entry.offered ?? (head, 0)
+            if head > first + Self.lifetimeBlocks {
+                expired.append(entry.transaction.hash)
+            } else if entry.shard != home
+                ? head != last : head >= last + max(Self.resendBlocks, last - min(first, last))
+            {
+                due.append(entry)
+            }
+        }
+        due.sort { $0.transaction.nonce < $1.transaction.nonce }
+        for (hash, rejection) in await offer(Array(due.prefix(Self.resentMax))) {
+            switch rejection.kind {
+            case .poolFull: continue
+            // It may be in a block that is not final. If that is discarded, the shard puts it back into its pool.
+            case .nonceTooLow, .nonceTaken: pool.noteOffer(of: [hash], acceptedBy: home(ofSenderOf: hash), at: head)
+            default:
+                log("dropped the transaction \(hash.hex): \(rejection.message)")
+                expired.append(hash)
+            }
+        }
+        try pool.remove(expired)
+    }
+
+    private func home(ofSenderOf hash: Hash32) -> UInt8? {
+        pool.entry(hash).flatMap { entry in peek { $0.placement.home(of: entry.sender).shard } }
+    }
+
+    // MARK: Signing
+
+    func pendingNonce(of account: Address) async throws(RPCError) -> UInt64 {
+        // An account keeps its nonce on the shard that it has left.
+        let home: ChainClient = shard(try await indexed { $0.placement.home(of: account).shard })
+        let known = try await relaying { () throws(ChainError) in try await home.nonce(of: account, at: .pending) }
+        return pool.nextNonce(of: account, from: known)
+    }
+
+    /// Fills in, signs and sends a transaction of a development account.
+    func send(_ request: JSONValue) async throws(RPCError) -> Hash32 {
+        func field<Value>(_ name: String, _ read: (JSONValue) throws(ArgumentError) -> Value) throws(RPCError) -> Value?
+        {
+            do { return try member(objectArgument(request), name, read) } catch {
+                throw .invalidArgument(0, error.reason)
+            }
+        }
+        let from: Address? = try field("from", addressArgument)
+        guard let key = settings.keys.first(where: { $0.address == from }) else { throw .server("unknown account") }
+        var gas: Gas? = try field("gas", quantityArgument)
+        if gas == nil { gas = try await execute("eth_estimateGas", [request]).unsigned }
+        let (input, data): (Bytes?, Bytes?) = (try field("input", dataArgument), try field("data", dataArgument))
+        let price: UInt256? = try field("gasPrice", wideQuantityArgument)
+        let tip: UInt256 = try field("maxPriorityFeePerGas", wideQuantityArgument) ?? price ?? 0
+        var content = Transaction.Content(
+            kind: price == nil ? .dynamicFee : .legacy,
+            chainID: try field("chainId", quantityArgument) ?? rules.chainID,
+            nonce: 0, maxPriorityFeePerGas: tip, maxFeePerGas: try field("maxFeePerGas", wideQuantityArgument) ?? tip,
+            gasLimit: gas ?? 0, to: try field("to", addressArgument),
+            value: try field("value", wideQuantityArgument) ?? 0,
+            data: input ?? data ?? [])
+        let nonce: UInt64? = try field("nonce", quantityArgument)
+        // Two requests must not get the same nonce.
+        while !pool.beginSigning(for: key.address) {
+            guard !Task.isCancelled else { throw .timeout }
+            await pause(.milliseconds(2))
+        }
+        defer { pool.endSigning(for: key.address) }
+        content.nonce = if let nonce { nonce } else { try await pendingNonce(of: key.address) }
+        return try await submit([.success(Transaction.signed(content, by: key).envelope)])[0].get()
+    }
+}

@@ -1,0 +1,98 @@
+import Chain
+import ChainAccess
+import ChainClient
+import EthRPC
+import JSON
+import Primitives
+import RPCServer
+import ShardAgents
+
+// Reads go to the account's home, at the shard's block that was final in the router's block.
+extension ShardRouter {
+    /// The number of a block. Nil if there is none.
+    func height(of reference: BlockReference) async throws(RPCError) -> Height? {
+        try await indexed { index -> Height?? in
+            switch reference {
+            case .latest, .pending: index.head
+            case .height(let height): .some(height <= index.head ? height : nil)
+            case .hash(let hash): .some(index.height(ofBlock: hash))
+            }
+        }
+    }
+
+    /// Waits while the account is in transit.
+    private func place(
+        of account: Address, at reference: BlockReference
+    ) async throws(RPCError) -> (shard: UInt8, block: JSONTree) {
+        guard let height = try await height(of: reference) else { throw .headerNotFound }
+        return try await indexed { index in
+            index.placement.state(of: account, at: min(height, index.head)).map {
+                ($0.shard, .quantity(index.blocks[Int($0.block)].heights[Int($0.shard) - 1]))
+            }
+        }
+    }
+
+    /// For a method whose first argument is an account and whose last is a block.
+    func readAccount(_ method: String, _ arguments: Arguments, blockAt position: Int) async throws(RPCError) -> JSONTree
+    {
+        let (account, reference) = (try arguments.address(0), try arguments.blockOrHash(position))
+        if method == "eth_getTransactionCount", reference == .pending {
+            return .quantity(try await pendingNonce(of: account))
+        }
+        let (number, block) = try await place(of: account, at: reference)
+        let parameters: [JSONTree] = arguments.values.prefix(position).map(JSONTree.init) + [block]
+        return try await askFinal(number, RPCRequest(method, parameters: parameters))
+    }
+
+    /// Runs a call where its recipient lives, as the second half of a transaction would.
+    func execute(_ method: String, _ values: [JSONValue]) async throws(RPCError) -> JSONTree {
+        let arguments = Arguments(values: values)
+        let (from, to, value): (Address?, Address?, UInt256?) = try arguments.read(0) { call throws(ArgumentError) in
+            let fields: JSONObject = try objectArgument(call)
+            return try (
+                member(fields, "from", addressArgument), member(fields, "to", addressArgument),
+                member(fields, "value", wideQuantityArgument)
+            )
+        }
+        let (sender, reference) = (from ?? .zero, try arguments.blockOrHash(1))
+        let host: Address = to.flatMap { ShardRules.isOnEveryShard($0) ? nil : $0 } ?? sender
+        let (number, block) = try await place(of: host, at: reference)
+        guard case .object(var call) = JSONTree(values[0]) else { throw .invalidArgument(0, "expected an object") }
+        var overrides: JSONTree = arguments[2].map(JSONTree.init) ?? [:]
+        // A shard would compare the chain id with its own.
+        call["chainId"] = nil
+        if try await indexed({ $0.placement.home(of: sender) }).shard != number {
+            // The sender's KLAY and its fees are on another shard.
+            for name in ["gasPrice", "maxFeePerGas", "maxPriorityFeePerGas"] { call[name] = nil }
+            let isOverridden: Bool =
+                arguments[2]?.object?.members.contains { (try? Address(hex: $0.name)) == sender } ?? false
+            if value?.isZero == false, !isOverridden {
+                let owned = Arguments(values: [.string(sender.hex)] + values.dropFirst().prefix(1))
+                let balance: JSONTree = try await readAccount("eth_getBalance", owned, blockAt: 1)
+                overrides = overrides.setting([sender.hex: ["balance": balance]])
+            }
+        }
+        let parameters: [JSONTree] = [.object(call), block] + (overrides == [:] ? [] : [overrides])
+        return try await askFinal(number, RPCRequest(method, parameters: parameters))
+    }
+
+    /// After a failover, a ranger may not have a final block yet.
+    private func askFinal(_ number: UInt8, _ request: RPCRequest) async throws(RPCError) -> JSONTree {
+        let end: ContinuousClock.Instant = .now + Self.requestTimeout
+        while true {
+            do { return try await ask(shard(number), request) } catch {
+                guard error == .headerNotFound, .now < end, !Task.isCancelled else { throw error }
+                await pause(.milliseconds(50))
+            }
+        }
+    }
+
+    /// For a method about a transaction, which its sender's shard answers.
+    func askSendersShard(_ method: String, _ arguments: Arguments) async throws(RPCError) -> JSONTree {
+        let hash: Hash32 = try arguments.hash(0)
+        guard let number = try await indexed({ .some($0.shard(ofFinal: hash)) }) else {
+            throw .server("transaction not found")
+        }
+        return try await ask(shard(number), RPCRequest(method, parameters: arguments.values.map(JSONTree.init)))
+    }
+}
