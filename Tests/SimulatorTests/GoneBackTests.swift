@@ -1,4 +1,5 @@
 import Chain
+import Consensus
 import Crypto
 import EVM
 import Fixtures
@@ -42,6 +43,25 @@ import Validation
             let told = validator.sent.filter { $0.message == .decisions([decision], areAll: false) }
             #expect(told.flatMap(\.to).sorted() == [2, 3].map { PeerNumber($0) })
         }
+    }
+
+    @Test func `a node that catches up to a rollback treats the record's council as validators`() throws {
+        let block = try Loner.proposal().block
+        let members = Loner.genesis.council.members.filter { $0.address != Loner.address(3) }
+        var late = Loner(0)
+        for other in 1..<Loner.council { late.meet(other) }
+        let record = late.node.eras.next(
+            from: 1, block.hash, try Council(members, committeeSize: 3), decidedAt: 1, keepsTransactions: false)
+        var councils = ProvenCouncils(Loner.genesis)
+        councils.begin(record)
+        late.handle(.decided(Decision(record, seals: [])))
+        late.handle(.continued(ChainHead(Loner.genesis.block(), certificate: nil), councils))
+        late.hear(.decisions([Decision(record, seals: [])], areAll: false), from: 1)
+        let certificate = Loner.certificate(block, by: [1, 2, 3])
+        late.hear(.sealed(certificate), from: 1)
+        late.hear(.blocks([CertifiedBlock(block: block, certificate: certificate)]), from: 1)
+        #expect(late.chain.map(\.hash) == [block.hash])
+        #expect(late.node.peers.filter(\.isCouncil).map(\.address) == [1, 2].map(Loner.address))
     }
 
     /// A new node hears of decisions that are older than itself.

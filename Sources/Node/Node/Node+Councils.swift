@@ -41,7 +41,10 @@ extension Node {
     /// A block is sealed: it may hand over to another council.
     mutating func heedCouncil(after head: ChainHead) {
         councils.follow(head)
-        guard let next = head.extension.nextCouncil else { return }
+        let height: Height = head.header.number + 1
+        // A node that catches up can pass the block after which a recovery record names the council.
+        guard head.extension.nextCouncil != nil || eras.continuation(beginningAt: height) != nil else { return }
+        let next: Council = councils.council(at: height)
         let seated = Set(table.councilNumbers)
         table.seat { next.member($0) != nil }
         for peer in table.peers where peer.isCouncil && !seated.contains(peer.number) { tellLocals(to: peer) }
