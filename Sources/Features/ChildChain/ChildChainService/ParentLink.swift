@@ -36,6 +36,8 @@ package final class ParentLink: Sendable {
     private static let interval = Duration.milliseconds(250)
     /// Longer, because dozens of nodes share the machine, and no challenge period is running out.
     private static let shardInterval = Duration.seconds(1)
+    /// For a shard's monitor, and for its validators, who learn of a rollback from their rangers too.
+    private static let shardIdleInterval = Duration.seconds(3)
     private static let monitorInterval = Duration.seconds(1)
     private static let probeTimeout = Duration.seconds(1)
     /// Short, because a paused node of an ancestor delays each health report by this much.
@@ -115,7 +117,8 @@ package final class ParentLink: Sendable {
         }
         guard var relayer = state.relayer else {
             report(problems, as: kind)
-            return await pause(genesis.shard == nil ? Self.interval : Self.shardInterval)
+            guard genesis.shard != nil else { return await pause(Self.interval) }
+            return await pause(host.settings.role == .ranger ? Self.shardInterval : Self.shardIdleInterval)
         }
         await relayer.stepAndWait(on: chains, since: state.start) { host.log.info("\($0)") }
         state.relayer = relayer
@@ -240,7 +243,9 @@ extension ParentLink {
                 current = current ?? LinkMonitor.Problem(error)
             }
             monitor.withLock { $0.record(progress, problem: current, manual: manual, at: .now - start) }
-            await pause(Self.monitorInterval)
+            let isSettled: Bool =
+                current == nil && monitoredCheck.inconclusive == nil && monitoredCheck.findings.isEmpty
+            await pause(isSettled && host.chain.rules.shard != nil ? Self.shardIdleInterval : Self.monitorInterval)
         }
     }
 }

@@ -67,8 +67,10 @@ private final class ShardRanger: Sendable {
     private let problems = Mutex<[(text: String, since: ContinuousClock.Instant)]>([])
 
     private static let pollInterval: Duration = .milliseconds(20)
-    /// The root's height costs a request, so it is asked for only in every so many polls.
-    private static let rootPolls: Int = 3
+    /// The root's height costs a request. It is asked for often only while a block is due.
+    private static let (rootIntervalDue, rootIntervalMax): (Duration, Duration) = (
+        .milliseconds(40), .milliseconds(400)
+    )
     private static let stepIntervalMax: Duration = .milliseconds(1_500)
     private static let discoveryInterval: Duration = .seconds(5)
     private static let failurePause: Duration = .milliseconds(500)
@@ -91,7 +93,7 @@ private final class ShardRanger: Sendable {
         var (agent, parent): (ShardAgent?, ChainClient?) = (nil, nil)
         var shards: [ChainClient?] = shard.rules.numbers.map { _ in nil }
         let (start, own) = (ContinuousClock.now, client([RPCAddress(node.settings.rpc)], of: shard.number))
-        var nextDiscovery: ContinuousClock.Instant = start
+        var (nextDiscovery, rhythm): (ContinuousClock.Instant, BlockRhythm) = (start, BlockRhythm())
         while !Task.isCancelled {
             do throws(ChainError) {
                 let root: ChainClient = if let parent { parent } else { try await connect() }
@@ -109,7 +111,7 @@ private final class ShardRanger: Sendable {
                 }
                 for line in await agent?.step(in: world, at: .now - start) ?? [] { node.log.info("\(line)") }
                 report(agent?.problems ?? [])
-                try await waitForBlock(after: heads, on: root)
+                try await waitForBlock(after: heads, on: root, &rhythm)
             } catch {
                 report([error])
                 await pause(Self.failurePause)
@@ -150,12 +152,18 @@ private final class ShardRanger: Sendable {
         }
     }
 
-    private func waitForBlock(after heads: (root: Height, own: Height), on root: ChainClient) async throws(ChainError) {
+    private func waitForBlock(
+        after heads: (root: Height, own: Height), on root: ChainClient, _ rhythm: inout BlockRhythm
+    ) async throws(ChainError) {
         let end: ContinuousClock.Instant = .now + Self.stepIntervalMax
-        for poll in 1... {
+        var askedAt: ContinuousClock.Instant = .now
+        rhythm.note(heads.root)
+        while true {
             await pause(Self.pollInterval)
             guard node.headHeight == heads.own, .now < end, !Task.isCancelled else { return }
-            if poll.isMultiple(of: Self.rootPolls), try await root.height() != heads.root { return }
+            guard .now - askedAt >= (rhythm.isDue ? Self.rootIntervalDue : Self.rootIntervalMax) else { continue }
+            askedAt = .now
+            if try await root.height() != heads.root { return }
         }
     }
 
