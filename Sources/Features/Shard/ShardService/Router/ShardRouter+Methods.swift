@@ -6,6 +6,7 @@ import EthRPC
 import JSON
 import Primitives
 import RPCServer
+import ServiceHost
 import ShardAgents
 import Synchronization
 
@@ -150,31 +151,28 @@ extension ShardRouter {
     private var eventMethods: [RPCMethod] {
         [
             method("eth_newFilter", "Starts to collect logs.", "filter") { arguments throws(RPCError) in
-                try self.feed.install(.logs(arguments.read(0, LogFilter.init)))
+                try self.feed.filters.install(FeedTopic("eth_newFilter", arguments))
             },
             method("eth_newBlockFilter", "Starts to collect block hashes.") { _ throws(RPCError) in
-                try self.feed.install(.heads)
+                try self.feed.filters.install(.heads)
             },
             method("eth_getFilterChanges", "Returns what a filter has collected.", "id") { arguments throws(RPCError) in
-                .array(try self.feed.poll(arguments.read(0, wideQuantityArgument), takesChanges: true).changes)
+                .array(try self.feed.filters.takeChanges(of: arguments.read(0, wideQuantityArgument)))
             },
             method("eth_getFilterLogs", "Returns all logs of a filter.", "id") { arguments throws(RPCError) in
-                let topic = try self.feed.poll(arguments.read(0, wideQuantityArgument), takesChanges: false).topic
-                guard case .logs(let filter) = topic else { throw .server("filter not found") }
-                return try await self.logs(matching: filter)
+                try await self.logs(
+                    matching: self.feed.filters.logFilter(arguments.read(0, wideQuantityArgument)).filter)
             },
             method("eth_uninstallFilter", "Removes a filter.", "id") { arguments throws(RPCError) in
-                .bool(self.feed.uninstall(try arguments.read(0, wideQuantityArgument)))
+                .bool(self.feed.filters.uninstall(try arguments.read(0, wideQuantityArgument)))
             },
             RPCMethod(
                 "eth_subscribe", "Subscribes to newHeads or logs.",
                 [.required("topic", .text), .optional("filter", Self.argument)],
                 result: "quantity",
                 .subscribing { arguments, caller, writer throws(RPCError) in
-                    let name: String = try arguments.read(0, textArgument)
-                    guard name == "newHeads" || name == "logs" else { throw .unknownSubscription(name, in: "eth") }
-                    let filter: LogFilter = try Arguments(values: [arguments[1] ?? [:]]).read(0, LogFilter.init)
-                    let topic: RouterFeed.Topic = name == "logs" ? .logs(filter) : .heads
+                    let topic = try FeedTopic("eth_subscribe", arguments)
+                    guard !topic.isAboutPool else { throw .unknownSubscription(topic.name, in: "eth") }
                     writer.quantity(
                         try caller.subscribe(to: topic, as: "eth_subscription", in: self.feed.subscriptions))
                 }),

@@ -93,16 +93,32 @@ extension ShardRouter {
                 if rejection.kind != .stopped, rejection.kind != .syncing { refused.append((entry, rejection)) }
             }
             pool.noteOffer(of: accepted, acceptedBy: number, at: head)
-            // The sender may have left in a block that is not final yet.
-            let homes = try await shard(number).read(
-                ShardABI.home, each: refused.map(\.entry.sender), of: SystemAddress.shards)
-            return zip(refused, homes).reduce(into: [:]) { all, pair in
-                if pair.1.1 { all[pair.0.entry.transaction.hash] = pair.0.rejection }
-            }
+            return try await confirmed(refused, by: number)
         } catch {
             // The shard's health reports that its rangers do not respond.
             return [:]
         }
+    }
+
+    /// Leaves out the refusals that come from a move: the sender may have left in a block that is not final yet.
+    private func confirmed(
+        _ refused: [(entry: RouterPool.Entry, rejection: NodeRejection)], by number: UInt8
+    ) async throws(ChainError) -> [Hash32: NodeRejection] {
+        guard !refused.isEmpty else { return [:] }
+        let senders: [Address] = refused.map(\.entry.sender)
+        // A node's pool learns of a block a moment before its state shows it. The balances then still cover everything.
+        let balances: [UInt256] = try await shard(number).balances(of: senders)
+        let homes = try await shard(number).read(ShardABI.home, each: senders, of: SystemAddress.shards)
+        let pending: [Address: [RouterPool.Entry]] = Dictionary(grouping: pool.all, by: \.sender)
+        var confirmed: [Hash32: NodeRejection] = [:]
+        for (index, (entry, rejection)) in refused.enumerated() where homes[index].1 {
+            var left: UInt256? = rejection.kind == .insufficientFunds ? balances[index] : nil
+            for cost in pending[entry.sender, default: [entry]].map(\.transaction.costMax) {
+                left = left.flatMap { left in cost.flatMap { $0 <= left ? left - $0 : nil } }
+            }
+            if left == nil { confirmed[entry.transaction.hash] = rejection }
+        }
+        return confirmed
     }
 
     func resendTransactions() async {
