@@ -98,7 +98,8 @@ def balance(program: str, _: int) -> None:
         print(network.run("load", "--tps", 400, "--duration", "145s", "--senders", 10_000, "--zipf", 1.1))
         for epoch in network.json("shards")["epochs"][first:-1]:
             loads = epoch["loads"]
-            print(f"after {epoch['number'] - first} epochs: {loads}, busiest {max(loads) * len(loads) / sum(loads):.2f} of the mean")
+            ratio = max(loads) * len(loads) / max(1, sum(loads))
+            print(f"after {epoch['number'] - first} epochs: {loads}, busiest {ratio:.2f} of the mean")
 
 
 def load_accounts(network: Any, count: int) -> list[str]:

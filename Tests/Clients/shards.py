@@ -117,7 +117,8 @@ def token_works_while_it_moves(network):
             async for message in socket.socket.process_subscriptions():
                 heard.append(message["result"]["transactionHash"])
                 if len(heard) == len(sent):
-                    return sent, heard
+                    break
+            return sent, heard
 
     sent, heard = asyncio.run(asyncio.wait_for(transfer_and_listen(), 120))
     expect(sorted(sent) == sorted(heard) and all(router.receipt(one)["status"] for one in sent), "a transfer is missing")

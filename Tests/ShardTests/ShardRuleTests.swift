@@ -6,6 +6,7 @@ import Crypto
 import EVM
 import NativeCalls
 import Primitives
+import ShardAgents
 import ShardContracts
 import SystemContracts
 import Testing

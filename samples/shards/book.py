@@ -29,12 +29,13 @@ def deploy(web3: Any, name: str, creator: str, *arguments: object) -> Any:
 
 def main(url: str) -> None:
     web3 = Web3(HTTPProvider(url))
-    hotelier, *others = web3.eth.accounts
+    accounts = list(web3.eth.accounts)
+    hotelier = accounts[0]
     # A contract lives with its creator.
-    agent = next(account for account in others if shard_of(web3, account) != shard_of(web3, hotelier))
+    agent = next(account for account in accounts if shard_of(web3, account) != shard_of(web3, hotelier))
     hotel = deploy(web3, "Hotel", hotelier, 1)
     agency = deploy(web3, "Agency", agent, hotel.address)
-    for customer in others[-2:]:
+    for customer in accounts[1:][-2:]:
         before = web3.eth.get_balance(customer)
         # The receipt comes when the call, its answer and any refund have all arrived, and it has the logs of both shards.
         sent = agency.functions.book().transact({"from": customer, "value": Web3.to_wei(1, "ether")})
