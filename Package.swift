@@ -229,6 +229,13 @@ let featureServices: [Target] = [
             "ChildChainAgents", "ShardContracts", "ShardAgents", "RPCServer", "EthRPC", "Configuration", "ChainClient",
             "NodeHost", "ServiceHost", "ChildChainService", .logging,
         ]),
+    shell(
+        "GatewayService",
+        uses: [
+            "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "RPCServer", "EthRPC", "Configuration",
+            "ChainClient",
+            "NodeHost", "ServiceHost", .nio, .nioPosix, .nioHTTP1, .nioWebSocket,
+        ]),
 ]
 
 // Many nodes, simulated or as processes, what befalls them, and the program that people start.
@@ -338,6 +345,13 @@ let featureCommands: [Target] = [
             "Launcher", "Commands", .arguments,
         ]),
     shell(
+        "GatewayCommands",
+        uses: [
+            "Primitives", "JSON", "RPCServer", "Configuration", "ChainClient", "NodeHost", "ServiceHost",
+            "GatewayService", "Launcher",
+            "Commands", .arguments,
+        ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
+    shell(
         "ShardCommands",
         uses: [
             "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess", "NativeCalls", "ChildChainContracts",
@@ -352,7 +366,7 @@ let executable: [Target] = [
         "NodeCommand", in: "Sources/NodeCommand",
         uses: [
             "Commands", "EconomyCommands", "ChildChainCommands", "BridgeCommands", "CourtCommands", "ChannelCommands",
-            "PlasmaCommands", "ReserveCommands", "ShardCommands",
+            "PlasmaCommands", "ReserveCommands", "ShardCommands", "GatewayCommands",
         ])
 ]
 
@@ -651,7 +665,7 @@ extension [SwiftSetting] {
         // These wait for nodes or people, and optimizing would make their build four times as long.
         let waiting = ["Configuration", "ClientProfiles", "Lab", "Scenarios", "Launcher", "LabRunner", "Examples"]
         // These handle thousands of messages a second.
-        let busy = ["ServiceHost", "ChannelService", "PlasmaService", "ShardService"]
+        let busy = ["ServiceHost", "ChannelService", "PlasmaService", "ShardService", "GatewayService"]
         let isIdleService = module.hasSuffix("Service") && !busy.contains(module)
         if waiting.contains(module) || module.hasSuffix("Commands") || isIdleService {
             release += ["-Onone"]

@@ -4,9 +4,10 @@ import ChildChainCommands
 import Commands
 import CourtCommands
 import EconomyCommands
+import GatewayCommands
 import PlasmaCommands
 import ReserveCommands
 import ShardCommands
 
 /// The features of the program. This list and Package.swift are the only places outside a feature's folder that name it.
-let features: [Feature] = [.economy, .childChains, .bridge, .court, .channels, .plasma, .reserve, .shards]
+let features: [Feature] = [.economy, .childChains, .bridge, .court, .channels, .plasma, .reserve, .shards, .gateway]

@@ -17,6 +17,7 @@ SOURCES = {
     if path.is_file() and path.name not in ("build.py", "budget.sqlite")}
 DIRECTORIES = {
     "bridge": {"BridgeDeployer.vy", "TokenBridge.vy", "TwinCollectible.vy", "TwinToken.vy"},
+    "indexer": {"Token.vy", "careful.py", "check.py", "naive.py"},
     **{sample: {name for name, path in SOURCES.items() if path.parent.name == sample} for sample in ("court", "shards", "shop")}}
 
 

@@ -32,6 +32,8 @@ def test_nothing_is_wrong(network):
     network.run("faults", "--expect", "none")
 """
 [SETTINGS] = re.findall(r"^```ini\n(.*?)^```$", MANUAL, re.DOTALL | re.MULTILINE)
+[CHAOS_SUITE] = re.findall(
+    r"^```python\n(.*?)^```$", (REPOSITORY / "docs/gateway.md").read_text(encoding="utf-8"), re.DOTALL | re.MULTILINE)
 SHOP = """
 import subprocess, sys
 from firetower import program
@@ -144,6 +146,14 @@ class Packages(UserSession):
         (home / "pytest.ini").write_text(SETTINGS)
         output, _ = self.pytest(home).communicate()
         self.assertRegex(output, r"\b3 passed in ")
+
+    def test_a_failure_under_chaos_names_its_seed_and_its_cause(self):
+        home = self.user_folder()
+        (home / "test_chaos.py").write_text(CHAOS_SUITE)
+        output, _ = self.pytest(home, "-o", "firetower_options=--council 1 --rangers 0", "--chaos-seed=5", "--chaos-shrink").communicate()
+        self.assertRegex(output, r"\b1 failed, 1 passed in ")
+        self.assertIn("pytest --chaos-seed 5 test_chaos.py::test_one_attempt", output)
+        self.assertIn("--seed 5 --fault 'bad-gateway at=1'\n", output)
 
     def test_a_network_that_does_not_come_says_why(self):
         home = self.user_folder()

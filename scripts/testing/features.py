@@ -41,6 +41,7 @@ FEATURES = {
         "FollowerTests", "SealsTests", "ProcessTests.FollowProgramTests",
         "ProcessTests.Processes/`Following a council`", "follow-recordings",
     ],
+    "gateway": ["gateway-faults", "gateway-chaos"],
     "health": ["HealthTests"],
     "launcher": [
         "LauncherTests", "ProcessTests.Processes/`A network of processes`",

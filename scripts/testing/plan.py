@@ -132,7 +132,7 @@ class Plan:
         # Short epochs, so that a client sees one end and gets its stake back.
         economy = '{"economy": {"epochLength": 20, "withdrawalDelay": 10}}'
         no_tips = '{"council": 1, "rangers": 1, "limits": {"poolTipMin": 0}}'
-        demos = "Tests/Clients/page_demos.py"
+        demos, gateway = "Tests/Clients/page_demos.py", "Tests/Clients/gateway.py"
         # `roots` checks the blocks that the scripts before it filled, and `page` breaks the chain on purpose.
         web3 = ["web3_transfers", "vyper_erc20", "shuffled", "pool", "web3_tools", "web3_websocket", "roots", "page"]
         bridge, frameworks = "Tests/Clients/bridge_command.py", "Tests/Clients/frameworks.py"
@@ -151,6 +151,8 @@ class Plan:
             client("reserve-clients", *with_program("Tests/Clients/reserve.py")),
             client("shard-clients", *with_program("Tests/Clients/shards.py"), installs=["chromium"]),
             client("shard-demo", self._program, "demo", "shards"),
+            client("gateway-faults", *with_program(gateway, "Faults", "GoodProvider"), installs=["chromium"]),
+            client("gateway-chaos", *with_program(gateway, "Chaos")),
             client("klaytn-tools", STEPS, "run_clients", no_tips, "klaytn_tools"),
             client("child-chain-clients", STEPS, "run_child_chain_clients"),
             client("bridge-contracts", STEPS, "run_bridge_client"),

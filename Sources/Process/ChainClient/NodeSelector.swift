@@ -51,7 +51,7 @@ final class NodeSelector: Sendable {
             (state.current, state.clients.count > 1 && state.detector.beginCheck(at: .now - start))
         }
         guard isDue else { return node }
-        guard let own = await probe(node) else { return await replacement(for: [node.address]) ?? node }
+        guard let own = await probe([node]).first?.health else { return await replacement(for: [node.address]) ?? node }
         guard state.withLock({ $0.detector.isStalled(own, at: .now - start) }) else { return node }
         let others = await probe(candidates(besides: [node.address]))
         return NodeHealth.best(of: others.map(\.health), toReplace: own).map { use(others[$0].client) } ?? node
@@ -99,30 +99,14 @@ final class NodeSelector: Sendable {
         }
     }
 
-    /// Those of `clients` that respond, in their order.
+    /// Those of `clients` that respond and serve this chain, in their order.
     private func probe(_ clients: [RPCClient]) async -> [(client: RPCClient, health: NodeHealth)] {
-        await withTaskGroup(of: (Int, NodeHealth?).self) { group in
-            for (index, client) in clients.enumerated() { group.addTask { (index, await self.probe(client)) } }
-            var healths = [NodeHealth?](repeating: nil, count: clients.count)
-            for await (index, health) in group { healths[index] = health }
-            return zip(clients, healths).compactMap { client, health in health.map { (client, $0) } }
+        // On connections of their own, so that a probe neither waits behind a long request nor inherits its timeout.
+        let found = await NodeHealth.probe(
+            clients.map { Self.client($0.address, timeout: min(timeout, Self.probeTimeout)) })
+        return zip(clients, found).compactMap { client, found in
+            found.flatMap { $0.chainID == chainID ? (client, $0.health) : nil }
         }
-    }
-
-    /// Nil if the node does not respond in time, or serves another chain: either way it cannot be used.
-    private func probe(_ node: RPCClient) async -> NodeHealth? {
-        // On a connection of its own, so that it neither waits behind a long request nor inherits its timeout.
-        let client = Self.client(node.address, timeout: min(timeout, Self.probeTimeout))
-        let calls = [
-            RPCRequest("eth_chainId"), RPCRequest("eth_blockNumber"), RPCRequest.latestRecovery,
-            RPCRequest("ranger_status"),
-        ]
-        guard let answers = try? await client.batch(calls).map({ try? $0.get() }), answers[0]?.unsigned == chainID,
-            let height = answers[1]?.unsigned
-        else { return nil }
-        return NodeHealth(
-            era: answers[2].flatMap { try? $0.recovery()?.era } ?? 0, height: height,
-            hasProvenFault: answers[3]?["stopped"]?.isNull == false)
     }
 
     /// The index of the first address that responds, and its chain id.

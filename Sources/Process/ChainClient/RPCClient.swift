@@ -1,6 +1,6 @@
 internal import Compression
 public import JSON
-internal import NIOCore
+package import NIOCore
 internal import NIOPosix
 public import Primitives
 
@@ -50,9 +50,12 @@ public final class RPCClient: Sendable {
 
     public var endpoint: Endpoint { address.endpoint }
 
-    public init(_ address: RPCAddress, _ options: RPCClientOptions = RPCClientOptions()) {
-        (self.address, self.options) = (address, options)
-        loop = MultiThreadedEventLoopGroup.singleton.next()
+    public convenience init(_ address: RPCAddress, _ options: RPCClientOptions = RPCClientOptions()) {
+        self.init(address, options, on: MultiThreadedEventLoopGroup.singleton.next())
+    }
+
+    package init(_ address: RPCAddress, _ options: RPCClientOptions, on loop: any EventLoop) {
+        (self.address, self.options, self.loop) = (address, options, loop)
         connections = NIOLoopBoundBox.makeBoxSendingValue(HTTPConnections(address, options, on: loop), eventLoop: loop)
     }
 
@@ -166,6 +169,15 @@ public final class RPCClient: Sendable {
         return try content(of: answer)
     }
 
+    /// Sends `body` as it is, and returns the response whatever its status.
+    package func relay(_ body: Bytes) async throws(RPCClientError) -> (status: Int, body: Bytes, retryAfter: Duration?)
+    {
+        let answer: ServerAnswer = try await exchange(ServerQuestion(body: body))
+        guard !answer.isGood else { return (answer.status, try content(of: answer), nil) }
+        let text: String = address.redacting(String(decoding: try content(of: answer), as: UTF8.self))
+        return (answer.status, Bytes(text.utf8), answer.retryAfter)
+    }
+
     /// Why the node is no good for clients now: it is behind, say, or the chain stands still. Empty where it is ready.
     public func hindrances() async throws(RPCClientError) -> [String] {
         let answer = try await exchange(ServerQuestion(body: [], report: "/ready"))
@@ -221,9 +233,14 @@ public final class RPCClient: Sendable {
 
     private func exchange(_ question: ServerQuestion) async throws(RPCClientError) -> ServerAnswer {
         let promise = loop.makePromise(of: ServerAnswer.self)
-        loop.execute { [connections] in connections.value.send(HTTPExchange(question, promise)) }
         do {
-            return try await promise.futureResult.get()
+            // Unlike `get`, this resumes the caller on its own executor without a detour over another thread.
+            return try await withCheckedThrowingContinuation { continuation in
+                loop.execute { [connections] in
+                    connections.value.send(HTTPExchange(question, promise))
+                    promise.futureResult.whenComplete { continuation.resume(with: $0) }
+                }
+            }
         } catch {
             throw (error as? RPCClientError) ?? .unreachable(endpoint, reason: error.readableDescription)
         }

@@ -97,7 +97,9 @@ package struct ServiceFolder: Sendable {
         return key
     }
 
-    private var realPath: String { URL(filePath: path("config.json")).resolvingSymlinksInPath().path }
+    private var realPath: String { Self.realPath(path("config.json")) }
+
+    package static func realPath(_ path: String) -> String { URL(filePath: path).resolvingSymlinksInPath().path }
 
     /// Nil if the service has never run here. A copy of a network must not reach the services of the original, which
     /// have the same accounts.

@@ -74,5 +74,5 @@ package struct ServiceMonitor: Sendable {
 
 extension NodeContext {
     /// Of a node that a launcher has started.
-    var networkDirectory: String { "\(settings.dataDirectory)/../.." }
+    package var networkDirectory: String { "\(settings.dataDirectory)/../.." }
 }

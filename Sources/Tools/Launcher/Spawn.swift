@@ -11,7 +11,7 @@ internal import ChainClient
     internal import Darwin
 #endif
 
-/// Starts processes that outlive the launcher.
+/// Starts processes.
 package enum Spawn {
     /// How often a program that somebody writes to is tried, and how long to wait between, in microseconds.
     private static let (busyTries, busyPause): (Int, UInt32) = (50, 5_000)
@@ -22,6 +22,27 @@ package enum Spawn {
     /// - Returns: The number of the process.
     package static func detached(
         executable: String, arguments: [String], log: String
+    ) throws(TestnetError) -> Int32 {
+        try start(executable, arguments, adding: [:], log: log)
+    }
+
+    /// Runs a command, which is looked up in PATH, and returns its exit code. Cancelling the task sends it SIGTERM.
+    ///
+    /// - Parameter log: Nil gives it this process's terminal, input and outputs.
+    package static func run(
+        _ command: [String], adding variables: [String: String] = [:], log: String?
+    ) async throws(TestnetError) -> Int32 {
+        let id: Int32 = try start("/bin/sh", ["-c", "exec \"$@\"", "firetower"] + command, adding: variables, log: log)
+        let waiting = Task { await exitCode(of: id, within: .seconds(1 << 30)) ?? 1 }
+        return await withTaskCancellationHandler {
+            await waiting.value
+        } onCancel: {
+            kill(id, SIGTERM)
+        }
+    }
+
+    private static func start(
+        _ executable: String, _ arguments: [String], adding variables: [String: String], log: String?
     ) throws(TestnetError) -> Int32 {
         closeOnExec()
         #if canImport(Glibc)
@@ -37,9 +58,11 @@ package enum Spawn {
             unsafe posix_spawn_file_actions_destroy(&actions)
             unsafe posix_spawnattr_destroy(&attributes)
         }
-        unsafe posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
-        unsafe posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, log, O_WRONLY | O_CREAT | O_APPEND, 0o644)
-        unsafe posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO)
+        if let log {
+            unsafe posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
+            unsafe posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, log, O_WRONLY | O_CREAT | O_APPEND, 0o644)
+            unsafe posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO)
+        }
 
         var everySignal = sigset_t()
         var noSignal = sigset_t()
@@ -53,10 +76,11 @@ package enum Spawn {
         #else
             let newSession = POSIX_SPAWN_SETSID | POSIX_SPAWN_CLOEXEC_DEFAULT
         #endif
-        let flags = Int32(POSIX_SPAWN_SETSIGDEF) | Int32(POSIX_SPAWN_SETSIGMASK) | Int32(newSession)
+        let flags = Int32(POSIX_SPAWN_SETSIGDEF) | Int32(POSIX_SPAWN_SETSIGMASK) | (log == nil ? 0 : Int32(newSession))
         unsafe posix_spawnattr_setflags(&attributes, Int16(flags))
 
-        let environment = ProcessInfo.processInfo.environment.map { "\($0.key)=\($0.value)" }.sorted()
+        let environment = ProcessInfo.processInfo.environment.merging(variables) { $1 }.map { "\($0.key)=\($0.value)" }
+            .sorted()
         var id: pid_t = 0
         let code = unsafe withCStrings([executable] + arguments) { arguments in
             unsafe withCStrings(environment) { environment in

@@ -25,9 +25,9 @@ package struct TemporaryNetwork: Sendable {
     }
 
     /// Creates a private directory under $TMPDIR, and starts a watchdog that removes it when this process ends.
-    package init(executable: String) async throws(TestnetError) {
+    package init(executable: String, purpose: String = "anvil") async throws(TestnetError) {
         let base = ProcessInfo.processInfo.environment["TMPDIR"].flatMap { $0.isEmpty ? nil : $0 } ?? "/tmp"
-        let name = "firetower-anvil-\(System.processID)-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
+        let name = "firetower-\(purpose)-\(System.processID)-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
         self.init(NetworkFolder(System.absolute("\(base)/\(name)")))
         guard let owner = ProcessIdentity(running: Int32(System.processID)) else {
             throw .operation("cannot start the watchdog", reason: "this process is not in the process table")

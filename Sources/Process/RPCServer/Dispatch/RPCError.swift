@@ -23,7 +23,7 @@ public struct RPCError: Error, Equatable, Sendable {
     static let nonArrayArguments = RPCError(code: -32602, message: "non-array args")
     package static let timeout = RPCError(code: -32002, message: "request timed out")
     package static let responseTooLarge = RPCError(code: -32003, message: "response too large")
-    static let busy = RPCError(code: -32005, message: "too many requests are queued; try again")
+    package static let busy = RPCError(code: -32005, message: "too many requests are queued; try again")
 
     static func tooManyConnections(limit: Int, name: String) -> RPCError {
         RPCError(
@@ -31,7 +31,7 @@ public struct RPCError: Error, Equatable, Sendable {
             message: "too many connections: the limit is \(limit.grouped) (\(name)); close some or try again")
     }
 
-    static func requestTooLarge(limit: Int) -> RPCError {
+    package static func requestTooLarge(limit: Int) -> RPCError {
         RPCError(code: -32600, message: "request too large: more than \(limit.counted("byte"))")
     }
 
@@ -42,7 +42,7 @@ public struct RPCError: Error, Equatable, Sendable {
         }
     }
 
-    static func methodNotFound(_ name: String) -> RPCError {
+    package static func methodNotFound(_ name: String) -> RPCError {
         RPCError(
             code: -32601, message: "the method \(name.prefix(echoedTextMax)) does not exist/is not available")
     }

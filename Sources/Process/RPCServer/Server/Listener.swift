@@ -1,5 +1,5 @@
 import NIOCore
-import NIOHTTP1
+package import NIOHTTP1
 import NIOPosix
 import NIOWebSocket
 
@@ -15,7 +15,7 @@ struct Listener {
 
     /// Listens for HTTP, and for WebSocket where a request asks for it.
     func listen(host: String, port: Int) async throws(RPCServerError) -> any Channel {
-        let (service, connections, headers, upgrader) = (service, connections, headerLimits, upgrader)
+        let (service, connections, headers, upgrader) = (service, connections, service.limits.decoding, upgrader)
         return try await bind(host: host, port: port) { channel in
             guard !connections.value.isOverfull else { throw TooManyConnections() }
             let pipeline = channel.pipeline.syncOperations
@@ -65,18 +65,20 @@ struct Listener {
             throw .cannotListen(host: host, port: port, reason: listenFailure(error))
         }
     }
+}
 
-    private var headerLimits: NIOHTTPDecoderLimitConfiguration {
+extension RPCLimits {
+    package var decoding: NIOHTTPDecoderLimitConfiguration {
         var decoder = NIOHTTPDecoderLimitConfiguration()
-        decoder.maxHeaderFieldSize = service.limits.headerBytesMax
-        decoder.maxHeaderListSize = service.limits.headerBytesMax
-        decoder.maxHeaderFieldCount = service.limits.headerFieldsMax
+        decoder.maxHeaderFieldSize = headerBytesMax
+        decoder.maxHeaderListSize = headerBytesMax
+        decoder.maxHeaderFieldCount = headerFieldsMax
         return decoder
     }
 }
 
 /// The cause of a failed bind, without the name of the NIO function or error case.
-private func listenFailure(_ error: any Error) -> String {
+package func listenFailure(_ error: any Error) -> String {
     switch error {
     case let error as IOError:
         // NIO's format is "<reason>: <strerror>) (errno: <code>)".

@@ -5,6 +5,7 @@ import Health
 import JSON
 package import Primitives
 package import RPCServer
+import ServiceHost
 package import ShardAgents
 import Synchronization
 

@@ -144,5 +144,4 @@ package final class ShardRouter: Sendable {
 
 extension JSONTree {
     static func quantity(_ value: UInt64) -> JSONTree { .string(UInt256(value).quantity) }
-    static func count(_ value: some BinaryInteger) -> JSONTree { .integer(Int64(clamping: value)) }
 }

@@ -1,0 +1,77 @@
+import ArgumentParser
+import ChainClient
+import Commands
+import GatewayService
+import Launcher
+import Primitives
+
+struct ChaosCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "chaos", abstract: "Run your tests against a new network, behind a gateway with faults.",
+        discussion: """
+            The command gets RPC_URL and WS_URL of the gateway, NODE_RPC_URL of a node, CHAOS_SEED, and the other \
+            variables of a network's .env. The exit code is the command's, or \(setupFailure) if it could not be run.
+            """)
+
+    @OptionGroup var faults: ProviderFaultOptions
+    @Option(help: ArgumentHelp("Run so many seeds, from --seed on, until one fails.", valueName: "count"))
+    var seeds: Int = 1
+    @Flag(help: "After a failure, find the smallest set of faults with which the command still fails.")
+    var shrink: Bool = false
+    @Option(
+        parsing: .unconditionalSingleValue,
+        help: ArgumentHelp(
+            "Options for `firetower up`, such as '--rangers 1'. The block time is 200ms by default.",
+            valueName: "options"))
+    var up: [String] = []
+    @Argument(parsing: .postTerminator, help: "The command, after --.")
+    var command: [String] = []
+
+    private static let setupFailure: Int32 = 125
+    private static let (seedsMax, shownMax): (Int, Int) = (100_000, 15)
+
+    func run() async throws {
+        guard !command.isEmpty else { throw ValidationError("expected a command after --, such as: -- pytest") }
+        try checkOption(seeds, 1...Self.seedsMax, "seeds")
+        let (rules, first) = (try faults.rules(), faults.chosenSeed())
+        let code: Int32 = await untilInterrupted { [self] in
+            do {
+                let options: [String] = up.flatMap { $0.split(separator: " ") }.map { String($0) }
+                return try await run(ChaosRun(command, upOptions: options), rules, from: first)
+            } catch {
+                guard !Task.isCancelled else { return 130 }
+                tellUser(error.readableDescription)
+                return Self.setupFailure
+            }
+        }
+        guard code == 0 else { throw ExitCode(code) }
+    }
+
+    private func run(_ runner: ChaosRun, _ rules: [GatewayRule], from first: UInt64) async throws -> Int32 {
+        var count: UInt64 = 0
+        for seed in (0..<UInt64(seeds)).map({ first &+ $0 }) {
+            let result: ChaosRun.Outcome = try await runner.run(rules, seed: seed, showsOutput: true)
+            count += result.disturbances.last?.number ?? 0
+            guard result.code != 0 else { continue }
+            report(result, seed: seed)
+            if shrink {
+                try await ChaosShrinker(runner, seed: seed).explain(
+                    result, under: rules)
+            }
+            return result.code
+        }
+        let which: String = seeds == 1 ? "seed \(first)" : "\(seeds) seeds from \(first)"
+        tellUser("passed with \(which), under \(count.counted("fault"))")
+        return 0
+    }
+
+    private func report(_ result: ChaosRun.Outcome, seed: UInt64) {
+        let count: UInt64 = result.disturbances.last?.number ?? 0
+        let last: [String] = result.disturbances.suffix(Self.shownMax).map { "  " + $0.line }
+        let headline: String =
+            "failed with exit code \(result.code) and seed \(seed), under \(count.counted("fault"))"
+        let advice: String =
+            "chaos: repeat it with --seed \(seed)" + (shrink ? "" : ", and add --shrink to find the cause")
+        tellUser(([headline + (last.isEmpty ? "" : ". The last:")] + last + [advice]).joined(separator: "\n"))
+    }
+}

@@ -1,0 +1,75 @@
+import Configuration
+import GatewayService
+import Launcher
+import Primitives
+
+/// Writes to standard error, because the output belongs to the user's command.
+func tellUser(_ text: String) { Console.complain("chaos: \(text)\n") }
+
+/// Runs the user's command, each time against a new network and gateway.
+struct ChaosRun: Sendable {
+    struct Outcome: Sendable {
+        let code: Int32
+        /// The latest ones.
+        let disturbances: [Disturbance]
+    }
+
+    private let command: [String]
+    private let upOptions: [String]
+    private let executable: String
+    private let network: TemporaryNetwork
+
+    init(_ command: [String], upOptions: [String]) async throws {
+        // A lag and finality are measured in blocks, so blocks must come by themselves.
+        let hasOwnTime: Bool = upOptions.contains { ["--manifest", "--like"].contains(where: $0.hasPrefix) }
+        (self.command, self.upOptions) = (command, (hasOwnTime ? [] : ["--block-time", "200ms"]) + upOptions)
+        executable = try ThisProgram.path()
+        network = try await TemporaryNetwork(executable: executable, purpose: "chaos")
+    }
+
+    func run(_ rules: [GatewayRule], seed: UInt64, showsOutput: Bool) async throws -> Outcome {
+        let outcome: Result<Outcome, any Error>
+        do { outcome = .success(try await runOnNewNetwork(rules, seed: seed, showsOutput: showsOutput)) } catch {
+            outcome = .failure(error)
+        }
+        // A task of its own, because this one may be cancelled.
+        try await Task { try await network.remove() }.value
+        try Task.checkCancellation()
+        return try outcome.get()
+    }
+
+    private func runOnNewNetwork(_ rules: [GatewayRule], seed: UInt64, showsOutput: Bool) async throws -> Outcome {
+        let (path, log) = (network.folder.path, network.folder.path + ".log")
+        if !System.exists(path) { try System.makeDirectory(path, mode: 0o700) }
+        defer { System.removeFile(log) }
+        guard try await Spawn.run([executable, "up", "--dir", path, "--base-port", "0"] + upOptions, log: log) == 0
+        else {
+            throw TestnetError.operation(
+                "cannot start a network", reason: String(decoding: try SettingsFile.read(log), as: UTF8.self))
+        }
+        let settings = Gateway.Settings(
+            for: try LocalNetwork(network.folder), listen: Endpoint(host: "127.0.0.1", port: 0))
+        let gateway = Gateway(settings, rules: rules, seed: seed) { line in
+            if showsOutput, line.hasPrefix("cannot") { tellUser(line) }
+        }
+        let variables: [String: String] = try networkVariables()
+        let code: Int32 = try await gateway.serving(for: path) { [command] url in
+            let own: [String: String] = [
+                "RPC_URL": url, "WS_URL": "ws" + url.dropFirst("http".count),
+                "NODE_RPC_URL": variables["RPC_URL"] ?? "",
+                "CHAOS_SEED": String(seed), "CHAOS_DIR": path,
+            ]
+            return try await Spawn.run(
+                command, adding: variables.merging(own) { $1 }, log: showsOutput ? nil : "/dev/null")
+        }
+        return Outcome(code: code, disturbances: await gateway.disturbances)
+    }
+
+    private func networkVariables() throws -> [String: String] {
+        let text = String(decoding: try SettingsFile.read(network.folder.environmentPath), as: UTF8.self)
+        return text.split(separator: "\n").reduce(into: [:]) { variables, line in
+            guard !line.hasPrefix("#"), let sign = line.firstIndex(of: "=") else { return }
+            variables[String(line[..<sign])] = line[sign...].dropFirst().filter { $0 != "\"" }
+        }
+    }
+}

@@ -1,0 +1,205 @@
+import ArgumentParser
+import ChainClient
+import Commands
+import Configuration
+import GatewayService
+import JSON
+import Launcher
+import Primitives
+import ServiceHost
+
+struct GatewayCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "gateway",
+        abstract: "Serve one JSON-RPC address that fails over, or that has a provider's faults.",
+        subcommands: [
+            GatewayRunCommand.self, GatewayStatusCommand.self, GatewaySetCommand.self, GatewayLogCommand.self,
+            GatewayReorgCommand.self, GatewayFeeSpikeCommand.self, GatewayFaultsCommand.self,
+        ], defaultSubcommand: GatewayRunCommand.self)
+}
+
+struct GatewayRunCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "run", abstract: "Run a gateway in the foreground, and print each request that it disturbs.")
+
+    @OptionGroup var faults: ProviderFaultOptions
+    @Option(
+        help: ArgumentHelp("A node or provider to use in place of the network in --dir. Repeatable.", valueName: "url"))
+    var upstream: [String] = []
+    @Option(help: "The port for HTTP and WebSocket. 0 takes a free one.")
+    var port: Int = 8540
+    @Option(help: "The address to listen on. Anybody who reaches it can set faults.")
+    var host: String = "127.0.0.1"
+    @Option(
+        help: ArgumentHelp(
+            "A host name by which clients may reach it, besides localhost. Repeatable.", valueName: "name"))
+    var allowHost: [String] = []
+    @Option(
+        help: ArgumentHelp(
+            "How often to look for new blocks (default: 50ms, and 1s for an https upstream).", valueName: "time"))
+    var poll: String?
+    @OptionGroup var folder: FolderOptions
+
+    private static let upstreamsMax: Int = 256
+    private static let (remotePollInterval, pollIntervalMin): (Duration, Duration) = (.seconds(1), .milliseconds(5))
+
+    func run() async throws {
+        let (rules, seed, settings) = (try faults.rules(), faults.chosenSeed(), try settings())
+        if let network = settings.network, let url = await GatewayFile(in: network).status()?["url"]?.text {
+            throw TestnetError.operation(
+                "this network has a gateway at \(url)",
+                reason: "change its faults with `firetower gateway set`, or use --upstream")
+        }
+        let gateway = Gateway(settings, rules: rules, seed: seed) { say($0) }
+        try await interruptible {
+            try await gateway.serving(for: settings.network) { url in
+                say(
+                    "gateway: \(url), for HTTP and WebSocket, in front of \(settings.upstreams.map(\.name).joined(separator: ", "))"
+                )
+                say(
+                    rules.isEmpty
+                        ? "no faults"
+                        : (["faults, with seed \(seed):"] + rules.map { "  \($0)" }).joined(separator: "\n"))
+                while !Task.isCancelled { await pause(Duration.settingMax) }
+            }
+        }
+    }
+
+    private func settings() throws -> Gateway.Settings {
+        try checkOption(port, 0...65_535, "port")
+        guard upstream.count <= Self.upstreamsMax else {
+            throw ValidationError("--upstream: expected at most \(Self.upstreamsMax)")
+        }
+        let addresses: [RPCAddress] = try upstream.map { url in
+            do { return try RPCAddress(parsing: url) } catch { throw ValidationError("--upstream: \(error)") }
+        }
+        let (listen, given) = (
+            Endpoint(host: host, port: port),
+            addresses.map { Upstream(name: $0.description, address: $0, isPreferred: false) }
+        )
+        var settings: Gateway.Settings =
+            given.isEmpty
+            ? Gateway.Settings(for: try folder.network(), listen: listen)
+            : Gateway.Settings(upstreams: given, listen: listen)
+        settings.hostNames = allowHost
+        if addresses.contains(where: \.isSecure) { settings.pollInterval = Self.remotePollInterval }
+        guard let poll else { return settings }
+        guard let interval = Duration(text: poll), interval >= Self.pollIntervalMin else {
+            throw ValidationError("--poll: expected a time from \(Self.pollIntervalMin.text), found \(poll)")
+        }
+        settings.pollInterval = interval
+        return settings
+    }
+}
+
+private func faultLines(of status: JSONTree) -> [String] {
+    let faults: [String] = (status["faults"]?.items ?? []).compactMap(\.text)
+    return faults.isEmpty
+        ? ["no faults"] : ["faults, with seed \(status["seed"]?.text ?? ""):"] + faults.map { "  \($0)" }
+}
+
+struct GatewayStatusCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "status", abstract: "Show a gateway's nodes and faults.")
+
+    @OptionGroup var options: RunningGatewayOptions
+
+    func run() async throws {
+        let status: JSONTree = try await options.ask(.status)
+        var table = Table("UPSTREAM", "HEIGHT", "STATE")
+        for node in status["upstreams"]?.items ?? [] {
+            let height: UInt64? = node["height"]?.unsigned
+            let use: String = node["isServing"] == true ? "serving" : height == nil ? "not responding" : "standby"
+            table.add(
+                node["name"]?.text ?? "", height.map(String.init) ?? "-",
+                use + (node["hasStopped"] == true ? ", stopped at a fault" : ""))
+        }
+        let counts: String =
+            "\((status["requests"]?.unsigned ?? 0).counted("request")), \((status["disturbed"]?.unsigned ?? 0).counted("fault")) injected"
+        options.service.print(
+            status, or: (table.lines + ["", counts] + faultLines(of: status)).joined(separator: "\n"))
+    }
+}
+
+struct GatewaySetCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "set", abstract: "Replace the faults of a running gateway. Without options it has none afterwards."
+    )
+
+    @OptionGroup var faults: ProviderFaultOptions
+    @OptionGroup var options: RunningGatewayOptions
+
+    func run() async throws {
+        let text: String = try faults.rules().map(\.description).joined(separator: "\n")
+        let status: JSONTree = try await options.ask(.setFaults, .string(text), .string(String(faults.chosenSeed())))
+        options.service.print(status, or: faultLines(of: status).joined(separator: "\n"))
+    }
+}
+
+struct GatewayLogCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "log", abstract: "Show the latest requests that a gateway has disturbed, and how.")
+
+    @OptionGroup var options: RunningGatewayOptions
+
+    func run() async throws {
+        let log: JSONTree = try await options.ask(.log)
+        let lines: [String] = (log.items ?? []).compactMap { $0["text"]?.text }
+        options.service.print(log, or: lines.isEmpty ? "no request was disturbed" : lines.joined(separator: "\n"))
+    }
+}
+
+struct GatewayReorgCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(commandName: "reorg", abstract: "Replace the latest blocks now.")
+
+    @Option(help: "How many blocks.")
+    var depth: UInt64 = 3
+    @Option(help: "What happens to their transactions.")
+    var transactions: ReorgHandling = .reorder
+    @OptionGroup var options: RunningGatewayOptions
+
+    func run() async throws {
+        try checkOption(depth, 1...GatewayRule.depthMax, "depth")
+        let effect: JSONTree = try await options.ask(.reorg, .count(depth), .string(transactions.rawValue))
+        options.service.print(["effect": effect], or: effect.text ?? "")
+    }
+}
+
+extension ReorgHandling: ExpressibleByArgument {}
+
+struct GatewayFeeSpikeCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(commandName: "fee-spike", abstract: "Raise the base fee now.")
+
+    @Option(help: "By how much.")
+    var factor: UInt64 = 100
+    @Option(help: ArgumentHelp("When the base fee is restored.", valueName: "time"))
+    var delay: String = "5s"
+    @OptionGroup var options: RunningGatewayOptions
+
+    func run() async throws {
+        let effect: JSONTree = try await options.ask(.feeSpike, .count(factor), .string(delay))
+        options.service.print(["effect": effect], or: effect.text ?? "")
+    }
+}
+
+struct GatewayFaultsCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "faults", abstract: "List the faults, or print a built-in profile as a file to start from.")
+
+    @Argument(help: "A built-in profile.")
+    var profile: String?
+
+    func run() throws {
+        let names: String = GatewayProfile.builtIn.map(\.key).joined(separator: ", ")
+        if let profile {
+            guard let text = GatewayProfile.text(ofProfile: profile) else {
+                throw ValidationError("expected \(names), found \(profile)")
+            }
+            return say(text)
+        }
+        var table = Table("FAULT", "DEFAULTS", "EFFECT")
+        for fault in GatewayFault.allCases { table.add(fault.rawValue, fault.defaults, fault.summary) }
+        let common: String = "Further settings: rate=30% methods=eth_call,eth_get* after=5s duration=10s at=3,17"
+        say((table.lines + ["", common, "Profiles: \(names)"]).joined(separator: "\n"))
+    }
+}

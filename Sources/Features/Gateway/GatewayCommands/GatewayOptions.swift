@@ -1,0 +1,102 @@
+import ArgumentParser
+import ChainClient
+import Commands
+import Configuration
+import GatewayService
+import JSON
+import Launcher
+import Primitives
+import RPCServer
+
+/// The options that choose faults.
+struct ProviderFaultOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "flaky, rate-limited, lagging, reorgs, or a file with one fault per line. Repeatable.", valueName: "name"))
+    var profile: [String] = []
+    @Option(
+        help: ArgumentHelp(
+            "A fault, such as 'lag blocks=5 rate=30%'. `gateway faults` lists them. Repeatable.", valueName: "line"))
+    var fault: [String] = []
+    @Option(
+        help: ArgumentHelp(
+            "Fixes the decisions for a given sequence of requests (default: random).", valueName: "number"))
+    var seed: UInt64?
+
+    func rules() throws -> [GatewayRule] {
+        var rules: [GatewayRule] = []
+        for name in profile {
+            rules += try GatewayProfile.text(ofProfile: name).map(GatewayProfile.rules) ?? Self.rules(inFile: name)
+        }
+        for line in fault {
+            do { rules.append(try GatewayRule(line)) } catch { throw ValidationError("--fault: \(error)") }
+        }
+        guard rules.count <= GatewayProfile.rulesMax else {
+            throw ValidationError("more than \(GatewayProfile.rulesMax) faults")
+        }
+        return rules
+    }
+
+    private static func rules(inFile path: String) throws -> [GatewayRule] {
+        guard System.exists(path) else {
+            let names: String = GatewayProfile.builtIn.map(\.key).joined(separator: ", ")
+            throw ValidationError("--profile: expected \(names) or a file, found \(path)")
+        }
+        let text = String(decoding: TextEncoding.utf8(try SettingsFile.read(path)), as: UTF8.self)
+        do { return try GatewayProfile.rules(in: text) } catch { throw ValidationError("\(path): \(error)") }
+    }
+
+    /// Short, so that people can type it.
+    func chosenSeed() -> UInt64 { seed ?? .random(in: 1...999_999) }
+}
+
+/// The options of a command for a gateway that is running.
+struct RunningGatewayOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("The gateway's URL (default: that of the network in --dir).", valueName: "url"))
+    var url: String?
+    @OptionGroup var service: ServiceOptions
+
+    /// A reorganization rolls back a whole network.
+    private static let timeout: Duration = .seconds(120)
+
+    func ask(_ method: GatewayMethod, _ parameters: JSONTree...) async throws -> JSONTree {
+        let found: String? =
+            if let url { url } else { await GatewayFile(in: service.folder.folder.path).status()?["url"]?.text }
+        guard let found else {
+            throw TestnetError.operation(
+                "no gateway is running for \(service.folder.folder.path)",
+                reason: "start one with `firetower gateway`, or give its --url")
+        }
+        var options = RPCClientOptions()
+        options.timeout = Self.timeout
+        return try await RPCClient(RPCAddress(parsing: found), options).call(
+            RPCRequest(method.rawValue, parameters: parameters))
+    }
+}
+
+extension Gateway.Settings {
+    init(for network: LocalNetwork, listen: Endpoint) {
+        let upstreams: [Upstream] = (network.record.rangers + network.record.council).map {
+            Upstream(name: $0.name, address: RPCAddress($0.rpc), isPreferred: $0.role == .ranger)
+        }
+        self.init(upstreams: upstreams, listen: listen)
+        self.network = System.absolute(network.folder.path)
+    }
+}
+
+extension Gateway {
+    /// Serves while `body` runs, which gets the URL.
+    func serving<Value: Sendable>(for network: String?, _ body: @Sendable (String) async throws -> Value) async throws
+        -> Value
+    {
+        let url: String
+        do { url = try await listen() } catch let error as RPCError {
+            throw TestnetError.operation("cannot start the gateway", reason: error.message)
+        }
+        let file: GatewayFile? = network.map(GatewayFile.init)
+        try file?.write(url: url)
+        defer { if let file { System.removeFile(file.path) } }
+        async let _ = run()
+        return try await body(url)
+    }
+}

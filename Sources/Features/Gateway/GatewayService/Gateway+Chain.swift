@@ -1,0 +1,206 @@
+import ChainClient
+import Configuration
+import JSON
+import Primitives
+import RPCServer
+
+/// What the gateway remembers for the faults that change the chain itself.
+struct ChainFaultState {
+    /// The highest block that a client has been told is finalized.
+    var finalized: Height = 0
+    /// The head when it last decided on new blocks.
+    fileprivate var decidedAt: Height?
+    fileprivate var isDeciding: Bool = false
+    fileprivate var isReorganizing: Bool = false
+    /// Requests that a node is working on.
+    fileprivate var requestCount: Int = 0
+    /// The base fee before the spike, and when it returns.
+    fileprivate var spike: (baseFee: JSONValue, end: ContinuousClock.Instant)?
+}
+
+/// A signed transaction that a rollback is about to drop.
+private struct SavedTransaction {
+    let sender: String?
+    let raw: JSONValue
+}
+
+// Reorganizations and fee spikes, by the cheat codes that Firetower shares with anvil.
+extension Gateway {
+    private static let waitInterval: Duration = .milliseconds(2)
+    /// How long a reorganization waits for requests that have begun.
+    private static let drainTimeout: Duration = .seconds(2)
+    private static let blockTimeout: Duration = .milliseconds(500)
+    /// Of the blocks that have appeared since the last look, only so many can be struck.
+    private static let decidedBlocksMax: Height = 64
+    private static let savedTransactionsMax: Int = 20_000
+    /// So that a spike also works on a chain whose base fee has fallen to nothing.
+    private static let spikeBaseFeeMin: UInt256 = 1_000_000_000
+
+    func requireSupport(for rules: [GatewayRule]) async throws(RPCError) {
+        guard let rule = rules.first(where: { $0.fault.occasion == .block }) else { return }
+        do { _ = try await upstreams.call("anvil_getAutomine") } catch {
+            throw .server("\(rule.fault.rawValue) needs a chain with cheat codes: \(error.message)")
+        }
+    }
+
+    /// Nil if finality does not lag.
+    func finalizedHeight(at head: Height) -> Height? {
+        // Only a rollback from outside takes a finalized block back.
+        chain.finalized = min(chain.finalized, head)
+        let lag: Height = schedule.finalityLag(at: age)
+        return lag == 0 ? nil : max(chain.finalized, head - min(lag, head))
+    }
+
+    /// Clients never see a reorganization half done.
+    func betweenReorgs<Value>(_ body: () async throws(RPCError) -> Value) async throws(RPCError) -> Value {
+        while chain.isReorganizing, !Task.isCancelled { await pause(Self.waitInterval) }
+        chain.requestCount += 1
+        defer { chain.requestCount -= 1 }
+        return try await body()
+    }
+
+    /// Decides on each new block, and carries out the faults that strike. A failure is logged.
+    func disturbChain() async {
+        if let spike = chain.spike, .now >= spike.end { await endFeeSpike() }
+        guard schedule.has(.reorg) || schedule.has(.feeSpike) else { return chain.decidedAt = nil }
+        guard !chain.isDeciding else { return }
+        chain.isDeciding = true
+        defer { chain.isDeciding = false }
+        do throws(RPCError) {
+            let head: Height = try await betweenReorgs { () throws(RPCError) in try await upstreams.height() }
+            let count: Height = min(head - min(chain.decidedAt ?? head, head), Self.decidedBlocksMax)
+            chain.decidedAt = head
+            let decisions: [FaultDecision] = (0..<count).flatMap { _ in
+                schedule.decide(on: .block, FaultSchedule.blockMethod, at: age)
+            }
+            if var decision = decisions[.reorg] {
+                let depth: Height = decision.generator.pick(1...decision.rule.amount)
+                let effect: String? = try await reorganize(1...depth, decision.rule.handling, &decision.generator)
+                if let effect { record(decision, nil, effect) }
+            }
+            if let decision = decisions[.feeSpike], chain.spike == nil {
+                record(decision, nil, try await raiseBaseFee(by: decision.rule.amount, for: decision.rule.delay))
+            }
+        } catch {
+            if !Task.isCancelled { log("cannot disturb the chain: \(error.message)") }
+        }
+    }
+
+    // MARK: Reorganizations
+
+    /// Replaces as many of the latest blocks as `depths` and the finalized block allow, by one more.
+    ///
+    /// - Returns: What it has done. Nil if the finalized block is too near.
+    func reorganize(
+        _ depths: ClosedRange<Height>, _ handling: ReorgHandling, _ generator: inout SeededGenerator
+    ) async throws(RPCError) -> String? {
+        while chain.isReorganizing, !Task.isCancelled { await pause(Self.waitInterval) }
+        chain.isReorganizing = true
+        defer { chain.isReorganizing = false }
+        let end: ContinuousClock.Instant = .now + Self.drainTimeout
+        while chain.requestCount > 0, .now < end { await pause(Self.waitInterval) }
+        // The pool first: a block that comes in between then has only transactions that are saved.
+        var pending: [SavedTransaction] = try await save(pooledTransactions())
+        let head: Height = try await upstreams.height()
+        let depth: Height = min(depths.upperBound, head - (finalizedHeight(at: head) ?? chain.finalized))
+        guard depths.contains(depth) else { return nil }
+        var blocks: [[SavedTransaction]] = []
+        for height in head - depth + 1...head {
+            let block: JSONValue = try await upstreams.call("eth_getBlockByNumber", .quantity(height), .bool(true))
+            blocks.append(try await save(block["transactions"]?.array ?? []))
+        }
+        let mined: [SavedTransaction] = Array(blocks.joined())
+        pending.removeAll { entry in mined.contains { $0.raw == entry.raw } }
+        let handling: ReorgHandling =
+            handling == .random ? generator.oneOf([.keep, .reorder, .delay, .drop]) : handling
+        if handling == .reorder { blocks = Self.reordered(blocks, &generator) }
+        _ = try await upstreams.call("anvil_rollback", .integer(Int(depth)))
+        var refused: Int = 0
+        let minesAtOnce: Bool = try await upstreams.call("anvil_getAutomine") == .bool(true)
+        for (height, block) in zip((head - depth + 1)..., blocks + [[]]) {
+            let sent: [SavedTransaction] = handling == .keep || handling == .reorder ? block : []
+            let count: Int = await resend(sent)
+            refused += count
+            // An order for a block would race with the one that the transactions cause.
+            let patience: ContinuousClock.Instant =
+                .now + (minesAtOnce && count < sent.count ? Self.blockTimeout : .zero)
+            while try await upstreams.height() < height, .now < patience { await pause(Self.waitInterval) }
+            if try await upstreams.height() < height { _ = try await upstreams.call("evm_mine") }
+        }
+        refused += await resend((handling == .delay ? mined : []) + pending)
+        chain.decidedAt = try await upstreams.height()
+        let verb: String = [.keep: "kept", .reorder: "reordered", .delay: "delayed"][handling] ?? "dropped"
+        return "replaced \(depth.counted("block")) after block \(head - depth), and \(verb) "
+            + mined.count.counted("transaction")
+            + (refused == 0 ? "" : "; the node has refused \(refused) of those sent again")
+    }
+
+    private func pooledTransactions() async throws(RPCError) -> [JSONValue] {
+        // By state, sender and nonce.
+        func values(_ object: JSONValue) -> [JSONValue] { object.object?.members.map(\.value) ?? [] }
+        func nonce(_ transaction: JSONValue) -> UInt64 { transaction["nonce"]?.quantity ?? 0 }
+        return values(try await upstreams.call("txpool_content")).flatMap(values).flatMap(values).sorted {
+            nonce($0) < nonce($1)
+        }
+    }
+
+    private func save(_ transactions: [JSONValue]) async throws(RPCError) -> [SavedTransaction] {
+        guard transactions.count <= Self.savedTransactionsMax else {
+            throw .server(
+                "a reorganization can send \(Self.savedTransactionsMax.grouped) transactions of a block again")
+        }
+        var saved: [SavedTransaction] = []
+        for transaction in transactions {
+            let raw: JSONValue = try await upstreams.call("eth_getRawTransactionByHash", transaction["hash"] ?? .null)
+            if !raw.isNull { saved.append(SavedTransaction(sender: transaction["from"]?.string, raw: raw)) }
+        }
+        return saved
+    }
+
+    /// Shuffles the senders' turns. Each sender's transactions keep their order, and each block its size.
+    private static func reordered(_ blocks: [[SavedTransaction]], _ generator: inout SeededGenerator)
+        -> [[SavedTransaction]]
+    {
+        var queues: [String?: ArraySlice<SavedTransaction>] = Dictionary(grouping: blocks.joined(), by: \.sender)
+            .mapValues { $0[...] }
+        let before: [String?] = blocks.joined().map(\.sender)
+        let shuffled: [String?] = generator.shuffled(before)
+        var turns: ArraySlice<String?> = (shuffled == before ? before.reversed() : shuffled)[...]
+        return blocks.map { block in block.compactMap { _ in queues[turns.removeFirst()]?.popFirst() } }
+    }
+
+    /// - Returns: How many the node has refused, for example because what they depend on comes later now.
+    private func resend(_ transactions: [SavedTransaction]) async -> Int {
+        var refused: Int = 0
+        for transaction in transactions
+        where (try? await upstreams.call("eth_sendRawTransaction", transaction.raw)) == nil {
+            refused += 1
+        }
+        return refused
+    }
+
+    // MARK: Fee spikes
+
+    func raiseBaseFee(by factor: UInt64, for duration: Duration) async throws(RPCError) -> String {
+        let block: JSONValue = try await upstreams.call("eth_getBlockByNumber", .string("latest"), .bool(false))
+        guard let usual = chain.spike?.baseFee ?? block["baseFeePerGas"], let fee = try? wideQuantityArgument(usual)
+        else { throw .server("the chain has no base fee") }
+        let raised: UInt256 = max(fee, Self.spikeBaseFeeMin) &* UInt256(factor)
+        chain.spike = (usual, .now + duration)
+        try await setBaseFee(.string(raised.quantity))
+        return "raised the base fee from \(fee) to \(raised) peb for \(duration.text)"
+    }
+
+    func endFeeSpike() async {
+        guard let spike = chain.spike.take() else { return }
+        do { try await setBaseFee(spike.baseFee) } catch { log("cannot restore the base fee: \(error.message)") }
+    }
+
+    private func setBaseFee(_ fee: JSONValue) async throws(RPCError) {
+        try await betweenReorgs { () throws(RPCError) in
+            _ = try await upstreams.call("anvil_setNextBlockBaseFeePerGas", fee)
+            _ = try await upstreams.call("evm_mine")
+            chain.decidedAt = try await upstreams.height()
+        }
+    }
+}

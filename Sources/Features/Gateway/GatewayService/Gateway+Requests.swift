@@ -1,0 +1,132 @@
+import ChainClient
+import Configuration
+import JSON
+import Primitives
+import RPCServer
+
+// The way of a request: through the faults of the transport, to a node, and back.
+extension Gateway {
+    func respond(to request: GatewayRequest) async -> GatewayReply {
+        if request.calls.contains(where: Self.isControl) { return await control(request) }
+        let decisions: [FaultDecision] = schedule.decide(on: request, at: age)
+        if !decisions.isEmpty, let refusal = await refusal(of: request, by: decisions) { return refusal }
+        var reply: GatewayReply
+        do throws(RPCError) {
+            reply = try await betweenReorgs { () throws(RPCError) in try await serve(request, decisions) }
+        } catch {
+            reply = request.reply(error, status: error == .responseTooLarge ? 200 : 502)
+        }
+        // With automine there is a new block now. Deciding on it at once makes a run repeatable.
+        if request.calls.contains(where: \.sendsTransaction) { await disturbChain() }
+        if let decision = decisions[.timeoutAfterSend] {
+            record(decision, request.calls.first, "sent the transaction, and did not respond")
+            await pause(decision.rule.delay)
+            return .timedOut
+        }
+        if let decision = decisions[.truncate], reply.body.count > 1 {
+            record(decision, request.calls.first, "sent \(reply.body.count / 2) of \(reply.body.count) bytes")
+            reply.isTruncated = true
+        }
+        return reply
+    }
+
+    /// Nil if the request may reach a node.
+    private func refusal(of request: GatewayRequest, by decisions: [FaultDecision]) async -> GatewayReply? {
+        let call: GatewayCall? = request.calls.first
+        for var decision in decisions where decision.rule.fault == .latency {
+            let jitter: UInt64 = decision.generator.pick(0...decision.rule.jitter.wholeMilliseconds)
+            let delay: Duration = decision.rule.delay + .milliseconds(jitter)
+            record(decision, call, "waited \(delay.text)")
+            await pause(delay)
+        }
+        if let decision = decisions[.rateLimit] {
+            record(decision, call, "refused with 429")
+            var reply: GatewayReply = request.reply(RPCError(code: -32005, message: "rate limit exceeded"), status: 429)
+            reply.retryAfter = decision.rule.delay
+            return reply
+        }
+        if let decision = decisions[.badGateway] {
+            record(decision, call, "refused with 502")
+            return GatewayReply(status: 502, body: Bytes("Bad Gateway\n".utf8))
+        }
+        if let decision = decisions[.timeout] {
+            record(decision, call, "did not respond")
+            await pause(decision.rule.delay)
+            return .timedOut
+        }
+        guard let decision = decisions[.batchLimit], request.calls.count > decision.rule.amount else { return nil }
+        record(decision, nil, "refused a batch of \(request.calls.count)")
+        let error = RPCError(code: -32600, message: "batch too large: the limit is \(decision.rule.amount)")
+        return request.reply(request.calls.prefix(1).map { $0.response(.failure(error)) })
+    }
+
+    private func serve(_ request: GatewayRequest, _ decisions: [FaultDecision]) async throws(RPCError) -> GatewayReply {
+        let asksForFinality: Bool = request.calls.contains(where: LaggingView.asksForFinality)
+        let needsOwnAnswer: Bool =
+            decisions.contains { Self.changesResults($0.rule.fault) }
+            || (asksForFinality && schedule.finalityLag(at: age) > 0)
+            || request.calls.contains { GatewayFeed.serves($0, over: request.socket) }
+            || (schedule.has(.nullReceipt) && request.calls.contains { $0.name == "eth_getTransactionReceipt" })
+        // The node refuses a batch that is too large.
+        guard needsOwnAnswer, request.calls.count <= RPCLimits().batchMax else {
+            let reply: GatewayReply = try await forward(request)
+            if asksForFinality { chain.finalized = try await upstreams.height() }
+            return reply
+        }
+        var responses: [JSONValue] = []
+        for call in request.calls {
+            let own: [FaultDecision] = decisions.filter {
+                $0.rule.fault.applies(to: call, in: request) && $0.rule.matches(call.method)
+            }
+            let response: JSONValue = try await answer(call, with: own, over: request.socket)
+            if call.id != nil || call.method.isEmpty { responses.append(response) }
+        }
+        if var decision = decisions[.reorderBatch], responses.count > 1 {
+            let order: [Int] = decision.generator.shuffled(Array(responses.indices))
+            responses = (order == order.sorted() ? order.reversed() : order).map { responses[$0] }
+            record(decision, nil, "reordered \(responses.count) responses")
+        }
+        return request.reply(responses)
+    }
+
+    private static func changesResults(_ fault: GatewayFault) -> Bool {
+        [.lag, .nullReceipt, .missingLogs, .logRange, .logCount, .reorderBatch, .lostTransaction].contains(fault)
+    }
+
+    // MARK: The good provider
+
+    /// Passes a request on unchanged, and makes sure that no single node's death loses its transactions.
+    func forward(_ request: GatewayRequest) async throws(RPCError) -> GatewayReply {
+        let isRepeatable: Bool = request.calls.allSatisfy(\.isRepeatable)
+        var (reply, isRepeated) = try await upstreams.post(request.body, isRepeatable: isRepeatable)
+        guard upstreams.hasSeveral || isRepeated,
+            request.calls.contains(where: { $0.sendsTransaction || $0.name == "eth_blockNumber" })
+        else { return reply }
+        var (responses, accepted): ([JSONValue], [JSONValue]) = (reply.responses, [])
+        for (position, call) in request.calls.enumerated() {
+            // Nodes keep the order of a batch, but other providers need not.
+            let isInOrder: Bool = position < responses.count && responses[position]["id"] == call.id
+            guard let index = isInOrder ? position : responses.firstIndex(where: { $0["id"] == call.id }) else {
+                continue
+            }
+            let result: JSONValue? = responses[index]["result"]
+            if call.name == "eth_blockNumber", let height = result?.quantity { upstreams.note(height) }
+            guard call.sendsTransaction else { continue }
+            if let result {
+                let isSigned: Bool = call.name == "eth_sendRawTransaction"
+                // A provider without this method cannot be replicated, and the transaction was accepted all the same.
+                let raw: JSONValue? =
+                    isSigned ? call[0] : try? await upstreams.call("eth_getRawTransactionByHash", result)
+                if let raw, !raw.isNull { accepted.append(raw) }
+            } else if isRepeated, let hash = call.transactionHash.map({ JSONValue.string($0.hex) }),
+                try await !upstreams.call("eth_getTransactionByHash", hash).isNull
+            {
+                // The node that has failed had passed it on, so this one calls it known.
+                responses[index] = call.response(.success(hash))
+                reply = request.reply(responses)
+            }
+        }
+        if !accepted.isEmpty { await upstreams.replicate(accepted) }
+        return reply
+    }
+}

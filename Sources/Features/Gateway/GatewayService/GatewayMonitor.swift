@@ -1,0 +1,44 @@
+import ChainClient
+package import Configuration
+package import JSON
+package import NodeHost
+import Primitives
+import RPCServer
+import ServiceHost
+
+/// The file by which commands and nodes find the gateway of a network.
+package struct GatewayFile: Sendable {
+    private let network: String
+
+    private static let timeout: Duration = .seconds(2)
+
+    package init(in network: String) { self.network = network }
+
+    package var path: String { network + "/gateway.json" }
+
+    package func write(url: String) throws(ConfigurationError) {
+        try SettingsFile.write(JSONTree.object(["url": .string(url)]).json(pretty: true), to: path)
+    }
+
+    /// With the gateway's `url`. Nil if none is running: the file outlasts one that was killed, and another network's
+    /// gateway may have that port by now.
+    package func status() async -> JSONTree? {
+        guard let url = (try? JSONTree(file: path))?["url"]?.text, let address = try? RPCAddress(parsing: url),
+            let status = try? await RPCClient(address.endpoint, timeout: Self.timeout).call(
+                GatewayMethod.status.rawValue),
+            let served = status["network"]?.text, ServiceFolder.realPath(served) == ServiceFolder.realPath(network)
+        else { return nil }
+        return status.setting(["url": .string(url)])
+    }
+}
+
+/// Lets the dashboard show the gateway.
+package func gatewayExtension(in node: NodeContext) -> NodeExtension {
+    guard node.network != nil else { return NodeExtension() }
+    let file = GatewayFile(in: node.networkDirectory)
+    let method = RPCMethod(
+        GatewayMethod.status.rawValue,
+        "Returns the faults of this network's gateway and the latest requests that they have disturbed, or null if none is running.",
+        result: "object or null", .asking { _, writer in writer.value(JSONValue(await file.status() ?? .null)) })
+    return NodeExtension(methods: { _ in [method] })
+}

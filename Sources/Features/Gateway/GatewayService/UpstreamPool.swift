@@ -1,0 +1,224 @@
+import ChainAccess
+package import ChainClient
+import JSON
+import NIOCore
+import Primitives
+import RPCServer
+import ServiceHost
+
+/// A node or provider behind the gateway.
+package struct Upstream: Sendable {
+    package let name: String
+    let address: RPCAddress
+    /// Used in preference to the others: a ranger never serves an invalid block.
+    let isPreferred: Bool
+
+    package init(name: String, address: RPCAddress, isPreferred: Bool) {
+        (self.name, self.address, self.isPreferred) = (name, address, isPreferred)
+    }
+}
+
+/// Sends all requests to one node, so that clients see one chain. If that fails, it changes to a node that has at least
+/// the same blocks. It lives in the gateway's actor.
+final class UpstreamPool {
+    private struct Member {
+        let upstream: Upstream
+        let client: RPCClient
+        /// Has a short timeout, and never waits behind the clients' requests.
+        let prober: RPCClient
+        /// Nil if it has not responded.
+        var health: NodeHealth?
+    }
+
+    private var members: [Member]
+    /// Nil during a failover.
+    private var current: Int?
+    /// The one that has served last, and how far it had come.
+    private var last: (index: Int, health: NodeHealth)?
+    private var detector = StallDetector()
+    private var isChoosing: Bool = false
+    /// Counts what clients have been told about the height.
+    private var observations: UInt64 = 0
+    private let start: ContinuousClock.Instant = .now
+    private let log: (String) -> Void
+
+    private static let connectionsMax: Int = 64
+    /// Longer than a node takes for anything.
+    private static let requestTimeout: Duration = .seconds(40)
+    private static let probeTimeout: Duration = .seconds(1)
+    private static let (failoverTimeout, failoverInterval): (Duration, Duration) = (.seconds(10), .milliseconds(20))
+    /// How long a failover waits for a preferred node to catch up.
+    private static let preferenceTime: Duration = .milliseconds(200)
+    private static let attemptsMax: Int = 4
+
+    init(_ upstreams: [Upstream], on loop: any EventLoop, log: @escaping (String) -> Void) {
+        func client(_ address: RPCAddress, timeout: Duration) -> RPCClient {
+            var options = RPCClientOptions()
+            (options.timeout, options.connectionsMax) = (timeout, Self.connectionsMax)
+            (options.takesPacked, options.answerBytesMax) = (address.isSecure, RPCLimits().traceAnswerBytesMax)
+            return RPCClient(address, options, on: loop)
+        }
+        members = upstreams.map {
+            Member(
+                upstream: $0, client: client($0.address, timeout: Self.requestTimeout),
+                prober: client($0.address, timeout: Self.probeTimeout * ($0.address.isSecure ? 5 : 1)))
+        }
+        (current, self.log) = (upstreams.count == 1 ? 0 : nil, log)
+    }
+
+    var hasSeveral: Bool { members.count > 1 }
+
+    var json: JSONTree {
+        .array(
+            members.enumerated().map { index, member in
+                [
+                    "name": .string(member.upstream.name), "url": .string(member.upstream.address.description),
+                    "isServing": .bool(index == current), "height": member.health.map { .count($0.height) } ?? .null,
+                    "hasStopped": .bool(member.health?.hasProvenFault == true),
+                ]
+            })
+    }
+
+    // MARK: Requests
+
+    /// The node's response as it is.
+    ///
+    /// - Returns: Also whether a node that has failed may have run the request before.
+    func post(_ body: Bytes, isRepeatable: Bool) async throws(RPCError) -> (reply: GatewayReply, isRepeated: Bool) {
+        var (isRepeated, reason): (Bool, String) = (false, "")
+        for _ in 0..<(hasSeveral ? Self.attemptsMax : 2) {
+            let index: Int = if let current { current } else { try await chosen() }
+            var hasArrived: Bool = true
+            do {
+                let (status, content, retryAfter) = try await members[index].client.relay(body)
+                guard hasSeveral, (502...504).contains(status) else {
+                    return (GatewayReply(status: status, body: content, retryAfter: retryAfter), isRepeated)
+                }
+                reason = "HTTP status \(status)"
+            } catch {
+                if case .answerTooLarge = error { throw .responseTooLarge }
+                if case .unreachable = error { hasArrived = false }
+                reason = error.description
+            }
+            abandon(index, because: reason)
+            guard isRepeatable || !hasArrived else {
+                throw .internalError("the node failed during the call, which may or may not have run: \(reason)")
+            }
+            isRepeated = isRepeated || hasArrived
+        }
+        throw .internalError("no upstream node has responded: \(reason)")
+    }
+
+    /// For the gateway's own calls.
+    func call(_ method: String, _ parameters: JSONValue...) async throws(RPCError) -> JSONValue {
+        let call = GatewayCall(
+            .fields([
+                "jsonrpc": .string("2.0"), "id": .integer(1), "method": .string(method), "params": .array(parameters),
+            ]))
+        let reply: GatewayReply = try await post(call.json.encoded, isRepeatable: call.isRepeatable).reply
+        let response: JSONValue? = reply.responses.first
+        if let result = response?["result"] { return result }
+        throw .server("\(method): \(response?["error"]?["message"]?.string ?? "HTTP status \(reply.status)")")
+    }
+
+    func height() async throws(RPCError) -> Height {
+        guard let height = try await call("eth_blockNumber").quantity else {
+            throw .server("eth_blockNumber: the upstream has returned no number")
+        }
+        note(height)
+        return height
+    }
+
+    /// A client has learned of this block.
+    func note(_ height: Height) {
+        observations += 1
+        if let known = last?.health, height > known.height { last?.health = NodeHealth(era: known.era, height: height) }
+    }
+
+    /// Gives transactions to a second node, because the first could die before it has passed them on. Its verdict does
+    /// not matter: it may have them already.
+    func replicate(_ transactions: [JSONValue]) async {
+        let calls: [RPCRequest] = transactions.map { RPCRequest("eth_sendRawTransaction", JSONTree($0)) }
+        for index in members.indices.reversed() where index != current && members[index].health != nil {
+            do {
+                _ = try await members[index].prober.answers(to: calls)
+                return
+            } catch {
+                members[index].health = nil
+            }
+        }
+    }
+
+    // MARK: Choosing a node
+
+    /// Probes all nodes, and leaves the current one if it has failed, stalled or built on a proven bad block.
+    func check() async {
+        guard hasSeveral else { return }
+        let (index, before) = (current, observations)
+        await probe(Array(members.indices))
+        guard let index, index == current else { return }
+        guard let own = members[index].health else { return abandon(index, because: "it does not respond") }
+        // A rollback lowers the height, but this probe may be older than what a client has seen.
+        if observations == before || own.isAhead(of: last?.health ?? own) { last = (index, own) }
+        let (others, isStalled) = (members.compactMap(\.health), detector.isStalled(own, at: .now - start))
+        guard let better = NodeHealth.best(of: others, toReplace: own).map({ others[$0] }) else { return }
+        if better.hasProvenFault {
+            abandon(index, because: "another node has stopped at a proven fault")
+        } else if isStalled {
+            abandon(index, because: "it has stalled at block \(own.height)")
+        }
+    }
+
+    private func abandon(_ index: Int, because reason: String) {
+        guard hasSeveral, index == current else { return }
+        log("leaving \(members[index].upstream.name): \(reason)")
+        (current, members[index].health) = (nil, nil)
+        // The requests that wait for it fail, and are repeated at the next node.
+        members[index].client.close()
+    }
+
+    private func probe(_ indices: [Int]) async {
+        let clients: [RPCClient] = indices.map { members[$0].prober }
+        for (index, found) in zip(indices, await NodeHealth.probe(clients)) { members[index].health = found?.health }
+    }
+
+    private func chosen() async throws(RPCError) -> Int {
+        let begin: ContinuousClock.Instant = .now
+        var target: NodeHealth?
+        while .now - begin < Self.failoverTimeout, !Task.isCancelled {
+            if current == nil, !isChoosing {
+                isChoosing = true
+                await choose(reaching: &target, waited: .now - begin)
+                isChoosing = false
+            }
+            if let current { return current }
+            await pause(Self.failoverInterval)
+        }
+        let known: String = last.map { " and has block \($0.health.height), which clients have seen" } ?? ""
+        throw .internalError("no upstream node responds\(known)")
+    }
+
+    /// The last node may have served a block that no probe has shown. It got that from some other node, so the target
+    /// is the furthest that any has come after the failure.
+    private func choose(reaching target: inout NodeHealth?, waited: Duration) async {
+        let responding: [Int] = members.indices.filter { members[$0].health != nil }
+        await probe(responding.isEmpty || waited > Self.probeTimeout ? Array(members.indices) : responding)
+        let found: [NodeHealth] = members.compactMap(\.health)
+        guard let best = NodeHealth.best(of: found, toReplace: nil).map({ found[$0] }) else { return }
+        if target == nil || best.hasProvenFault || target?.isAhead(of: best) == true { target = best }
+        let eligible: [Int] = members.indices.filter { index in
+            guard let health = members[index].health, let target else { return false }
+            guard !target.hasProvenFault else { return health.hasProvenFault && health.era == target.era }
+            // If the same node is further back now, the chain was rolled back or replaced.
+            return !target.isAhead(of: health) && (index == last?.index || last?.health.isAhead(of: health) != true)
+        }
+        let mayWait: Bool =
+            waited < Self.preferenceTime && members.contains { $0.upstream.isPreferred && $0.health != nil }
+        guard
+            let index = eligible.first(where: { members[$0].upstream.isPreferred }) ?? (mayWait ? nil : eligible.first),
+            let health = members[index].health
+        else { return }
+        (current, last, detector) = (index, (index, health), StallDetector())
+        log("serving from \(members[index].upstream.name), at block \(health.height)")
+    }
+}

@@ -1,0 +1,412 @@
+#!/usr/bin/env python3
+"""Meets each of the gateway's faults with stock web3.py, kills nodes behind it, and runs the sample indexers under chaos.
+
+    gateway.py --program PATH [TEST ...]
+"""
+
+import argparse
+import asyncio
+import itertools
+import json
+import os
+import socket
+import subprocess
+import sys
+import threading
+import time
+import unittest
+from pathlib import Path
+
+import requests
+from eth_account import Account
+from web3 import AsyncWeb3, HTTPProvider, Web3, WebSocketProvider
+from web3.exceptions import BlockNotFound, TransactionNotFound, Web3RPCError
+from websockets.exceptions import ConnectionClosed
+from websockets.sync.client import connect
+
+from dashboard import PICTURES, Dashboard, Network
+from gateways import gateway
+from vyper_contracts import REPOSITORY, compiled, deploy
+
+TOKEN = (REPOSITORY / "samples/token/Token.vy").read_text(encoding="utf-8")
+FIXTURES = Path(os.environ.get("FIRETOWER_FIXTURES", REPOSITORY.parent / "shared/fixtures"))
+PROGRAM = None
+
+
+def post(url, body):
+    return requests.post(url, data=body, headers={"content-type": "application/json"}, timeout=60)
+
+
+class Faults(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.network = cls.enterClassContext(Network(PROGRAM, council=1, rangers=1, blockTime="0"))
+        cls.node = cls.network.nodes["rn1"]
+        cls.client = cls.enterClassContext(gateway(PROGRAM, directory=cls.network.directory))
+        cls.eth, cls.accounts = cls.client.eth, cls.client.eth.accounts
+        cls.token = deploy(cls.client, compiled(TOKEN), "Token", "TOK", 0, 1_000_000)
+
+    def setUp(self):
+        self.faults()
+
+    def faults(self, *lines, seed=1):
+        self.known = self.client.ask("gateway_setFaults", "\n".join(lines), seed)["disturbed"]
+
+    def logged(self):
+        return [entry["fault"] for entry in self.client.ask("gateway_log", self.known)]
+
+    def transfer(self, amount=1, sender=0):
+        return self.token.functions.transfer(self.accounts[1], amount).transact({"from": self.accounts[sender], "gas": 100_000})
+
+    def transfers(self, count):
+        return [self.client.receipt(self.transfer(amount)) for amount in range(1, count + 1)]
+
+    def logs(self, first, last="latest"):
+        return self.eth.get_logs({"fromBlock": first, "toBlock": last})
+
+    def rpc_error(self, call):
+        with self.assertRaises(Web3RPCError) as raised:
+            call()
+        return raised.exception.rpc_response["error"]
+
+    def http_error(self, call):
+        with self.assertRaises(requests.HTTPError) as raised:
+            call()
+        return raised.exception.response
+
+    def test_lag(self):
+        old, _, new = self.transfers(3)
+        balance = self.token.functions.balanceOf(self.accounts[1])
+        latest = balance.call()
+        self.faults("lag blocks=2")
+        self.assertEqual((self.eth.block_number, self.eth.get_block("latest")["hash"]), (old["blockNumber"], old["blockHash"]))
+        self.assertEqual(balance.call(), latest - 5)
+        self.assertEqual(self.logs(old["blockNumber"], new["blockNumber"]), old["logs"])
+        self.assertIsNone(self.eth.get_transaction(new["transactionHash"])["blockNumber"])
+        self.assertRaises(TransactionNotFound, self.eth.get_transaction_receipt, new["transactionHash"])
+        for block in (new["blockNumber"], new["blockHash"]):
+            self.assertRaises(BlockNotFound, self.eth.get_block, block)
+        self.rpc_error(lambda: self.eth.get_logs({"blockHash": new["blockHash"]}))
+        self.rpc_error(lambda: self.eth.get_balance(self.accounts[0], new["blockNumber"]))
+        self.assertEqual(self.eth.get_transaction_receipt(old["transactionHash"]), old)
+
+    def test_null_receipt(self):
+        self.faults("null-receipt")
+        sent = self.transfer()
+        self.assertEqual(self.client.receipt(sent)["status"], 1)
+        self.assertRaises(TransactionNotFound, self.eth.get_transaction_receipt, sent)
+
+    def test_missing_logs(self):
+        old, _ = self.transfers(2)
+        self.faults("missing-logs")
+        self.assertEqual(self.logs(old["blockNumber"]), old["logs"])
+
+    def test_latency_for_some_methods(self):
+        self.faults("latency delay=300ms jitter=50ms methods=ETH_block*")
+        self.assertTrue(self.eth.chain_id)
+        begin = time.monotonic()
+        self.assertTrue(self.eth.block_number)
+        self.assertGreaterEqual(time.monotonic() - begin, 0.3)
+        self.assertEqual(self.logged(), ["latency"])
+
+    def test_http_errors(self):
+        self.faults("rate-limit delay=1500ms")
+        response = self.http_error(self.eth.get_block_number)
+        self.assertEqual((response.status_code, response.headers["Retry-After"], response.json()["error"]["code"]), (429, "2", -32005))
+        self.faults("bad-gateway")
+        self.assertEqual(self.http_error(self.eth.get_block_number).status_code, 502)
+        self.faults("timeout")
+        impatient = Web3(HTTPProvider(self.client.url, {"timeout": 0.3}, exception_retry_configuration=None))
+        self.assertRaises(requests.Timeout, impatient.eth.get_block_number)
+        self.faults("truncate")
+        self.assertRaises(requests.exceptions.ChunkedEncodingError, self.eth.get_block_number)
+
+    def test_log_limits(self):
+        first, second, third = (receipt["blockNumber"] for receipt in self.transfers(3))
+        for line, code in [("log-range limit=2", -32600), ("log-range limit=2 like=quicknode", -32614), ("log-count limit=2", -32005)]:
+            self.faults(line)
+            error = self.rpc_error(lambda: self.logs(first, third))
+            self.assertEqual((error["code"], len(self.logs(first, second))), (code, 2))
+        self.assertEqual(error["data"], {"from": hex(first), "to": hex(second), "limit": 2})
+
+    def test_batches(self):
+        calls = [{"jsonrpc": "2.0", "id": index, "method": "eth_chainId"} for index in range(5)]
+        self.faults("batch-limit limit=4")
+        self.assertEqual([one["error"]["code"] for one in post(self.client.url, json.dumps(calls)).json()], [-32600])
+        self.assertEqual(len(self.client.web3.provider.make_batch_request([("eth_chainId", [])] * 4)), 4)
+        self.faults("reorder-batch")
+        ids = [one["id"] for one in post(self.client.url, json.dumps(calls)).json()]
+        self.assertTrue(ids != sorted(ids) == list(range(5)), ids)
+        with self.client.web3.batch_requests() as batch:
+            for number in range(2):
+                batch.add(self.eth.get_block(number))
+            self.assertEqual([block["number"] for block in batch.execute()], [0, 1])
+
+    def test_lost_transaction(self):
+        key = Account.create()
+        self.client.receipt(self.eth.send_transaction({"from": self.accounts[0], "to": key.address, "value": 10**18}))
+        signed = key.sign_transaction({"to": key.address, "gas": 21_000, "gasPrice": 10**10, "nonce": 0, "chainId": self.eth.chain_id})
+        self.faults("lost-transaction")
+        self.assertEqual(self.eth.send_raw_transaction(signed.raw_transaction), signed.hash)
+        for sent in (signed.hash, self.transfer()):
+            self.assertRaises(TransactionNotFound, self.eth.get_transaction, sent)
+
+    def test_timeout_after_send(self):
+        nonce = self.eth.get_transaction_count(self.accounts[0])
+        self.faults("timeout-after-send delay=100ms")
+        self.assertEqual(self.http_error(self.transfer).status_code, 504)
+        self.assertEqual(self.eth.get_transaction_count(self.accounts[0]), nonce + 1)
+
+    def heads(self, line, count):
+        """The first `count` heads of five that a subscriber gets, relative to the head before."""
+        async def listen():
+            async with AsyncWeb3(WebSocketProvider(self.client.url.replace("http", "ws"))) as web3:
+                await web3.eth.subscribe("newHeads")
+                base, heard = self.eth.block_number, []
+                self.faults(line)
+                self.client.ask("anvil_mine", 5)
+                async for message in web3.socket.process_subscriptions():
+                    heard.append(message["result"]["number"] - base)
+                    if len(heard) == count:
+                        break
+                return heard
+        return asyncio.run(asyncio.wait_for(listen(), 60))
+
+    def test_socket_faults(self):
+        self.assertEqual(self.heads("ws-skip at=2,3", 3), [1, 4, 5])
+        self.assertEqual(self.heads("ws-repeat at=2", 4), [1, 2, 2, 3])
+        self.assertRaises(ConnectionClosed, self.heads, "ws-drop at=2", 3)
+
+    def test_silent_socket(self):
+        async def listen():
+            async with AsyncWeb3(WebSocketProvider(self.client.url.replace("http", "ws"))) as web3:
+                await web3.eth.subscribe("newHeads")
+                self.faults("ws-silence")
+                self.client.ask("evm_mine")
+                self.client.wait("the silence", self.logged)
+                with self.assertRaises(TimeoutError):
+                    await asyncio.wait_for(web3.eth.get_block_number(), 0.5)
+                self.assertTrue(await web3.is_connected())
+                web3.provider._ws.transport.abort()
+        asyncio.run(listen())
+
+    def test_reorganizations(self):
+        self.faults("finality-lag blocks=3")
+        # Without it, the chain may add empty blocks of its own.
+        self.client.ask("evm_setAutomine", True)
+        for handling in ("keep", "reorder", "delay", "drop"):
+            receipts = [self.client.receipt(self.transfer(0, sender)) for sender in range(3)]
+            hashes, first = [one["transactionHash"] for one in receipts], receipts[0]["blockNumber"]
+            final, watched = self.eth.get_block("finalized"), self.eth.filter({"address": self.token.address})
+            self.assertEqual((final["number"], self.eth.get_block("safe")["number"]), (first - 1, first + 1))
+            self.rpc_error(lambda: self.client.web3.manager.request_blocking("gateway_reorg", [4]))
+            self.network.run("gateway", "reorg", "--depth", 3, "--transactions", handling)
+            self.assertEqual(self.eth.get_block(first - 1)["hash"], final["hash"])
+            self.assertNotEqual(self.eth.get_block(first + 2)["hash"], receipts[2]["blockHash"])
+            self.assertGreater(self.eth.block_number, first + 2)
+            now = [(log["blockNumber"] - first, hashes.index(log["transactionHash"])) for log in self.logs(first)]
+            if handling == "reorder":
+                self.assertTrue([index for _, index in now] != [0, 1, 2] == sorted(index for _, index in now), now)
+            else:
+                self.assertEqual(now, {"keep": [(0, 0), (1, 1), (2, 2)], "delay": [(4, 0), (5, 1), (6, 2)], "drop": []}[handling])
+            self.assertEqual([log["transactionHash"] for log in watched.get_new_entries() if not log["removed"]][-1:],
+                             [hashes[index] for _, index in now[-1:]])
+
+    def test_filter_reports_removed_logs(self):
+        self.faults("finality-lag blocks=3")
+        watched = self.eth.filter({"address": self.token.address})
+        sent = self.client.receipt(self.transfer())["transactionHash"]
+        self.assertEqual(watched.get_new_entries(), watched.get_all_entries())
+        self.client.ask("gateway_reorg", 1, "drop")
+        self.assertEqual([(log["transactionHash"], log["removed"]) for log in watched.get_new_entries()], [(sent, True)])
+
+    def test_random_reorganizations_spare_finalized_blocks(self):
+        self.faults("reorg depth=5 rate=50%", "finality-lag blocks=2")
+        final = {}
+        for _ in range(16):
+            self.transfer()
+            block = self.eth.get_block("finalized")
+            self.assertGreaterEqual(block["number"], max(final, default=0))
+            final[block["number"]] = block["hash"]
+        self.assertIn("reorg", self.logged())
+        self.assertEqual({number: self.node.eth.get_block(number)["hash"] for number in final}, final)
+
+    def test_fee_spike_strands_transactions(self):
+        price = 2 * self.eth.gas_price
+        self.faults("fee-spike factor=1000 delay=2s at=1")
+        self.transfer()
+        self.client.wait("the spike", self.logged)
+        self.assertGreater(self.eth.get_block("latest")["baseFeePerGas"], price)
+        sent = self.eth.send_transaction({"from": self.accounts[2], "to": self.accounts[2], "gas": 21_000, "gasPrice": price})
+        self.assertRaises(TransactionNotFound, self.eth.get_transaction_receipt, sent)
+        self.assertEqual(self.client.receipt(sent)["status"], 1)
+
+    def test_seed_fixes_the_decisions(self):
+        def failures(*lines, seed):
+            self.faults(*lines, seed=seed)
+            return [post(self.client.url, '{"jsonrpc":"2.0","id":1,"method":"eth_chainId"}').status_code == 502 for _ in range(60)]
+        first = failures("bad-gateway rate=30%", seed=7)
+        self.assertTrue(8 < sum(first) < 30, first)
+        self.assertEqual(failures("latency delay=0 rate=50%", "bad-gateway rate=30%", seed=7), first)
+        self.assertNotEqual(failures("bad-gateway rate=30%", seed=8), first)
+
+    def test_fault_has_a_time_window(self):
+        self.faults("bad-gateway after=10m", "timeout duration=0")
+        self.assertTrue(self.eth.block_number)
+        self.assertEqual(self.logged(), [])
+
+    def test_profile_files(self):
+        path = self.network.directory / "my.faults"
+        path.write_bytes("\ufeff# mine\r\n\r\nLAG Blocks=2  # slow\r\n".encode("utf-16-le"))
+        self.assertEqual(self.network.json("gateway", "set", "--profile", path)["faults"], ["lag Blocks=2"])
+        for line in ["lagg", "lag blocks=0", "lag depth=2", "lag rate=101%", "lag 3", "lag at=0", "lag rate=1 rate=1", "timeout delay=5"]:
+            path.write_text(f"latency\r\n\r\n{line}\r\n", encoding="utf-8")
+            process = self.network.start("gateway", "set", "--profile", path)
+            self.assertIn("line 3", process.communicate()[1])
+            self.assertEqual(process.returncode, 64)
+        self.assertEqual(self.network.json("gateway", "status")["faults"], ["lag Blocks=2"])
+
+    def test_other_origins_are_refused(self):
+        for headers in ({"origin": "https://elsewhere.example"}, {"host": "elsewhere.example"}):
+            self.assertEqual(requests.post(self.client.url, data="{}", headers=headers, timeout=60).status_code, 403)
+
+    def test_clients_that_do_not_read_are_disconnected(self):
+        body = json.dumps([{"jsonrpc": "2.0", "id": 1, "method": "eth_getBlockByNumber", "params": ["latest", True]}] * 200)
+        port, url = int(self.client.url.rpartition(":")[2]), self.client.url.replace("http", "ws")
+        with socket.create_connection(("127.0.0.1", port), 60) as connection, self.assertRaises(ConnectionError):
+            for _ in range(2_000):
+                connection.sendall(f"POST / HTTP/1.1\r\ncontent-length: {len(body)}\r\n\r\n{body}".encode())
+        with connect(url, max_size=None, max_queue=1, close_timeout=0) as connection, self.assertRaises(ConnectionClosed):
+            for _ in range(2_000):
+                connection.send(body)
+                time.sleep(0.02)
+
+    def test_dashboard_shows_disturbed_requests(self):
+        self.faults("bad-gateway")
+        post(self.client.url, json.dumps({"id": 1, "method": "eth_call", "params": ["<img src=x>"]}))
+        with Dashboard() as page:
+            page.open(self.node.url)
+            page.go("gateway")
+            self.assertIn("<img src=x>", page.find("#gateway-log"))
+            page.picture(PICTURES / "gateway.png")
+            page.expect_clean_console()
+
+
+class GoodProvider(unittest.TestCase):
+    def test_killing_any_node_fails_no_read_and_loses_no_transaction(self):
+        with Network(PROGRAM, rangers=1, blockTime="200ms") as network, gateway(PROGRAM, directory=network.directory) as client:
+            key, sent, problems, done = Account.create(), [], [], threading.Event()
+            client.receipt(client.eth.send_transaction({"from": client.eth.accounts[0], "to": key.address, "value": 10**21}))
+            blocks, chain = client.eth.filter("latest"), client.eth.chain_id
+
+            def send():
+                fields = {"to": key.address, "gas": 21_000, "gasPrice": 10**10, "chainId": chain, "nonce": len(sent)}
+                sent.append(client.eth.send_raw_transaction(key.sign_transaction(fields).raw_transaction))
+
+            def read(seen=[(0, 0)]):  # noqa: B006
+                seen.append((client.eth.get_transaction_count(key.address), client.eth.block_number))
+                assert all(new >= old for new, old in zip(seen[-1], seen[-2], strict=True)), seen[-2:]
+
+            def repeat(work):
+                try:
+                    while not done.wait(0.005):
+                        work()
+                except Exception as error:
+                    problems.append(error)
+
+            threads = [threading.Thread(target=repeat, args=[work]) for work in (send, read)]
+            for thread in threads:
+                thread.start()
+            try:
+                for name in [None, None, "cn1", "cn2", "cn3", "cn4"]:
+                    name = name or next(one["name"] for one in client.ask("gateway_status")["upstreams"] if one["isServing"])
+                    network.run("kill", name)
+                    client.reach(client.eth.block_number + 2)
+                    network.run("start", name)
+                    network.nodes[name].reach(client.eth.block_number)
+            finally:
+                done.set()
+                for thread in threads:
+                    thread.join()
+            self.assertEqual(problems, [])
+            self.assertEqual(client.receipt(sent[-1])["status"], 1)
+            self.assertEqual(client.eth.get_transaction_count(key.address), len(sent))
+            heard = [client.eth.get_block(one) for one in blocks.get_new_entries()]
+            self.assertTrue(len(heard) > 10 and all(new["parentHash"] == old["hash"] for old, new in itertools.pairwise(heard)))
+
+    def test_it_leaves_a_node_that_builds_on_a_bad_block(self):
+        with Network(PROGRAM, rangers=1, blockTime="200ms") as network:
+            urls = [word for name in ("cn1", "cn2", "cn3", "cn4", "rn1") for word in ("--upstream", network.nodes[name].url)]
+            with gateway(PROGRAM, *urls) as client:
+                network.run("inject", "hidden-mint", "--level", "S", "--wait", "30s")
+                ranger = network.nodes["rn1"]
+                ranger.wait("the ranger to stop", lambda: ranger.ask("ranger_status")["stopped"])
+                ranger.wait("blocks on the bad one", lambda: max(
+                    node.eth.block_number for node in network.nodes.values()) > ranger.eth.block_number + 2)
+                client.wait("the last valid block", lambda: client.eth.block_number == ranger.eth.block_number)
+
+    @unittest.skipUnless((FIXTURES / "rpc").exists() or os.environ.get("CI"), "the fixtures are absent")
+    def test_recorded_conversations_pass_unchanged(self):
+        count = 0
+        for chain in (FIXTURES / "rpc").glob("*/chain.rlp"):
+            command = [PROGRAM, "import", "--trust-seals", chain, "--genesis", chain.with_name("genesis.json"), "--rpc", "127.0.0.1:0"]
+            nodes = [subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) for _ in range(2)]
+            try:
+                # One node for each way, because a transaction changes what the next request gets.
+                direct, behind = ("http://127.0.0.1:" + next(line for line in node.stderr if "serving JSON-RPC on port" in line).split()[-1]
+                                  for node in nodes)
+                for node in nodes:
+                    threading.Thread(target=node.stderr.read, daemon=True).start()
+                with gateway(PROGRAM, "--upstream", behind) as client:
+                    lines = [line for path in sorted(chain.parent.glob("io/*/*.io")) for line in path.read_bytes().splitlines()]
+                    for body in [line[3:] for line in lines if line.startswith(b">> ")] + [b"", b"{", b"[]", b"[1]", b'{"id":1}']:
+                        expected, found = post(direct, body), post(client.url, body)
+                        self.assertEqual((found.status_code, found.content), (expected.status_code, expected.content), body[:200])
+                        count += 1
+            finally:
+                for node in nodes:
+                    node.terminate()
+                    node.wait()
+                    node.stderr.close()
+        self.assertGreater(count, 175)
+
+
+class Chaos(unittest.TestCase):
+    def chaos(self, options, *command, code):
+        done = subprocess.run(
+            [PROGRAM, "chaos", "--up", "--council 1 --rangers 0", *options, "--", *command],
+            capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def indexer(self, name, *options, code):
+        return self.chaos(options, sys.executable, "-B", REPOSITORY / "samples/indexer/check.py", name, code=code)
+
+    def test_it_returns_the_exit_code_and_removes_the_network(self):
+        directory = self.chaos([], "sh", "-c", 'test -f "$CHAOS_DIR/.env" && echo "$CHAOS_DIR" && exit 7', code=7).splitlines()[0]
+        self.assertFalse(Path(directory).exists())
+        self.chaos(["--up", "--council 0"], "true", code=125)
+
+    def test_shrinking_names_the_cause(self):
+        ask = 'curl -sf --noproxy "*" -H content-type:application/json -d \'{"id":1,"method":"eth_chainId"}\' $RPC_URL'
+        faults = ["--fault", "latency delay=1ms", "--fault", "bad-gateway rate=50%", "--fault", "lag"]
+        output = self.chaos([*faults, "--seed", "1", "--shrink"], "sh", "-c", f"{ask}; {ask}; {ask}; {ask}; {ask} && {ask} && {ask}", code=22)
+        self.assertIn("--seed 1 --fault 'bad-gateway rate=50%'\n", output)
+        self.assertRegex(output, r"--fault 'bad-gateway methods=eth_chainId at=[567]'\n")
+
+    def test_naive_indexer_is_right_only_without_faults(self):
+        self.indexer("naive", code=0)
+        for profile in ("lagging", "reorgs"):
+            self.assertIn("the indexer says", self.indexer("naive", "--profile", profile, "--seed", "1", "--seeds", "10", code=1))
+
+    def test_careful_indexer_passes_all_profiles_together(self):
+        profiles = [word for name in ("flaky", "rate-limited", "lagging", "reorgs") for word in ("--profile", name)]
+        self.indexer("careful", *profiles, "--seed", "1", code=0)
+
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--program", required=True)
+    known, rest = parser.parse_known_args()
+    PROGRAM = str(Path(known.program).resolve())
+    unittest.main(argv=[sys.argv[0], *rest])
