@@ -366,7 +366,7 @@ let executable: [Target] = [
         "NodeCommand", in: "Sources/NodeCommand",
         uses: [
             "Commands", "EconomyCommands", "ChildChainCommands", "BridgeCommands", "CourtCommands", "ChannelCommands",
-            "PlasmaCommands", "ReserveCommands", "ShardCommands", "GatewayCommands",
+            "PlasmaCommands", "ReserveCommands", "GatewayCommands", "ShardCommands",
         ])
 ]
 

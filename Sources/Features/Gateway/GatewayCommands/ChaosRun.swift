@@ -11,7 +11,7 @@ struct ChaosRun: Sendable {
     struct Outcome: Sendable {
         let code: Int32
         /// The latest ones.
-        let disturbances: [Disturbance]
+        let disturbances: [GatewayDisturbance]
     }
 
     private let command: [String]

@@ -7,7 +7,7 @@ final class ChaosShrinker {
     private let seed: UInt64
     private var runCount: Int = 0
     /// The faults of the last run that has failed.
-    private var disturbances: [Disturbance] = []
+    private var disturbances: [GatewayDisturbance] = []
 
     private static let runsMax: Int = 40
 
@@ -24,7 +24,7 @@ final class ChaosShrinker {
         let (all, positions) = (disturbances.filter { $0.position != nil }, Set(disturbances.compactMap(\.position)))
         // A rule that strikes on no occasion, such as a lag of finality, still shapes the run.
         let constant: [GatewayRule] = cause.indices.filter { !positions.contains($0) }.map { cause[$0] }
-        let few: [Disturbance] = try await minimized(all) {
+        let few: [GatewayDisturbance] = try await minimized(all) {
             try await fails(under: constant + Self.rules(for: $0, of: cause))
         }
         if few.count < all.count {
@@ -48,7 +48,7 @@ final class ChaosShrinker {
     }
 
     /// Rules that strike on exactly these occasions.
-    private static func rules(for disturbances: [Disturbance], of rules: [GatewayRule]) throws -> [GatewayRule] {
+    private static func rules(for disturbances: [GatewayDisturbance], of rules: [GatewayRule]) throws -> [GatewayRule] {
         try rules.indices.flatMap { position in
             try Dictionary(grouping: disturbances.filter { $0.position == position }, by: \.method).sorted {
                 $0.key < $1.key

@@ -31,7 +31,7 @@ package actor Gateway {
     var seenReceipts = RecentHashes()
     private(set) var requestCount: UInt64 = 0
     /// The latest ones, oldest first.
-    package private(set) var disturbances: [Disturbance] = []
+    package private(set) var disturbances: [GatewayDisturbance] = []
     let log: @Sendable (String) -> Void
 
     private let loop: any EventLoop
@@ -108,20 +108,20 @@ package actor Gateway {
     func record(_ decision: FaultDecision, _ call: GatewayCall? = nil, _ effect: String) {
         let parameters: Bytes =
             call.flatMap { $0.parameters.isEmpty ? nil : JSONValue.array($0.parameters).encoded } ?? []
-        let shown: String = String(decoding: parameters.prefix(Disturbance.parameterBytesMax), as: UTF8.self)
+        let shown: String = String(decoding: parameters.prefix(GatewayDisturbance.parameterBytesMax), as: UTF8.self)
         record(
             decision.rule.fault, position: decision.position, decision.method, decision.ordinal,
-            shown + (parameters.count > Disturbance.parameterBytesMax ? "…" : ""), effect)
+            shown + (parameters.count > GatewayDisturbance.parameterBytesMax ? "…" : ""), effect)
     }
 
     func record(
         _ fault: GatewayFault, position: Int?, _ method: String, _ ordinal: UInt64, _ parameters: String,
         _ effect: String
     ) {
-        let disturbance = Disturbance(
+        let disturbance = GatewayDisturbance(
             number: (disturbances.last?.number ?? 0) + 1, time: .now - start, fault: fault, position: position,
             method: method, ordinal: ordinal, parameters: parameters, effect: effect)
-        if disturbances.count == Disturbance.countMax { disturbances.removeFirst() }
+        if disturbances.count == GatewayDisturbance.countMax { disturbances.removeFirst() }
         disturbances.append(disturbance)
         log(disturbance.line)
     }

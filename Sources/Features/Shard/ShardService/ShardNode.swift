@@ -93,7 +93,7 @@ private final class ShardRanger: Sendable {
         var (agent, parent): (ShardAgent?, ChainClient?) = (nil, nil)
         var shards: [ChainClient?] = shard.rules.numbers.map { _ in nil }
         let (start, own) = (ContinuousClock.now, client([RPCAddress(node.settings.rpc)], of: shard.number))
-        var (nextDiscovery, rhythm): (ContinuousClock.Instant, BlockRhythm) = (start, BlockRhythm())
+        var (nextDiscovery, forecast): (ContinuousClock.Instant, BlockForecast) = (start, BlockForecast())
         while !Task.isCancelled {
             do throws(ChainError) {
                 let root: ChainClient = if let parent { parent } else { try await connect() }
@@ -111,7 +111,7 @@ private final class ShardRanger: Sendable {
                 }
                 for line in await agent?.step(in: world, at: .now - start) ?? [] { node.log.info("\(line)") }
                 report(agent?.problems ?? [])
-                try await waitForBlock(after: heads, on: root, &rhythm)
+                try await waitForBlock(after: heads, on: root, &forecast)
             } catch {
                 report([error])
                 await pause(Self.failurePause)
@@ -153,15 +153,15 @@ private final class ShardRanger: Sendable {
     }
 
     private func waitForBlock(
-        after heads: (root: Height, own: Height), on root: ChainClient, _ rhythm: inout BlockRhythm
+        after heads: (root: Height, own: Height), on root: ChainClient, _ forecast: inout BlockForecast
     ) async throws(ChainError) {
         let end: ContinuousClock.Instant = .now + Self.stepIntervalMax
         var askedAt: ContinuousClock.Instant = .now
-        rhythm.note(heads.root)
+        forecast.note(heads.root)
         while true {
             await pause(Self.pollInterval)
             guard node.headHeight == heads.own, .now < end, !Task.isCancelled else { return }
-            guard .now - askedAt >= (rhythm.isDue ? Self.rootIntervalDue : Self.rootIntervalMax) else { continue }
+            guard .now - askedAt >= (forecast.isDue ? Self.rootIntervalDue : Self.rootIntervalMax) else { continue }
             askedAt = .now
             if try await root.height() != heads.root { return }
         }

@@ -4,7 +4,7 @@ import Primitives
 import ServiceHost
 
 /// A request, notification or block that a fault has changed.
-package struct Disturbance: Sendable {
+package struct GatewayDisturbance: Sendable {
     /// Counts from 1.
     package let number: UInt64
     /// Since the gateway has started.

@@ -1,7 +1,7 @@
 import Primitives
 
 /// Guesses from the gaps between a chain's blocks when the next one comes.
-struct BlockRhythm {
+struct BlockForecast {
     private var last: (height: Height, seenAt: ContinuousClock.Instant)?
     private var gap: Duration = .zero
 
