@@ -6,6 +6,7 @@
 
 import argparse
 import asyncio
+import contextlib
 import itertools
 import json
 import os
@@ -205,12 +206,29 @@ class Faults(unittest.TestCase):
             self.assertNotEqual(self.eth.get_block(first + 2)["hash"], receipts[2]["blockHash"])
             self.assertGreater(self.eth.block_number, first + 2)
             now = [(log["blockNumber"] - first, hashes.index(log["transactionHash"])) for log in self.logs(first)]
-            if handling == "reorder":
+            if handling == "keep":
+                self.assertEqual(sorted(index for _, index in now), [0, 1, 2])
+            elif handling == "reorder":
                 self.assertTrue([index for _, index in now] != [0, 1, 2] == sorted(index for _, index in now), now)
             else:
-                self.assertEqual(now, {"keep": [(0, 0), (1, 1), (2, 2)], "delay": [(4, 0), (5, 1), (6, 2)], "drop": []}[handling])
+                self.assertEqual(now, {"delay": [(4, 0), (5, 1), (6, 2)], "drop": []}[handling])
             self.assertEqual([log["transactionHash"] for log in watched.get_new_entries() if not log["removed"]][-1:],
                              [hashes[index] for _, index in now[-1:]])
+
+    def test_keeping_loses_nothing_that_a_node_has_accepted_directly(self):
+        key = Account.create()
+        self.client.receipt(self.eth.send_transaction({"from": self.accounts[0], "to": key.address, "value": 10**20}))
+        fields = {"to": key.address, "gas": 21_000, "gasPrice": 10**10, "chainId": self.eth.chain_id}
+        self.faults("reorg depth=3 rate=50% transactions=keep")
+        accepted, begin = [], time.monotonic()
+        while len(self.logged()) < 5:
+            self.assertLess(time.monotonic() - begin, 120)
+            # A node refuses transactions while it rolls back.
+            with contextlib.suppress(Web3RPCError):
+                signed = key.sign_transaction({**fields, "nonce": len(accepted)})
+                accepted.append(self.node.eth.send_raw_transaction(signed.raw_transaction))
+        self.faults()
+        self.client.wait("all transactions", lambda: self.eth.get_transaction_count(key.address) >= len(accepted))
 
     def test_filter_reports_removed_logs(self):
         self.faults("finality-lag blocks=3")
@@ -344,6 +362,9 @@ class GoodProvider(unittest.TestCase):
                 ranger.wait("blocks on the bad one", lambda: max(
                     node.eth.block_number for node in network.nodes.values()) > ranger.eth.block_number + 2)
                 client.wait("the last valid block", lambda: client.eth.block_number == ranger.eth.block_number)
+                client.ask("gateway_setFaults", "finality-lag blocks=3")
+                self.assertRaises(Web3RPCError, client.web3.manager.request_blocking, "gateway_reorg", [1])
+                self.assertTrue(ranger.ask("ranger_status")["stopped"])
 
     @unittest.skipUnless((FIXTURES / "rpc").exists() or os.environ.get("CI"), "the fixtures are absent")
     def test_recorded_conversations_pass_unchanged(self):

@@ -20,7 +20,7 @@ from web3.exceptions import TimeExhausted, TransactionNotFound, Web3RPCError
 from web3.types import Wei
 
 # So many blocks later, no reorganization of the built-in profiles can reach a block.
-SETTLED = 5
+SETTLED = 7
 TRANSFERS = 30
 
 

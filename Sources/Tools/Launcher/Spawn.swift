@@ -37,7 +37,8 @@ package enum Spawn {
         return await withTaskCancellationHandler {
             await waiting.value
         } onCancel: {
-            kill(id, SIGTERM)
+            // With a log it leads a process group of its own. Without, the terminal signals its children.
+            kill(log == nil ? id : -id, SIGTERM)
         }
     }
 

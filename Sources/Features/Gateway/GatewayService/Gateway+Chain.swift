@@ -99,8 +99,11 @@ extension Gateway {
         defer { chain.isReorganizing = false }
         let end: ContinuousClock.Instant = .now + Self.drainTimeout
         while chain.requestCount > 0, .now < end { await pause(Self.waitInterval) }
+        guard await !upstreams.hasProvenFault() else {
+            throw .server("a node has stopped at a proven fault, which a reorganization would erase: run `recover`")
+        }
         // The pool first: a block that comes in between then has only transactions that are saved.
-        var pending: [SavedTransaction] = try await save(pooledTransactions())
+        let pending: [SavedTransaction] = try await save(pooledTransactions())
         let head: Height = try await upstreams.height()
         let depth: Height = min(depths.upperBound, head - (finalizedHeight(at: head) ?? chain.finalized))
         guard depths.contains(depth) else { return nil }
@@ -110,29 +113,54 @@ extension Gateway {
             blocks.append(try await save(block["transactions"]?.array ?? []))
         }
         let mined: [SavedTransaction] = Array(blocks.joined())
-        pending.removeAll { entry in mined.contains { $0.raw == entry.raw } }
         let handling: ReorgHandling =
             handling == .random ? generator.oneOf([.keep, .reorder, .delay, .drop]) : handling
-        if handling == .reorder { blocks = Self.reordered(blocks, &generator) }
-        _ = try await upstreams.call("anvil_rollback", .integer(Int(depth)))
         var refused: Int = 0
-        let minesAtOnce: Bool = try await upstreams.call("anvil_getAutomine") == .bool(true)
-        for (height, block) in zip((head - depth + 1)..., blocks + [[]]) {
-            let sent: [SavedTransaction] = handling == .keep || handling == .reorder ? block : []
-            let count: Int = await resend(sent)
-            refused += count
-            // An order for a block would race with the one that the transactions cause.
-            let patience: ContinuousClock.Instant =
-                .now + (minesAtOnce && count < sent.count ? Self.blockTimeout : .zero)
-            while try await upstreams.height() < height, .now < patience { await pause(Self.waitInterval) }
-            if try await upstreams.height() < height { _ = try await upstreams.call("evm_mine") }
+        if handling == .keep, try await rollBackKeepingTransactions(to: head - depth) {
+            _ = try await rebuild(blocks.map { _ in [] }, after: head - depth)
+        } else {
+            if handling == .reorder { blocks = Self.reordered(blocks, &generator) }
+            if handling == .delay || handling == .drop { blocks = blocks.map { _ in [] } }
+            _ = try await upstreams.call("anvil_rollback", .integer(Int(depth)))
+            refused = try await rebuild(blocks, after: head - depth)
+            let unmined: [SavedTransaction] = pending.filter { entry in !mined.contains { $0.raw == entry.raw } }
+            refused += await resend((handling == .delay ? mined : []) + unmined)
         }
-        refused += await resend((handling == .delay ? mined : []) + pending)
         chain.decidedAt = try await upstreams.height()
         let verb: String = [.keep: "kept", .reorder: "reordered", .delay: "delayed"][handling] ?? "dropped"
         return "replaced \(depth.counted("block")) after block \(head - depth), and \(verb) "
             + mined.count.counted("transaction")
             + (refused == 0 ? "" : "; the node has refused \(refused) of those sent again")
+    }
+
+    /// Only the nodes can also keep what clients send to them directly in the meantime.
+    ///
+    /// - Returns: False if the upstream has refused, as any but a Firetower node does.
+    private func rollBackKeepingTransactions(to height: Height) async throws(RPCError) -> Bool {
+        do {
+            _ = try await upstreams.call(
+                "testnet_goOn", .fields(["block": .quantity(height), "keepTransactions": .bool(true)]))
+            return true
+        } catch {
+            // After a failure of the connection, it may have rolled back.
+            guard error.code == RPCError.server("").code else { throw error }
+            return false
+        }
+    }
+
+    /// Mines these blocks and an empty one, and returns how many transactions the node has refused.
+    private func rebuild(_ blocks: [[SavedTransaction]], after base: Height) async throws(RPCError) -> Int {
+        let minesAtOnce: Bool = try await upstreams.call("anvil_getAutomine") == .bool(true)
+        var refused: Int = 0
+        for (height, block) in zip((base + 1)..., blocks + [[]]) {
+            let count: Int = await resend(block)
+            refused += count
+            // An order for a block would race with the one that the transactions cause.
+            let end: ContinuousClock.Instant = .now + (minesAtOnce && count < block.count ? Self.blockTimeout : .zero)
+            while try await upstreams.height() < height, .now < end { await pause(Self.waitInterval) }
+            if try await upstreams.height() < height { _ = try await upstreams.call("evm_mine") }
+        }
+        return refused
     }
 
     private func pooledTransactions() async throws(RPCError) -> [JSONValue] {

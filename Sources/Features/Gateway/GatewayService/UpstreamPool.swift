@@ -169,6 +169,10 @@ final class UpstreamPool {
         }
     }
 
+    func hasProvenFault() async -> Bool {
+        await NodeHealth.probe(members.map(\.prober)).contains { $0?.health.hasProvenFault == true }
+    }
+
     private func abandon(_ index: Int, because reason: String) {
         guard hasSeveral, index == current else { return }
         log("leaving \(members[index].upstream.name): \(reason)")
