@@ -186,18 +186,32 @@ extension ShardRouter {
     }
 
     private var rollbackMethods: [RPCMethod] {
-        ["evm_snapshot", "evm_revert", "council_decision"].map { name in
+        ["evm_snapshot", "council_decision"].map { name in
             method(name, "Asks the root, with which all shards roll back.", "argument?") { arguments throws(RPCError) in
                 let request = RPCRequest(name, parameters: arguments.values.map(JSONTree.init))
                 return try await self.relaying { () throws(ChainError) in try await self.root.requestOnce(request) }
             }
         } + [
+            method("evm_revert", "Rolls the root and all shards back.", "snapshot") { arguments throws(RPCError) in
+                try await self.revert(RPCRequest("evm_revert", parameters: arguments.values.map(JSONTree.init)))
+            },
             method(Self.followMethodName, "Returns once the router has followed the root's latest rollback.") {
                 _ throws(RPCError) in
                 try await self.followRoot()
                 return true
-            }
+            },
         ]
+    }
+
+    private func revert(_ request: RPCRequest) async throws(RPCError) -> JSONTree {
+        for number in rules.numbers {
+            do { _ = try await shard(number).height() } catch {
+                throw .server("nothing was reverted: the router needs all shards afterwards. shard\(number): \(error)")
+            }
+        }
+        // The root responds only once this router has followed.
+        let patient: ChainClient = Self.client(root.addresses, root.chainID, timeout: Self.waitTimeout)
+        return try await relaying { () throws(ChainError) in try await patient.requestOnce(request) }
     }
 
     private func followRoot() async throws(RPCError) {

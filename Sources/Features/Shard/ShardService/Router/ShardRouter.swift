@@ -55,7 +55,7 @@ package final class ShardRouter: Sendable {
         "Returns each shard's load and last final block, the traffic between shards, recent moves and problems."
     static let followMethodName: String = "shard_followRoot"
     /// Below the time after which the server gives up on a request.
-    private static let waitTimeout: Duration = .seconds(25)
+    static let waitTimeout: Duration = .seconds(25)
     private static let waitInterval: Duration = .milliseconds(10)
     static let requestTimeout: Duration = .seconds(10)
 
@@ -70,9 +70,9 @@ package final class ShardRouter: Sendable {
             zip(rangers, settings.rules.numbers).map { Self.client($0, settings.rules.chainID(ofShard: $1)) })
     }
 
-    private static func client(_ addresses: [RPCAddress], _ id: UInt64) -> ChainClient {
+    static func client(_ addresses: [RPCAddress], _ id: UInt64, timeout: Duration = requestTimeout) -> ChainClient {
         var options = ChainClient.Options()
-        options.timeout = requestTimeout
+        options.timeout = timeout
         return ChainClient(addresses, chainID: id, options)
     }
 
