@@ -104,7 +104,9 @@ package enum FamilySurvey {
         let name = child["name"]?.text.map { "\(WatchFrame.cut($0, 60)), " } ?? ""
         var sentences = try [
             "Child chain: \(name)chain \(number("chainId")), finalized up to block \(number("final")).",
-            "Its users have deposited \(held.formattedKLAY), and its council has staked \(bond.formattedKLAY).",
+            // What users have on a shard is in the escrow of all shards.
+            (held.isZero ? "Its" : "Its users have deposited \(held.formattedKLAY), and its")
+                + " council has staked \(bond.formattedKLAY).",
         ]
         if isFrozen {
             sentences.append("It is frozen: \(LinkMonitor.freezeCauses). \(advice).")
