@@ -10,7 +10,7 @@ struct ChaosCommand: AsyncParsableCommand {
         commandName: "chaos", abstract: "Run your tests against a new network, behind a gateway with faults.",
         discussion: """
             The command gets RPC_URL and WS_URL of the gateway, NODE_RPC_URL of a node, CHAOS_SEED, and the other \
-            variables of a network's .env. The exit code is the command's, or \(setupFailure) if it could not be run.
+            variables of a network's .env. The exit code is the command's, or \(setupFailure) if the network could not start.
             """)
 
     @OptionGroup var faults: ProviderFaultOptions
