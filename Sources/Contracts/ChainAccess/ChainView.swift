@@ -36,7 +36,7 @@ public protocol ChainView: Sendable {
     /// The gas that `call` needs after the pending transactions. A call that would revert throws.
     func estimateGas(of call: ContractCall, from sender: Address) async throws(ChainError) -> Gas
     /// An account's nonces and the receipts of `transactions`, all from the same node. The receipts are read last, so a
-    /// transaction that has a used nonce and no receipt was replaced.
+    /// transaction that has a used nonce and no receipt was replaced, unless it is `unfinished`.
     func progress(of account: Address, transactions: [Hash32]) async throws(ChainError) -> AccountProgress
     /// Adds a transaction to a node's pool. After `.unavailable`, a node may or may not have it.
     func submit(_ transaction: Transaction) async throws(ChainError)
@@ -152,6 +152,8 @@ public struct AccountProgress: Hashable, Sendable {
     /// The same, plus its consecutive transactions in the pool.
     public let pendingNonce: UInt64
     public let receipts: [ChainReceipt]
+    /// Transactions that the node knows without a receipt. The shards' router has one only once all effects have arrived.
+    public var unfinished: [Hash32] = []
 
     public init(era: UInt64, head: Height, nonce: UInt64, pendingNonce: UInt64, receipts: [ChainReceipt]) {
         (self.era, self.head, self.nonce) = (era, head, nonce)

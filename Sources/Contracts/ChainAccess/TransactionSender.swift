@@ -137,7 +137,7 @@ public struct TransactionSender: Sendable {
                 // The receipts of a nonce that was used between the two reads come with the next update.
                 if used.contains(where: { $0.id == entry.id }) {
                     result = progress.receipts.first { entry.hashes.contains($0.transaction) }.map { .included($0) }
-                    result = result ?? .replaced
+                    if result == nil, !entry.hashes.contains(where: progress.unfinished.contains) { result = .replaced }
                 }
             } else if entry.era != era, entry.nonce >= progress.pendingNonce {
                 result = .rolledBack

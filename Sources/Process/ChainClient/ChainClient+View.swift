@@ -124,10 +124,16 @@ extension ChainClient: ChainView {
         // One batch, so that a failover cannot combine one node's nonce with another's receipts.
         let answers = try await withFailover { (node, _) throws(ChainError) in try await node.results(of: calls) }
         let nonce = try answers[2].uint64()
-        return try AccountProgress(
+        var progress: AccountProgress = try AccountProgress(
             era: answers[0].recovery()?.era ?? 0, head: answers[1].uint64(), nonce: nonce,
             pendingNonce: max(nonce, answers[3].uint64()),
             receipts: answers[4...].compactMap(\.nonNull).map { (json) throws(ChainError) in try json.chainReceipt() })
+        let missing: [Hash32] = zip(transactions, answers[4...]).filter { $1.isNull }.map(\.0)
+        guard !missing.isEmpty else { return progress }
+        let lookups: [RPCRequest] = missing.map { RPCRequest("eth_getTransactionByHash", .string($0.hex)) }
+        let known = try await withFailover { (node, _) throws(ChainError) in try await node.results(of: lookups) }
+        progress.unfinished = zip(missing, known).filter { !$1.isNull }.map(\.0)
+        return progress
     }
 
     public func rebroadcast(_ transaction: Transaction) async {
