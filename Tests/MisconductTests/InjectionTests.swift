@@ -234,7 +234,8 @@ import Testing
         let waiting = Injection(fault: .amnesia, level: .conduct, height: 9)
         _ = node.inject(waiting, at: .zero)
         for seed in 0..<UInt64(OrderBook.settledMax) + 10 {
-            _ = node.inject(Injection(fault: .amnesia, level: .conduct, height: 0, seed: seed), at: .zero)
+            // A validator has no part in a ranger's fault, so each of these is settled at once.
+            _ = node.inject(Injection(fault: .lyingRanger, level: .conduct, height: 1, seed: seed), at: .zero)
         }
         #expect(node.injectionReports.count == OrderBook.settledMax + 1)
         try #require(node.injectionReports.count > 1)
