@@ -8,6 +8,7 @@ What needs no network stands in Tests/Scripts/manual.py.
 """
 
 import contextlib
+import fnmatch
 import io
 import pathlib
 import re
@@ -30,12 +31,15 @@ SHOWN = {
     "cheat-codes.md": ["1"],
 }
 # Their Python needs the installed package: `scripts/test packages` and `scripts/test tutorial` run it.
-INSTALLED = ("install.md", "tutorial-bapp.md")
+INSTALLED = ("install.md", "tutorial-bapp.md", "gateway.md")
 METHODS = [REPOSITORY / "docs" / name for name in ("json-rpc.md", "network-methods.md", "cheat-codes.md")]
 # Klaytn's families have a method for each of Ethereum's, which the manual does not repeat.
 TWINS = ("klay", "kaia")
-# Methods of other clients, by the page that names them.
-FOREIGN = {"follow.md": {"debug_dumpBlock"}}
+# Methods of other servers, by the page that names them.
+FOREIGN = {
+    "follow.md": {"debug_dumpBlock"},
+    "gateway.md": {"gateway_feeSpike", "gateway_log", "gateway_reorg", "gateway_setFaults"},
+}
 # It also names absent methods. anvil.py checks its table.
 COMPARISON = "anvil.md"
 
@@ -97,11 +101,11 @@ def compare_methods(methods):
 
 
 def check_names(page, names):
-    """Every method that a page names exists; `eth_x` stands for all."""
+    """Every method that a page names exists; `eth_x` stands for all, and `eth_get*` must match one."""
     families = {name.partition("_")[0] for name in names if "_" in name}
     for code in re.findall(r"`([^`\n]+)`", page.read_text(encoding="utf-8")):
-        for name in re.findall(rf"\b(?:{'|'.join(sorted(families))})_\w+", code):
-            is_known = name in names or name in FOREIGN.get(page.name, ()) or name.endswith("_x")
+        for name in re.findall(rf"\b(?:{'|'.join(sorted(families))})_\w+\*?", code):
+            is_known = fnmatch.filter(names, name) or name in FOREIGN.get(page.name, ()) or name.endswith("_x")
             expect(is_known, f"{page.name}: no method {name}")
 
 
