@@ -20,6 +20,8 @@ POLL_SECONDS = 0.1
 CLEANUP_SECONDS_MAX = 15
 TAIL_LINES_MAX = 60
 ERROR_LINES_MAX = 40
+# Of each part that fails, repeated at the end: a CI service may keep only the end of the output.
+SUMMARY_LINES_MAX = 6
 ERROR_LINE = re.compile(r"recorded an issue|^✘|Fatal error|error: |^(FAIL|ERROR): |^Traceback |^\w+\.py: ")
 # A part that passes can say in such a line what it left out.
 NOTICE_LINE = re.compile(r"\*\*\* .* \*\*\*")
@@ -83,6 +85,7 @@ class Scheduler:
         self._logs = logs
         self._running: list[Job] = []
         self._results: dict[str, Result] = {}
+        self._causes: list[str] = []
         self._epoch = time.monotonic()
 
     def run(self) -> bool:
@@ -156,6 +159,7 @@ class Scheduler:
             self._record(job.part, Result(outcome, job.started, seconds, cpu_seconds, " ".join(notes)))
             if outcome is Outcome.FAILED:
                 print("".join(f"{job.part.name}| {line}\n" for line in excerpt(lines)), end="", flush=True)
+                self._causes += [f"{job.part.name}| {line}" for line in error_lines(lines)[:SUMMARY_LINES_MAX]]
 
     def _record(self, part: Part, result: Result) -> None:
         self._results[part.name] = result
@@ -174,6 +178,7 @@ class Scheduler:
             job.process.wait()
 
     def _print_summary(self) -> None:
+        print("".join(f"{line}\n" for line in self._causes), end="")
         width = max(len(name) for name in ["part", *self._results])
         print(f"\n{'part':{width}}  start  seconds    CPU  result")
         for name, result in sorted(self._results.items(), key=lambda item: item[1].started):
@@ -203,9 +208,13 @@ def signal_group(job: Job, number: signal.Signals) -> None:
 
 def excerpt(lines: Sequence[str]) -> list[str]:
     """The end of a log, after the error messages that came before it."""
+    return [*error_lines(lines[:-TAIL_LINES_MAX])[:ERROR_LINES_MAX], *lines[-TAIL_LINES_MAX:]]
+
+
+def error_lines(lines: Sequence[str]) -> list[str]:
     errors = []
-    for before, line in itertools.pairwise(["", *lines[:-TAIL_LINES_MAX]]):
+    for before, line in itertools.pairwise(["", *lines]):
         # Swift Testing prints the comment of a failed expectation below it.
         if ERROR_LINE.search(line) or (line.startswith("↳") and "recorded an issue" in before):
             errors.append(line)
-    return [*errors[:ERROR_LINES_MAX], *lines[-TAIL_LINES_MAX:]]
+    return errors
