@@ -126,10 +126,15 @@ let process: [Target] = [
     shell("Storage", uses: ["CSQLite", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation"]),
     // What people see who open a node's address in a browser: the files as they are.
     shell("Page", uses: [], plugins: ["EmbedFiles"], excluding: ["Files"]),
+    // Recognizes and writes HTTP heads that repeat on a connection, for servers and clients.
+    shell("HTTPHeads", uses: ["Primitives", .nio, .nioHTTP1]),
     // JSON-RPC over HTTP and WebSocket: transport, dispatch, subscriptions, rpc.discover, metrics. It knows no chain.
     shell(
         "RPCServer",
-        uses: ["Primitives", "Compression", "Crypto", "JSON", "Page", .nio, .nioPosix, .nioHTTP1, .nioWebSocket]),
+        uses: [
+            "Primitives", "Compression", "Crypto", "JSON", "Page", "HTTPHeads", .nio, .nioPosix, .nioHTTP1,
+            .nioWebSocket,
+        ]),
     // Reads blocks, transactions and receipts from the JSON of other nodes.
     shell("EthJSON", uses: ["Primitives", "Crypto", "JSON", "Chain", "EthereumChain"]),
     // Decodes console.log, and calls, events and revert data by their ABIs, for people to read.
@@ -169,7 +174,7 @@ let process: [Target] = [
         "ChainClient",
         uses: [
             "Primitives", "Compression", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess", "Network",
-            "Configuration", .nio, .nioPosix, .nioHTTP1,
+            "HTTPHeads", "Configuration", .nio, .nioPosix, .nioHTTP1,
         ]),
     // A running node: performs the decisions of `Node` on sockets, disk and clock.
     shell(
@@ -232,9 +237,8 @@ let featureServices: [Target] = [
     shell(
         "GatewayService",
         uses: [
-            "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "RPCServer", "EthRPC", "Configuration",
-            "ChainClient",
-            "NodeHost", "ServiceHost", .nio, .nioPosix, .nioHTTP1, .nioWebSocket,
+            "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "HTTPHeads", "RPCServer", "EthRPC", "Configuration",
+            "ChainClient", "NodeHost", "ServiceHost", .nio, .nioPosix, .nioHTTP1, .nioWebSocket,
         ]),
 ]
 

@@ -169,10 +169,23 @@ public final class RPCClient: Sendable {
         return try content(of: answer)
     }
 
+    package typealias Relayed = (status: Int, body: Bytes, retryAfter: Duration?)
+
     /// Sends `body` as it is, and returns the response whatever its status.
-    package func relay(_ body: Bytes) async throws(RPCClientError) -> (status: Int, body: Bytes, retryAfter: Duration?)
-    {
-        let answer: ServerAnswer = try await exchange(ServerQuestion(body: body))
+    package func relay(_ body: Bytes) async throws(RPCClientError) -> Relayed {
+        try relayed(await exchange(ServerQuestion(body: body)))
+    }
+
+    /// The same without a task, which would cost as much as the rest.
+    ///
+    /// - Precondition: It is called on the client's event loop, as `completion` will be.
+    package func relay(_ body: Bytes, completion: @escaping (Result<Relayed, RPCClientError>) -> Void) {
+        connections.value.send(ServerQuestion(body: body)) { outcome in
+            completion(Result { () throws(RPCClientError) in try self.relayed(outcome.get()) })
+        }
+    }
+
+    private func relayed(_ answer: ServerAnswer) throws(RPCClientError) -> Relayed {
         guard !answer.isGood else { return (answer.status, try content(of: answer), nil) }
         let text: String = address.redacting(String(decoding: try content(of: answer), as: UTF8.self))
         return (answer.status, Bytes(text.utf8), answer.retryAfter)
@@ -232,17 +245,9 @@ public final class RPCClient: Sendable {
     }
 
     private func exchange(_ question: ServerQuestion) async throws(RPCClientError) -> ServerAnswer {
-        let promise = loop.makePromise(of: ServerAnswer.self)
-        do {
-            // Unlike `get`, this resumes the caller on its own executor without a detour over another thread.
-            return try await withCheckedThrowingContinuation { continuation in
-                loop.execute { [connections] in
-                    connections.value.send(HTTPExchange(question, promise))
-                    promise.futureResult.whenComplete { continuation.resume(with: $0) }
-                }
-            }
-        } catch {
-            throw (error as? RPCClientError) ?? .unreachable(endpoint, reason: error.readableDescription)
+        let outcome: HTTPExchange.Outcome = await withCheckedContinuation { continuation in
+            loop.execute { [connections] in connections.value.send(question) { continuation.resume(returning: $0) } }
         }
+        return try outcome.get()
     }
 }

@@ -8,12 +8,13 @@ final class HTTPConnection: ChannelInboundHandler {
     typealias InboundIn = HTTPClientResponsePart
     typealias OutboundOut = HTTPClientRequestPart
 
+    let shortcut = ExchangeShortcut()
     private let address: RPCAddress
     private let answerBytesMax: Int
     private let headers: HTTPHeaders
     private let connections: HTTPConnections
     private var context: ChannelHandlerContext?
-    private var exchange: HTTPExchange?
+    private(set) var exchange: HTTPExchange?
     private var head: HTTPResponseHead?
     private var body = Bytes()
     /// Why the connection ends, where more is known than that it does.
@@ -63,18 +64,24 @@ final class HTTPConnection: ChannelInboundHandler {
 
     /// - Precondition: The connection is idle.
     func carry(_ exchange: HTTPExchange) {
-        guard let context else { preconditionFailure("an idle connection is in a pipeline") }
+        precondition(context != nil, "an idle connection is in a pipeline")
         self.exchange = exchange
-        exchange.place = .carried(self)
-        let question = exchange.question
+        let question: ServerQuestion = exchange.question
+        if question.report != nil || !shortcut.send(question.body, for: self) { encode(question) }
+    }
+
+    func encode(_ question: ServerQuestion) {
+        context?.write(wrapOutboundOut(.head(head(of: question))), promise: nil)
+        context?.write(wrapOutboundOut(.body(.byteBuffer(ByteBuffer(bytes: question.body)))), promise: nil)
+        context?.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
+    }
+
+    private func head(of question: ServerQuestion) -> HTTPRequestHead {
         var headers = headers
         headers.add(name: "Content-Length", value: String(question.body.count))
         let method: HTTPMethod = question.report != nil && question.body.isEmpty ? .GET : .POST
-        let head = HTTPRequestHead(
+        return HTTPRequestHead(
             version: .http1_1, method: method, uri: question.report ?? address.target, headers: headers)
-        context.write(wrapOutboundOut(.head(head)), promise: nil)
-        context.write(wrapOutboundOut(.body(.byteBuffer(ByteBuffer(bytes: question.body)))), promise: nil)
-        context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -86,21 +93,29 @@ final class HTTPConnection: ChannelInboundHandler {
                 body.reserveCapacity(count)
             }
         case .body(let piece):
-            guard body.count + piece.readableBytes <= answerBytesMax else {
-                failure = .answerTooLarge(address.endpoint, limit: answerBytesMax)
-                return close()
-            }
+            guard body.count + piece.readableBytes <= answerBytesMax else { return refuseAsTooLarge() }
             body += piece.readableBytesView
         case .end: finish()
         }
     }
 
+    private func refuseAsTooLarge() {
+        failure = .answerTooLarge(address.endpoint, limit: answerBytesMax)
+        close()
+    }
+
     private func finish() {
-        guard let head, let exchange else { return close() }
-        let answer = ServerAnswer(head: head, body: body)
-        (self.exchange, exchange.place, self.head, body, isUsed) = (nil, .settled, nil, [], true)
-        if !head.isKeepAlive { close() }
-        exchange.promise.succeed(answer)
+        guard let head, let question = exchange?.question else { return close() }
+        if question.report == nil { shortcut.remember(self.head(of: question), head) }
+        receive(ServerAnswer(head: head, body: body))
+    }
+
+    func receive(_ answer: ServerAnswer) {
+        guard let exchange else { return close() }
+        guard answer.body.count <= answerBytesMax else { return refuseAsTooLarge() }
+        (self.exchange, head, body, isUsed) = (nil, nil, [], true)
+        if !answer.head.isKeepAlive { close() }
+        exchange.completion(.success(answer))
         connections.serve()
     }
 

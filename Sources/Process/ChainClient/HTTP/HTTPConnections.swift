@@ -20,33 +20,36 @@ final class HTTPConnections {
     private var openingCount = 0
     /// Counts calls of `close`: what was opening then is of no use.
     private var age = 0
+    /// Fires at the earliest deadline or before. All exchanges have the same timeout, so a new one never moves it.
+    private var timer: Scheduled<Void>?
 
     init(_ address: RPCAddress, _ options: RPCClientOptions, on loop: any EventLoop) {
         (self.address, self.options, self.loop) = (address, options, loop)
     }
 
-    func send(_ exchange: HTTPExchange) {
-        let (endpoint, timeout, promise) = (address.endpoint, options.timeout, exchange.promise)
-        let deadline = loop.scheduleTask(in: TimeAmount(timeout)) {
-            promise.fail(RPCClientError.timedOut(endpoint, after: timeout))
-        }
-        promise.futureResult.assumeIsolated().whenComplete { _ in
-            deadline.cancel()
-            self.forget(exchange)
-        }
-        waiting.append(exchange)
+    func send(_ question: ServerQuestion, completion: @escaping (HTTPExchange.Outcome) -> Void) {
+        let deadline: NIODeadline = .now() + TimeAmount(options.timeout)
+        waiting.append(HTTPExchange(question, deadline: deadline, completion: completion))
+        if timer == nil { startTimer(for: deadline) }
         serve()
     }
 
-    /// Drops what is left of an exchange whose promise was kept, or broken.
-    private func forget(_ exchange: HTTPExchange) {
-        let place = exchange.place
-        exchange.place = .settled
-        switch place {
-        case .waiting: waiting.removeAll { $0 === exchange }
-        case .carried(let connection): connection.abandon()
-        case .settled: break
+    private func startTimer(for deadline: NIODeadline) {
+        timer = loop.assumeIsolated().scheduleTask(deadline: deadline) { self.failOverdue() }
+    }
+
+    private func failOverdue() {
+        let now: NIODeadline = .now()
+        var overdue: [HTTPExchange] = waiting.filter { $0.deadline <= now }
+        waiting.removeAll { $0.deadline <= now }
+        for connection in connections {
+            guard let exchange = connection.exchange, exchange.deadline <= now else { continue }
+            overdue.append(exchange)
+            connection.abandon()
         }
+        timer = nil
+        if let next = (waiting + connections.compactMap(\.exchange)).map(\.deadline).min() { startTimer(for: next) }
+        for exchange in overdue { exchange.completion(.failure(.timedOut(address.endpoint, after: options.timeout))) }
     }
 
     /// Hands waiting exchanges to idle connections, the last used first, and opens more where there is need.
@@ -76,9 +79,11 @@ final class HTTPConnections {
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     let pipeline = channel.pipeline.syncOperations
+                    let connection = HTTPConnection(address, options, of: bound.value)
+                    try pipeline.addHandler(connection.shortcut)
                     try pipeline.addHTTPClientHandlers()
                     try bound.value.tls?.addHandler(to: pipeline)
-                    try pipeline.addHandler(HTTPConnection(address, options, of: bound.value))
+                    try pipeline.addHandler(connection)
                 }
             }
             .connect(host: address.endpoint.host, port: address.endpoint.port)
@@ -110,11 +115,10 @@ final class HTTPConnections {
         connections.removeAll { $0 === connection }
         if let lost {
             if mayRepeat, options.repeatsLost, !lost.isRepeated {
-                (lost.isRepeated, lost.place) = (true, .waiting)
+                lost.isRepeated = true
                 waiting.prepend(lost)
             } else {
-                lost.place = .settled
-                lost.promise.fail(error)
+                lost.completion(.failure(error))
             }
         } else if case .unreachable = error, connections.isEmpty, openingCount == 0 {
             failWaiting(error)
@@ -125,10 +129,7 @@ final class HTTPConnections {
     private func failWaiting(_ error: RPCClientError) {
         let failed = waiting
         waiting.removeAll()
-        for exchange in failed {
-            exchange.place = .settled
-            exchange.promise.fail(error)
-        }
+        for exchange in failed { exchange.completion(.failure(error)) }
     }
 
     /// Ends all connections, and what they carry. The next exchange opens another.
@@ -136,5 +137,6 @@ final class HTTPConnections {
         age += 1
         failWaiting(.closed(address.endpoint))
         for connection in connections { connection.close() }
+        if waiting.isEmpty, connections.allSatisfy({ $0.exchange == nil }) { timer.take()?.cancel() }
     }
 }

@@ -51,21 +51,18 @@ func secondsSince1970(httpDate text: String) -> Int64? {
     return ((days * 24 + hour) * 60 + minute) * 60 + second
 }
 
-/// A question on its way, and the promise of its answer. Used on one event loop.
+/// A request that waits for its response. Used on one event loop.
 final class HTTPExchange {
-    enum Place {
-        case waiting
-        case carried(HTTPConnection)
-        case settled
-    }
+    typealias Outcome = Result<ServerAnswer, RPCClientError>
 
     let question: ServerQuestion
-    let promise: EventLoopPromise<ServerAnswer>
-    var place = Place.waiting
+    let deadline: NIODeadline
     /// Whether a connection was lost under it before.
     var isRepeated = false
+    /// Is called once, by whoever takes the exchange out of the queue or off its connection.
+    let completion: (Outcome) -> Void
 
-    init(_ question: ServerQuestion, _ promise: EventLoopPromise<ServerAnswer>) {
-        (self.question, self.promise) = (question, promise)
+    init(_ question: ServerQuestion, deadline: NIODeadline, completion: @escaping (Outcome) -> Void) {
+        (self.question, self.deadline, self.completion) = (question, deadline, completion)
     }
 }

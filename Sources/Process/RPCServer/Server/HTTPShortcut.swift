@@ -1,8 +1,8 @@
+import HTTPHeads
 import NIOCore
 import NIOHTTP1
 
-/// Stands before the decoder, and answers calls that repeat the head of the one before and need no worker. Decoding, judging
-/// and encoding heads is most of what such a call costs.
+/// Stands before the decoder, and answers calls that repeat the head of the one before and need no worker.
 ///
 /// It must know that no request is half read. So it serves only while each read brings exactly one call, and steps aside for
 /// good at anything else.
@@ -13,7 +13,7 @@ final class HTTPShortcut: ChannelInboundHandler {
     private let service: HTTPService
     /// Nil once it has stepped aside.
     private var handler: HTTPHandler?
-    private var head: RepeatedHead?
+    private var call: RepeatedCall?
 
     init(service: HTTPService, to handler: HTTPHandler) { (self.service, self.handler) = (service, handler) }
 
@@ -23,15 +23,15 @@ final class HTTPShortcut: ChannelInboundHandler {
             return context.fireChannelRead(data)
         }
         let bytes = Self.unwrapInboundIn(data)
-        if let head, let body = head.body(of: bytes) {
+        if let call, let body = call.request.body(of: bytes) {
             guard let json = handler.answerAtOnce(body) else { return context.fireChannelRead(data) }
-            return context.writeAndFlush(Self.wrapOutboundOut(head.answer(with: json)), promise: nil)
+            return context.writeAndFlush(Self.wrapOutboundOut(call.response.message(with: json)), promise: nil)
         }
         context.fireChannelRead(data)
-        head = handler.lastCall.flatMap { call in
-            RepeatedHead(
-                bytes, decodedAs: call, answer: service.responseHead(to: call, .json(.ok, ByteBuffer()), closes: false))
+        call = handler.lastCall.flatMap { head in
+            let response: HTTPResponseHead = service.responseHead(to: head, .json(.ok, ByteBuffer()), closes: false)
+            return RepeatedCall(bytes, decodedAs: head, response: response)
         }
-        if head == nil { self.handler = nil }
+        if call == nil { self.handler = nil }
     }
 }
