@@ -7,6 +7,7 @@
 import argparse
 import asyncio
 import contextlib
+import http.client
 import itertools
 import json
 import os
@@ -287,6 +288,44 @@ class Faults(unittest.TestCase):
     def test_other_origins_are_refused(self):
         for headers in ({"origin": "https://elsewhere.example"}, {"host": "elsewhere.example"}):
             self.assertEqual(requests.post(self.client.url, data="{}", headers=headers, timeout=60).status_code, 403)
+
+    def repeating_connection(self):
+        """A connection that has made two calls, and functions that write a call and read a response."""
+        connection = self.enterContext(socket.create_connection(("127.0.0.1", int(self.client.url.rpartition(":")[2])), 60))
+        stream = self.enterContext(connection.makefile("rb"))
+
+        def call(number, host="localhost"):
+            body = json.dumps({"jsonrpc": "2.0", "id": number, "method": "eth_chainId"})
+            return f"POST / HTTP/1.1\r\nhost: {host}\r\ncontent-length: {len(body)}\r\n\r\n{body}".encode()
+
+        def response():
+            status, headers = int(stream.readline().split()[1]), http.client.parse_headers(stream)
+            return status, dict(headers), stream.read(int(headers["content-length"]))
+
+        for _ in range(2):
+            connection.sendall(call(0))
+            self.assertEqual(response()[0], 200)
+        return connection, call, response
+
+    def test_calls_that_repeat_their_head_are_treated_as_the_first_is(self):
+        for line, host in [("", "localhost"), ("rate-limit", "localhost"), ("bad-gateway", "localhost"), ("truncate", "localhost"), ("", "localhosx")]:
+            self.faults()
+            (kept, call, response), (other, _, other_response) = self.repeating_connection(), self.repeating_connection()
+            self.faults(line)
+            kept.sendall(call(1_000, host))
+            other.sendall(call(1_000, host).replace(b"host:", b"Host:"))
+            self.assertEqual(response(), other_response())
+
+    def test_calls_do_not_overtake_each_other(self):
+        connection, call, response = self.repeating_connection()
+        self.faults("latency delay=300ms at=1")
+        for number in range(20):
+            connection.sendall(call(number))
+            if number == 0:
+                self.client.wait("the delay", self.logged)
+        self.assertEqual([json.loads(response()[2])["id"] for _ in range(20)], list(range(20)))
+        connection.sendall(call(20))
+        self.assertEqual(json.loads(response()[2])["id"], 20)
 
     def test_clients_that_do_not_read_are_disconnected(self):
         body = json.dumps([{"jsonrpc": "2.0", "id": 1, "method": "eth_getBlockByNumber", "params": ["latest", True]}] * 200)

@@ -11,9 +11,9 @@ struct ChainFaultState {
     /// The head when it last decided on new blocks.
     fileprivate var decidedAt: Height?
     fileprivate var isDeciding: Bool = false
-    fileprivate var isReorganizing: Bool = false
+    var isReorganizing: Bool = false
     /// Requests that a node is working on.
-    fileprivate var requestCount: Int = 0
+    var requestCount: Int = 0
     /// The base fee before the spike, and when it returns.
     fileprivate var spike: (baseFee: JSONValue, end: ContinuousClock.Instant)?
 }

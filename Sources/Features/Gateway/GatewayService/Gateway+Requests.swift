@@ -14,7 +14,7 @@ extension Gateway {
         do throws(RPCError) {
             reply = try await betweenReorgs { () throws(RPCError) in try await serve(request, decisions) }
         } catch {
-            reply = request.reply(error, status: error == .responseTooLarge ? 200 : 502)
+            reply = request.reply(upstreamFailure: error)
         }
         // With automine there is a new block now. Deciding on it at once makes a run repeatable.
         if request.calls.contains(where: \.sendsTransaction) { await disturbChain() }
@@ -24,8 +24,8 @@ extension Gateway {
             return .timedOut
         }
         if let decision = decisions[.truncate], reply.body.count > 1 {
-            record(decision, request.calls.first, "sent \(reply.body.count / 2) of \(reply.body.count) bytes")
             reply.isTruncated = true
+            record(decision, request.calls.first, "sent \(reply.sentByteCount) of \(reply.body.count) bytes")
         }
         return reply
     }
@@ -95,13 +95,41 @@ extension Gateway {
 
     // MARK: The good provider
 
+    /// Serves reads that need nothing but a node's response. It starts a task only if the node fails.
+    ///
+    /// - Returns: False if `respond` has to serve the request.
+    func passThrough(_ request: GatewayRequest, completion: @escaping @Sendable (GatewayReply) -> Void) -> Bool {
+        func isPlainRead(_ call: GatewayCall) -> Bool {
+            call.isRepeatable && !call.mustSurviveFailover && !Self.isControl(call)
+                && !GatewayFeed.serves(call, over: request.socket) && !LaggingView.asksForFinality(call)
+        }
+        func finish(_ reply: GatewayReply) {
+            chain.requestCount -= 1
+            completion(reply)
+        }
+        guard schedule.rules.isEmpty, !chain.isReorganizing, request.calls.allSatisfy(isPlainRead) else { return false }
+        chain.requestCount += 1
+        let hasBegun: Bool = upstreams.begin(request.body) { [self] attempt in
+            if let reply = upstreams.reply(of: attempt) { return finish(reply) }
+            Task {
+                do throws(RPCError) {
+                    finish(try await upstreams.post(request.body, isRepeatable: true, after: attempt).reply)
+                } catch {
+                    finish(request.reply(upstreamFailure: error))
+                }
+            }
+        }
+        if !hasBegun { chain.requestCount -= 1 }
+        return hasBegun
+    }
+
     /// Passes a request on unchanged, and makes sure that no single node's death loses its transactions.
     func forward(_ request: GatewayRequest) async throws(RPCError) -> GatewayReply {
         let isRepeatable: Bool = request.calls.allSatisfy(\.isRepeatable)
         var (reply, isRepeated) = try await upstreams.post(request.body, isRepeatable: isRepeatable)
-        guard upstreams.hasSeveral || isRepeated,
-            request.calls.contains(where: { $0.sendsTransaction || $0.name == "eth_blockNumber" })
-        else { return reply }
+        guard upstreams.hasSeveral || isRepeated, request.calls.contains(where: \.mustSurviveFailover) else {
+            return reply
+        }
         var (responses, accepted): ([JSONValue], [JSONValue]) = (reply.responses, [])
         for (position, call) in request.calls.enumerated() {
             // Nodes keep the order of a batch, but other providers need not.

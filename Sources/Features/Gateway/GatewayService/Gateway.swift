@@ -102,7 +102,10 @@ package actor Gateway {
     /// - Parameter completion: Is called on the event loop.
     func accept(_ body: Bytes, from socket: GatewaySocket?, completion: @escaping @Sendable (GatewayReply) -> Void) {
         requestCount += 1
-        Task.immediate { completion(await self.respond(to: GatewayRequest(body, from: socket))) }
+        let request = GatewayRequest(body, from: socket)
+        if !passThrough(request, completion: completion) {
+            Task.immediate { completion(await self.respond(to: request)) }
+        }
     }
 
     func record(_ decision: FaultDecision, _ call: GatewayCall? = nil, _ effect: String) {

@@ -30,6 +30,8 @@ struct GatewayCall: Sendable {
     subscript(index: Int) -> JSONValue? { index < parameters.count ? parameters[index] : nil }
 
     var sendsTransaction: Bool { name == "eth_sendRawTransaction" || name == "eth_sendTransaction" }
+    /// Whether its result promises something that the next node must keep: a transaction, or a height.
+    var mustSurviveFailover: Bool { sendsTransaction || name == "eth_blockNumber" }
     var isRepeatable: Bool { !Self.unrepeatable.contains(where: name.hasPrefix) }
 
     /// Nil unless it sends a signed transaction.
@@ -80,6 +82,10 @@ struct GatewayRequest: Sendable {
     func reply(_ error: RPCError, status: Int = 200) -> GatewayReply {
         reply((calls.isEmpty ? [GatewayCall(.null)] : calls).map { $0.response(.failure(error)) }, status: status)
     }
+
+    func reply(upstreamFailure error: RPCError) -> GatewayReply {
+        reply(error, status: error == .responseTooLarge ? 200 : 502)
+    }
 }
 
 struct GatewayReply: Sendable {
@@ -90,6 +96,11 @@ struct GatewayReply: Sendable {
 
     /// A WebSocket gets no message for it.
     static let timedOut = GatewayReply(status: 504, body: Bytes("Gateway Timeout\n".utf8))
+
+    var isJSON: Bool { body.first == UInt8(ascii: "{") || body.first == UInt8(ascii: "[") }
+    /// Whether its HTTP head is the usual one.
+    var isResult: Bool { status == 200 && retryAfter == nil && isJSON }
+    var sentByteCount: Int { isTruncated ? body.count / 2 : body.count }
 
     /// Empty if the body is not JSON.
     var responses: [JSONValue] {

@@ -81,32 +81,62 @@ final class UpstreamPool {
 
     // MARK: Requests
 
+    /// A request that one node was given.
+    struct Attempt {
+        fileprivate let index: Int
+        fileprivate let outcome: Result<RPCClient.Relayed, RPCClientError>
+    }
+
     /// The node's response as it is.
     ///
+    /// - Parameter first: An attempt of `begin` that has brought no reply.
     /// - Returns: Also whether a node that has failed may have run the request before.
-    func post(_ body: Bytes, isRepeatable: Bool) async throws(RPCError) -> (reply: GatewayReply, isRepeated: Bool) {
-        var (isRepeated, reason): (Bool, String) = (false, "")
+    func post(
+        _ body: Bytes, isRepeatable: Bool, after first: Attempt? = nil
+    ) async throws(RPCError) -> (reply: GatewayReply, isRepeated: Bool) {
+        var (isRepeated, reason, first): (Bool, String, Attempt?) = (false, "", first)
         for _ in 0..<(hasSeveral ? Self.attemptsMax : 2) {
-            let index: Int = if let current { current } else { try await chosen() }
+            let attempt: Attempt = if let made = first.take() { made } else { try await attempt(body) }
+            if let reply = reply(of: attempt) { return (reply, isRepeated) }
             var hasArrived: Bool = true
-            do {
-                let (status, content, retryAfter) = try await members[index].client.relay(body)
-                guard hasSeveral, (502...504).contains(status) else {
-                    return (GatewayReply(status: status, body: content, retryAfter: retryAfter), isRepeated)
-                }
-                reason = "HTTP status \(status)"
-            } catch {
-                if case .answerTooLarge = error { throw .responseTooLarge }
+            switch attempt.outcome {
+            case .success(let response): reason = "HTTP status \(response.status)"
+            case .failure(.answerTooLarge): throw .responseTooLarge
+            case .failure(let error):
                 if case .unreachable = error { hasArrived = false }
                 reason = error.description
             }
-            abandon(index, because: reason)
+            abandon(attempt.index, because: reason)
             guard isRepeatable || !hasArrived else {
                 throw .internalError("the node failed during the call, which may or may not have run: \(reason)")
             }
             isRepeated = isRepeated || hasArrived
         }
         throw .internalError("no upstream node has responded: \(reason)")
+    }
+
+    /// Makes the first attempt of `post` without a task.
+    ///
+    /// - Returns: False during a failover, and then nothing is sent.
+    func begin(_ body: Bytes, completion: @escaping (Attempt) -> Void) -> Bool {
+        guard let index = current else { return false }
+        members[index].client.relay(body) { completion(Attempt(index: index, outcome: $0)) }
+        return true
+    }
+
+    /// Nil if the node has failed.
+    func reply(of attempt: Attempt) -> GatewayReply? {
+        guard case .success(let (status, body, retryAfter)) = attempt.outcome,
+            !hasSeveral || !(502...504).contains(status)
+        else { return nil }
+        return GatewayReply(status: status, body: body, retryAfter: retryAfter)
+    }
+
+    private func attempt(_ body: Bytes) async throws(RPCError) -> Attempt {
+        let index: Int = if let current { current } else { try await chosen() }
+        do { return Attempt(index: index, outcome: .success(try await members[index].client.relay(body))) } catch {
+            return Attempt(index: index, outcome: .failure(error))
+        }
     }
 
     /// For the gateway's own calls.

@@ -9,9 +9,11 @@ final class GatewayHTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias OutboundOut = HTTPServerResponsePart
 
-    private let connections: GatewayConnections
+    let connections: GatewayConnections
     private let http: HTTPPipeline
     private var head: HTTPRequestHead?
+    /// The head of the last request, if that was served as a call.
+    private(set) var lastCall: HTTPRequestHead?
     private var body: Bytes = []
     /// Why the rest of the body is discarded.
     private var refusal: GatewayReply?
@@ -39,6 +41,8 @@ final class GatewayHTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         discardBody()
     }
 
+    var isIdle: Bool { head == nil && deadline != nil }
+
     private func discardBody() {
         connections.release(body.count)
         body = []
@@ -49,7 +53,7 @@ final class GatewayHTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         case .head(let head):
             // It sends requests without reading the responses.
             guard context.channel.isWritable else { return context.close(promise: nil) }
-            (self.head, refusal, deadline) = (head, nil, .now() + connections.limits.receiveTimeout)
+            (self.head, lastCall, refusal, deadline) = (head, nil, nil, .now() + connections.limits.receiveTimeout)
             guard head.headers.first(name: "expect")?.lowercased() == "100-continue" else { return }
             context.writeAndFlush(
                 wrapOutboundOut(.head(HTTPResponseHead(version: .http1_1, status: .continue))), promise: nil)
@@ -84,16 +88,23 @@ final class GatewayHTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
             return finish(200, head.method == .GET ? "Firetower gateway. Send JSON-RPC by POST or WebSocket.\n" : "")
         }
         let request: Bytes = body
-        (body, deadline) = ([], nil)
-        connections.serve(request, from: nil, on: context.eventLoop) { self.send($0, to: head, context) }
+        (body, lastCall) = ([], head)
+        serve(request, on: context.eventLoop) { self.send($0, to: head, context) }
     }
 
-    private func send(_ reply: GatewayReply, to request: HTTPRequestHead, _ context: ChannelHandlerContext) {
-        guard context.channel.isActive else { return }
-        deadline = .now() + connections.limits.idleTimeout
-        let isJSON: Bool = reply.body.first == UInt8(ascii: "{") || reply.body.first == UInt8(ascii: "[")
+    /// - Parameter body: Its bytes are reserved.
+    func serve(_ body: Bytes, on loop: any EventLoop, then send: @escaping (GatewayReply) -> Void) {
+        deadline = nil
+        connections.serve(body, from: nil, on: loop) { [self] reply in
+            deadline = .now() + connections.limits.idleTimeout
+            send(reply)
+        }
+    }
+
+    static func head(of reply: GatewayReply, to request: HTTPRequestHead) -> HTTPResponseHead {
         var headers: HTTPHeaders = [
-            "content-type": isJSON ? "application/json" : "text/plain", "content-length": String(reply.body.count),
+            "content-type": reply.isJSON ? "application/json" : "text/plain",
+            "content-length": String(reply.body.count),
         ]
         // The header counts whole seconds.
         if let pause = reply.retryAfter {
@@ -105,9 +116,14 @@ final class GatewayHTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
             headers.add(name: "access-control-expose-headers", value: "retry-after")
         }
         if !request.isKeepAlive { headers.add(name: "connection", value: "close") }
-        let head = HTTPResponseHead(version: .http1_1, status: .init(statusCode: reply.status), headers: headers)
-        context.write(wrapOutboundOut(.head(head)), promise: nil)
-        let content = ByteBuffer(bytes: reply.isTruncated ? reply.body.prefix(reply.body.count / 2) : reply.body[...])
+        return HTTPResponseHead(version: .http1_1, status: .init(statusCode: reply.status), headers: headers)
+    }
+
+    private func send(_ reply: GatewayReply, to request: HTTPRequestHead, _ context: ChannelHandlerContext) {
+        guard context.channel.isActive else { return }
+        deadline = .now() + connections.limits.idleTimeout
+        context.write(wrapOutboundOut(.head(Self.head(of: reply, to: request))), promise: nil)
+        let content = ByteBuffer(bytes: reply.body.prefix(reply.sentByteCount))
         guard reply.isTruncated || !request.isKeepAlive else {
             context.write(wrapOutboundOut(.body(.byteBuffer(content))), promise: nil)
             return context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)

@@ -98,7 +98,9 @@ struct GatewayServer: Sendable {
                 }
             })
         let http = HTTPPipeline(limits: limits.decoding, upgrader: upgrader)
+        let handler = GatewayHTTPHandler(shared.value, http)
+        try channel.pipeline.syncOperations.addHandler(GatewayShortcut(to: handler))
         try http.join(channel.pipeline.syncOperations)
-        try channel.pipeline.syncOperations.addHandler(GatewayHTTPHandler(shared.value, http))
+        try channel.pipeline.syncOperations.addHandler(handler)
     }
 }
