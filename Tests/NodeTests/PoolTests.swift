@@ -237,6 +237,23 @@ func refusal(_ entry: OfferedTransaction, in pool: TransactionPool? = nil) -> Po
         #expect(pool.count == 1)
     }
 
+    /// Nodes relay what they accept, so transactions that replace each other in turn would circle without end.
+    @Test func `without fees, a replaced transaction does not come back, and replacements are limited`() throws {
+        var limits = PoolLimits()
+        limits.tipMin = 0
+        var pool = TransactionPool(rules: Self.rules, limits: limits)
+        let free = (0...PoolLimits.freeReplacementsMax + 1).map { number in
+            entry(nonce: 0, tip: 0, cap: 0) { $0.value = UInt256(UInt64(number)) }
+        }
+        for (count, next) in free.dropLast().enumerated() {
+            try pool.add(next)
+            #expect(free.prefix(count).allSatisfy { refusal($0, in: pool) == .replacementUnderpriced })
+        }
+        #expect(refusal(try #require(free.last), in: pool) == .replacementUnderpriced)
+        try pool.add(entry(nonce: 0, tip: 0, cap: 1))
+        #expect(pool.count == 1)
+    }
+
     @Test func `one sender waits with so many transactions and no more`() throws {
         var pool = TransactionPool(rules: Self.rules)
         for nonce in 0..<UInt64(Self.limits.perSenderMax) {

@@ -17,6 +17,8 @@ public struct PoolLimits: Sendable, Hashable {
     public var envelopeBytesMax = 128 << 10
     /// The least tip, in peb per gas.
     public var tipMin: UInt256 = 1
+    /// How often a transaction without a fee can be replaced by another one without a fee.
+    public static let freeReplacementsMax: Int = 16
     /// A replacement pays at least this much more, in percent of both fees.
     public var replacementPercent: UInt64 = 10
     /// Authorizations of one transaction (EIP-7702): each costs everybody the recovery of a signature.

@@ -24,6 +24,8 @@ public final class PooledTransaction: Sendable {
     /// Peb per gas that a replacement has to outbid. A cancellation keeps those of what it has replaced, which could
     /// otherwise come back from any peer.
     let bid: (cap: UInt256, tip: UInt256)
+    /// What it has replaced without paying a fee, directly or not. Those could come back from any peer, too.
+    let replacedForFree: [Hash32]
 
     init(
         _ entry: OfferedTransaction, in conditions: PoolConditions, order: UInt64, cost: UInt256, slots: Int,
@@ -36,6 +38,8 @@ public final class PooledTransaction: Sendable {
         authorities = entry.authorities
         let transaction = sent.transaction
         created = transaction.isCreation ? createAddress(sender: sent.sender, nonce: transaction.nonce) : nil
+        replacedForFree =
+            old.map { transaction.maxFeePerGas.isZero ? $0.replacedForFree + [$0.transaction.hash] : [] } ?? []
         bid = (
             max(transaction.maxFeePerGas, old?.bid.cap ?? 0), max(transaction.maxPriorityFeePerGas, old?.bid.tip ?? 0)
         )
@@ -47,6 +51,7 @@ public final class PooledTransaction: Sendable {
         (sent, arrival, isRecalled, order) = (known.sent, known.arrival, known.isRecalled, known.order)
         (cost, slots, authorities) = (known.cost, known.slots, known.authorities)
         (created, bid, nonce) = (known.created, known.bid, known.nonce)
+        replacedForFree = known.replacedForFree
     }
 
     public var transaction: Transaction { sent.transaction }

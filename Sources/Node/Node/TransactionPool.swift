@@ -105,10 +105,11 @@ public struct TransactionPool: Sendable {
         guard let cost = transaction.costMax else {
             throw .insufficientFunds(balance: entry.account?.balance ?? .zero, need: .max)
         }
+        let inherits: Bool = transaction.klaytn != nil || transaction.maxFeePerGas.isZero
         let pooled = PooledTransaction(
             entry, in: conditions, order: arrivals, cost: cost,
             slots: (bytes + limits.slotBytes - 1) / limits.slotBytes,
-            replacing: transaction.klaytn == nil ? nil : senders[entry.sent.sender]?.transaction(at: transaction.nonce))
+            replacing: inherits ? senders[entry.sent.sender]?.transaction(at: transaction.nonce) : nil)
         if takesKlaytn { try checkParties(of: pooled, entry) }
         let newcomer = try place(pooled, PoolSender(entry), baseFee: conditions.baseFee)
         for victim in try victims(for: newcomer, baseFee: conditions.baseFee) { remove(victim) }
@@ -172,6 +173,9 @@ public struct TransactionPool: Sendable {
         if new.purpose == .cancel { return old.purpose != .cancel || cap > old.transaction.maxFeePerGas }
         // Where there are no fees, a tenth more is nothing more.
         if old.purpose == .cancel, cap <= old.bid.cap { return false }
+        guard new.replacedForFree.count <= PoolLimits.freeReplacementsMax,
+            !old.replacedForFree.contains(new.transaction.hash)
+        else { return false }
         return pays(cap, moreThan: old.bid.cap) && pays(tip, moreThan: old.bid.tip)
     }
 
