@@ -57,6 +57,23 @@ struct `A network's ports` {
         #expect(Ports(base: base).areFree(nodes: 1) && !System.claim(port: base))
     }
 
+    @Test
+    func `of two networks never overlap, whichever bases they are given`() {
+        let ports = Ports.candidates(nodes: 20, atSecond: 0).flatMap { (0..<20).flatMap(Ports(base: $0).all) }
+        #expect(ports.count >= 200 * 60 && Set(ports.map(\.port)).count == ports.count)
+    }
+
+    @Test
+    func `of a large network are all claimed`() throws {
+        #expect(!System.claim(port: try Ports.freeBase(nodes: 21) + 20))
+    }
+
+    @Test(arguments: [0, 299, 1_800_000_000] as [UInt64])
+    func `that were given out a second ago are tried last`(second: UInt64) {
+        #expect(
+            Ports.candidates(nodes: 6, atSecond: second).first == Ports.candidates(nodes: 6, atSecond: second + 1).last)
+    }
+
     #if os(Linux)
         /// A port that can be bound without `SO_REUSEADDR`. One that is free for a node may still be in TIME_WAIT.
         private func unusedPort() throws -> Int {

@@ -1,6 +1,5 @@
 internal import Configuration
 package import Primitives
-internal import Synchronization
 
 /// The ports of the k-th node, k from 0, the council first (a contract with scripts).
 package struct Ports {
@@ -50,24 +49,28 @@ extension Endpoint {
 }
 
 extension Ports {
-    private static let searches = Mutex(0)
+    /// Ports are given out in blocks of this many, so that `add` finds the next ones free.
+    private static let blockSize: Int = 20
+    /// The base ports that `freeBase` chooses from. The gaps between them are for the WebSocket and peer ports.
+    private static let bands: [Range<Int>] = stride(from: 14_000, to: 30_000, by: listenOffset + webSocketOffset).map {
+        $0..<$0 + webSocketOffset
+    }
 
     /// A base port for `nodes` nodes at whose ports nobody listens, below those that the system gives to outgoing
-    /// connections. Nobody else is given the same one while this process runs.
+    /// connections. Nobody else is given any of these ports while this process runs.
     package static func freeBase(nodes: Int) throws(TestnetError) -> Int {
-        // 20 divides the distance between a node's ports. So no other network's ports begin within these 20, and `add`
-        // finds the next ones free.
-        let (first, step) = (22_000, 20 * ((max(1, nodes) + 19) / 20))
-        let count = 8_000 / step
-        let search = searches.withLock { searches in
-            searches += 1
-            return searches
-        }
-        let offset = (31 * System.processID + search) % count
-        for turn in 0..<count {
-            let ports = Ports(base: first + (offset + turn) % count * step)
-            if ports.areFree(nodes: nodes), System.claim(port: ports.base) { return ports.base }
+        for base in candidates(nodes: nodes, atSecond: System.wallMilliseconds() / 1_000) {
+            let blocks: StrideTo<Int> = stride(from: base, to: base + max(1, nodes), by: blockSize)
+            if Ports(base: base).areFree(nodes: nodes), blocks.allSatisfy(System.claim(port:)) { return base }
         }
         throw .operation("cannot start a network", reason: "cannot find \((3 * nodes).counted("free port"))")
+    }
+
+    /// The search starts one block further each second. So the ports that any launcher has given out recently come
+    /// last, and a network that is being restarted keeps them.
+    static func candidates(nodes: Int, atSecond second: UInt64) -> [Int] {
+        let bases: [Int] = bands.flatMap { stride(from: $0.lowerBound, to: $0.upperBound, by: blockSize) }
+        let start: Int = Int(second % UInt64(bases.count))
+        return (bases[start...] + bases[..<start]).filter { $0 % webSocketOffset + nodes <= webSocketOffset }
     }
 }
