@@ -65,6 +65,8 @@ struct TestNetwork: Sendable {
             guard (try? place.holdsNetwork()) == true else { return }
             do {
                 for folder in [place] + place.descendants.map(\.folder) {
+                    // One that survived would send transactions to the next network on these ports.
+                    for service in folder.services where service.state != .stopped { _ = try await service.kill() }
                     for node in try LocalNetwork(folder).runningNodes {
                         _ = try await NodeProcess(node.name, in: folder).kill()
                     }
