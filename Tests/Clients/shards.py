@@ -213,6 +213,21 @@ def router_survives_a_crash(network):
     expect(router.receipt(waiting)["status"] and router.eth.get_balance(stranger) == 3, "the accepted transaction is lost")
 
 
+def replaced_transactions_stay_replaced(network):
+    router, sender = network.router, network.router.eth.accounts[7]
+    nonce, cancelled, paid = router.eth.get_transaction_count(sender), Account.create().address, Account.create().address
+    # They wait for their predecessor. The sender's next shard does not know which of two came later.
+    sent = [router.eth.send_transaction({"from": sender, "to": to, "value": 1, "nonce": nonce + step})
+            for to in (cancelled, paid) for step in range(1, 11)]
+    network.run("shards", "move", 7, "--to", other_shard(network, sender))
+    router.eth.send_transaction({"from": sender, "to": sender, "nonce": nonce})
+    router.wait("all nonces to be used", lambda: router.eth.get_transaction_count(sender) == nonce + 11)
+    revived = [one for one in sent[:10] if router.ask("eth_getTransactionByHash", one.to_0x_hex())]
+    expect(not revived, f"{len(revived)} replaced transactions have run")
+    expect(all(router.receipt(one)["status"] for one in sent[10:]), "a replacement has failed")
+    expect([router.eth.get_balance(to) for to in (cancelled, paid)] == [0, 10], "the wrong account was paid")
+
+
 def pay_everywhere(router, accounts):
     for sent in [router.eth.send_transaction({"from": one, "to": other, "value": index * KLAY})
                  for index, (one, other) in enumerate(itertools.pairwise(accounts), 1)]:
@@ -269,8 +284,8 @@ def dashboard_shows_them(network):
 
 CHECKS = [
     transfers_arrive, token_works_while_it_moves, failures_have_reasons, sample_books_a_room, large_storage_moves,
-    klay_leaves_from_any_shard, router_survives_a_crash, all_shards_roll_back, malicious_committee_is_replaced,
-    dashboard_shows_them]
+    klay_leaves_from_any_shard, router_survives_a_crash, replaced_transactions_stay_replaced, all_shards_roll_back,
+    malicious_committee_is_replaced, dashboard_shows_them]
 
 
 def main():

@@ -18,8 +18,8 @@ final class RouterPool: Sendable {
 
     private struct Content {
         var entries: [Hash32: Entry] = [:]
-        /// By sender: how many entries have each nonce.
-        var nonces: [Address: [UInt64: Int]] = [:]
+        /// By sender and nonce, oldest first. There are several only while a replacement is being judged.
+        var nonces: [Address: [UInt64: [Hash32]]] = [:]
         var bytes: Int = 0
         /// The accounts for which a nonce is being chosen.
         var signing: Set<Address> = []
@@ -60,7 +60,8 @@ final class RouterPool: Sendable {
             guard content.entries[entry.transaction.hash] == nil else { return .known }
             guard content.entries.count < Self.countMax, content.bytes < Self.bytesMax else { return .full }
             content.entries[entry.transaction.hash] = entry
-            content.nonces[entry.sender, default: [:]][entry.transaction.nonce, default: 0] += 1
+            content.nonces[entry.sender, default: [:]][entry.transaction.nonce, default: []]
+                .append(entry.transaction.hash)
             content.bytes += entry.transaction.data.count
             return .added
         }
@@ -70,14 +71,24 @@ final class RouterPool: Sendable {
         try file.commit(forget(hashes).map { (Self.transactionPrefix + $0.bytes, nil) })
     }
 
+    /// The earlier transactions with the sender and nonce of one of these.
+    func replaced(by entries: [Entry]) -> [Hash32] {
+        content.withLock { content in
+            entries.flatMap { entry -> ArraySlice<Hash32> in
+                let hashes: [Hash32] = content.nonces[entry.sender]?[entry.transaction.nonce] ?? []
+                return hashes.prefix(hashes.firstIndex(of: entry.transaction.hash) ?? 0)
+            }
+        }
+    }
+
     /// - Returns: Those that it had.
     private func forget(_ hashes: [Hash32]) -> [Hash32] {
         content.withLock { content in
             hashes.filter { hash in
                 guard let entry = content.entries.removeValue(forKey: hash) else { return false }
                 let (sender, nonce) = (entry.sender, entry.transaction.nonce)
-                let others: Int = (content.nonces[sender]?[nonce] ?? 1) - 1
-                content.nonces[sender]?[nonce] = others > 0 ? others : nil
+                let others: [Hash32] = content.nonces[sender]?[nonce]?.filter { $0 != hash } ?? []
+                content.nonces[sender]?[nonce] = others.isEmpty ? nil : others
                 if content.nonces[sender]?.isEmpty == true { content.nonces[sender] = nil }
                 content.bytes -= entry.transaction.data.count
                 return true

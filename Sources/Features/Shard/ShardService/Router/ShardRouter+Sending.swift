@@ -36,7 +36,9 @@ extension ShardRouter {
                 }
             }
             let refused: [Hash32: NodeRejection] = await offer(added)
-            try pool.remove(Array(refused.keys))
+            // After a move, a replaced transaction would be offered to a shard that knows nothing of the replacement.
+            let replaced: [Hash32] = pool.replaced(by: added.filter { refused[$0.transaction.hash] == nil })
+            try pool.remove(Array(refused.keys) + replaced)
             refusals.merge(refused.mapValues { RPCError(code: Int($0.code), message: $0.message) }) { $1 }
         } catch {
             let failure: RPCError = error as? RPCError ?? .internalError("cannot store the transaction: \(error)")
