@@ -130,6 +130,16 @@ extension Processes {
             }
         }
 
+        /// It has a transfer and a refund across two shards, and a token that has moved from shard 1 to shard 2.
+        @Test func `keeps its shards, their receipts and their accounts`() async throws {
+            try await Self.resume("7908b38") { expected, run in
+                #expect(try await run(["shards", "locate", "0"])["shard"]?.unsigned == 2)
+                #expect(try await run(["shards", "move", "0", "--to", "1"])["shard"]?.unsigned == 1)
+                let url = try #require(try await run(["shards"])["url"]?.text)
+                try await Self.replay(expected, at: RPCAddress(parsing: url).endpoint)
+            }
+        }
+
         /// Starts a network of `Tests/Stores`. The body gets its expected values, and runs commands for their JSON.
         private static func resume(
             _ commit: String, _ body: (JSONTree, _ run: ([String]) async throws -> JSONTree) async throws -> Void
@@ -153,20 +163,22 @@ extension Processes {
             await TestNetwork.remove(place)
         }
 
-        /// Every node gives the recorded answer to each recorded call, and rangers still have the recorded faults.
-        private static func replay(_ recording: JSONTree, against network: TestNetwork) async throws {
+        private static func replay(_ recording: JSONTree, at endpoint: Endpoint) async throws {
             let answers = try #require(recording["answers"]?.items)
             try #require(!answers.isEmpty)
-            for node in network.record.nodes {
-                let client = RPCClient(node.rpc, timeout: .seconds(10))
-                defer { client.close() }
-                for (index, answer) in answers.enumerated() {
-                    let method = try #require(answer["method"]?.text)
-                    let request = RPCRequest(method, parameters: try #require(answer["params"]?.items))
-                    let found = try await client.batch([request])[0].get()
-                    expect(found, "call \(index) (\(method)) at \(node.rpc)", has: answer["result"])
-                }
+            let client = RPCClient(endpoint, timeout: .seconds(10))
+            defer { client.close() }
+            for (index, answer) in answers.enumerated() {
+                let method = try #require(answer["method"]?.text)
+                let request = RPCRequest(method, parameters: try #require(answer["params"]?.items))
+                let found = try await client.batch([request])[0].get()
+                expect(found, "call \(index) (\(method)) at \(endpoint)", has: answer["result"])
             }
+        }
+
+        /// Every node gives the recorded answer to each recorded call, and rangers still have the recorded faults.
+        private static func replay(_ recording: JSONTree, against network: TestNetwork) async throws {
+            for node in network.record.nodes { try await replay(recording, at: node.rpc) }
             let faults = try #require(recording["faults"]?.items).compactMap(\.text)
             for ranger in network.rangers {
                 let found = try #require(try await network.call(ranger, "ranger_getFaults").items)
