@@ -73,11 +73,12 @@ class SchedulerTests(unittest.TestCase):
         passed, output = self.run_parts(shell("use", "test -e built", needs=["build"]), shell("build", "touch built"))
         self.assertTrue(passed, output)
 
-    def test_parts_take_turns_in_a_full_lane_and_with_swiftpm(self):
+    def test_parts_take_turns_in_a_full_lane_with_swiftpm_and_if_large(self):
         alone = "mkdir lock; sleep 0.2; rmdir lock"
         self.assertTrue(self.run_parts(shell("a", alone), shell("b", alone), slots=1)[0])
         builds = [shell(lane.name, alone, lane, uses_swiftpm=True) for lane in Lane]
         self.assertTrue(self.run_parts(*builds)[0])
+        self.assertTrue(self.run_parts(shell("a", alone, is_large=True), shell("b", alone, is_large=True))[0])
 
     def test_a_failure_fails_the_run_prints_its_log_and_stops_only_its_dependents(self):
         passed, output = self.run_parts(

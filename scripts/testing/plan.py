@@ -123,8 +123,9 @@ class Plan:
         return self._client_scripts() + self._package_scripts() + self._other_scripts()
 
     def _client_scripts(self) -> list[Part]:
-        def client(name: str, *command: str, installs: Sequence[str] = ()) -> Part:
-            return Part(name, Lane.TIMED, command, needs=["build-release"], installs=[CLIENT_PACKAGES, *installs])
+        def client(name: str, *command: str, installs: Sequence[str] = (), is_large: bool = False) -> Part:
+            return Part(
+                name, Lane.TIMED, command, needs=["build-release"], installs=[CLIENT_PACKAGES, *installs], is_large=is_large)
 
         def with_program(script: str, *arguments: str) -> list[str]:
             return [PYTHON, script, "--program", self._program, *arguments]
@@ -149,8 +150,8 @@ class Plan:
             client("plasma-contract", *with_program("Tests/Clients/plasma_contract.py")),
             client("plasma-demo", self._program, "demo", "plasma"),
             client("reserve-clients", *with_program("Tests/Clients/reserve.py")),
-            client("shard-clients", *with_program("Tests/Clients/shards.py"), installs=["chromium"]),
-            client("shard-demo", self._program, "demo", "shards"),
+            client("shard-clients", *with_program("Tests/Clients/shards.py"), installs=["chromium"], is_large=True),
+            client("shard-demo", self._program, "demo", "shards", is_large=True),
             client("gateway-faults", *with_program(gateway, "Faults", "GoodProvider"), installs=["chromium"]),
             client("gateway-chaos", *with_program(gateway, "Chaos")),
             client("klaytn-tools", STEPS, "run_clients", no_tips, "klaytn_tools"),

@@ -49,6 +49,8 @@ class Part:
     installs: Sequence[str] = ()
     # SwiftPM locks .build, so only one such part runs at a time.
     uses_swiftpm: bool = False
+    # It starts dozens of nodes. Two such parts at a time would overload a small machine.
+    is_large: bool = False
     environment: Mapping[str, str] = field(default_factory=dict)
     # Why it cannot run on this machine.
     skip_reason: str | None = None
@@ -127,6 +129,8 @@ class Scheduler:
     def _has_room(self, part: Part) -> bool:
         running = [job.part for job in self._running]
         if part.uses_swiftpm and any(other.uses_swiftpm for other in running):
+            return False
+        if part.is_large and any(other.is_large for other in running):
             return False
         return sum(other.lane is part.lane for other in running) < self._slots[part.lane]
 
