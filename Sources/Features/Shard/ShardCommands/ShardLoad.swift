@@ -8,6 +8,7 @@ import JSON
 import Launcher
 import Load
 import Primitives
+import ShardService
 
 /// Sends transactions through the router at a given rate, and measures the time to their receipts.
 struct ShardLoad {
@@ -81,9 +82,13 @@ struct ShardLoad {
     }
 
     private func balances(of accounts: [Address]) async throws -> [UInt256] {
-        try await router.request(accounts.map { RPCRequest("eth_getBalance", .string($0.hex), "latest") }).map {
-            try $0.uint256()
+        // A read waits for a moving account, and on a busy machine that takes longer than a request may.
+        try await network.wait(for: "moving accounts to arrive") {
+            let moves: [JSONTree] = try await network.ask(ShardRouter.statusMethodName)["moves"]?.items ?? []
+            let moving: [JSONTree] = moves.filter { $0["arrivedAt"]?.unsigned == nil }
+            return try !moving.contains { accounts.contains(try $0.field("owner").accountAddress()) }
         }
+        return try await router.balances(of: accounts)
     }
 
     /// Gives the senders what they need.
