@@ -162,7 +162,7 @@ final class SampleNode: NodeService, TestnetService {
 
     func watchReport() async -> WatchReport {
         WatchReport(
-            headHeight: 0, stopped: nil, haltedBecause: nil, archivedVotes: 0, archivedHeights: 0, scores: [],
+            headHeight: 0, stopped: nil, haltedBecause: nil, archivedVotes: 0, archivedHeights: 0,
             keyClashes: [])
     }
 

@@ -26,6 +26,6 @@ extension ChainClient {
 
     private static func hasStopped(_ node: RPCAddress, within timeout: Duration) async -> Bool {
         let client = NodeSelector.client(node, timeout: timeout)
-        return (try? await client.results(of: [RPCRequest("ranger_status")]))?[0]["stopped"]?.isNull == false
+        return (try? await client.results(of: [RPCRequest.liveness]))?[0]["stopped"]?.isNull == false
     }
 }

@@ -49,7 +49,7 @@ extension ChainClient: ChainView {
     }
 
     public func haltProof() async throws(ChainError) -> FaultProof? {
-        guard let id = try await request(RPCRequest("ranger_status"))["stopped"]?["fault"]?.nonNull,
+        guard let id = try await request(RPCRequest.liveness)["stopped"]?["fault"]?.nonNull,
             let encoded = try await request(RPCRequest("ranger_getFault", id))["proof"]?.hexData()
         else { return nil }
         do throws(ProofRejection) { return try FaultProof(checking: encoded) } catch {
@@ -207,6 +207,9 @@ extension ContractCall {
 extension RPCRequest {
     /// The pending block belongs to a new era at once, while the latest may still be the last one of the old era.
     static var latestRecovery: RPCRequest { RPCRequest("council_decision", "pending") }
+
+    /// Its field `stopped` is also in `ranger_status`, which is far more expensive because of the validators' scores.
+    static var liveness: RPCRequest { RPCRequest("council_status") }
 
     fileprivate static func nonce(of account: Address, at block: BlockID) -> RPCRequest {
         RPCRequest("eth_getTransactionCount", .string(account.hex), block.json)

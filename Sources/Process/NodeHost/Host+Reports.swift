@@ -53,7 +53,6 @@ extension Host {
         var report = WatchReport(
             headHeight: node.tail.height, stopped: node.standstill?.1, haltedBecause: node.halted ?? patience.trouble,
             archivedVotes: node.ranger.archive.count, archivedHeights: node.ranger.archive.heightCount,
-            scores: node.scores,
             keyClashes: node.keyClashes)
         if let silence = node.votingSilence {
             (report.silentThrough, report.silentUntilHeard) = (silence.through, silence.waitsFor)
@@ -62,6 +61,8 @@ extension Host {
         (report.clock, report.clockOffset, report.eras) = (node.clock, node.sealedClockOffset, node.eras)
         return report
     }
+
+    var scores: [ValidatorScore] { node.scores }
 
     var badBlocks: [BadBlocks.Entry] { node.badBlocks.entries }
 

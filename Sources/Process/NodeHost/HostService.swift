@@ -145,6 +145,8 @@ struct HostService: NodeService {
 
     func watchReport() async -> WatchReport { await host.watchReport }
 
+    func scores() async -> [ValidatorScore] { await host.scores }
+
     func explanation(of id: Hash32) async -> FaultExplanation? {
         guard let known = board.fault(id), let proof = try? FaultProof(checking: known.proof) else { return nil }
         // It was verified before it was recorded; to put it into words, its block may be executed once more.

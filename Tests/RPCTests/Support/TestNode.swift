@@ -142,8 +142,12 @@ final class TestNode: NodeService, TestnetService {
         get {
             WatchReport(
                 headHeight: 3, stopped: $0.stopped, haltedBecause: nil, archivedVotes: 12, archivedHeights: 3,
-                scores: $0.scores, keyClashes: $0.keyClashes)
+                keyClashes: $0.keyClashes)
         }
+    }
+
+    func scores() async -> [ValidatorScore] {
+        get { $0.scores }
     }
 
     func explanation(of id: Hash32) async -> FaultExplanation? {

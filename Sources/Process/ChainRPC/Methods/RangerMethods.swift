@@ -8,6 +8,7 @@ import JSON
 import NIOCore
 import Primitives
 import RPCServer
+import Ranger
 import Validation
 
 /// ranger_*: what was found wrong, with the proofs.
@@ -70,7 +71,8 @@ func rangerMethods(_ context: RPCContext) -> [RPCMethod] {
         RPCMethod(
             "ranger_status", "Returns how far this node has validated the chain.", result: "object",
             .asking { _, writer in
-                writer.ranger(await context.node.rangerStatus(), await context.node.watchReport())
+                writer.ranger(
+                    await context.node.rangerStatus(), await context.node.watchReport(), await context.node.scores())
             }),
     ]
 }
@@ -173,7 +175,7 @@ extension JSONWriter {
         endObject()
     }
 
-    fileprivate mutating func ranger(_ report: RangerReport, _ watch: WatchReport) {
+    fileprivate mutating func ranger(_ report: RangerReport, _ watch: WatchReport, _ scores: [ValidatorScore]) {
         beginObject()
         name("validatedHeight")
         quantity(report.validatedHeight)
@@ -189,7 +191,7 @@ extension JSONWriter {
         if let reason = watch.haltedBecause { string(reason) } else { null() }
         watchFields(watch)
         name("scores")
-        array(watch.scores) { writer, score in writer.score(score) }
+        array(scores) { writer, score in writer.score(score) }
         endObject()
     }
 }

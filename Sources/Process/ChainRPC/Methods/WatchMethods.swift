@@ -39,8 +39,7 @@ func watchMethods(_ context: RPCContext) -> [RPCMethod] {
             "council_scores", "Returns each validator's performance over the latest sealed blocks.",
             result: "array of objects",
             .asking { _, writer in
-                let report = await context.node.watchReport()
-                writer.array(report.scores) { writer, score in writer.score(score) }
+                writer.array(await context.node.scores()) { writer, score in writer.score(score) }
             }),
         RPCMethod(
             "ranger_explainFault",

@@ -2,6 +2,7 @@ public import Chain
 public import Crypto
 public import FaultProofs
 public import Primitives
+public import Ranger
 
 /// Why the pool does not take a transaction.
 ///
@@ -116,8 +117,11 @@ public protocol NodeService: Sendable {
     /// What a known fault means, in words; nil where there is no such fault.
     func explanation(of id: Hash32) async -> FaultExplanation?
 
-    /// Whether this node goes on, and how the validators do.
+    /// Whether this node is live. Agents poll it, so it must be cheap.
     func watchReport() async -> WatchReport
+
+    /// Each validator's performance, in the council's order. It is computed from all recent seals.
+    func scores() async -> [ValidatorScore]
 
     /// How this node's watching stands.
     func rangerStatus() async -> RangerReport
@@ -135,6 +139,9 @@ extension NodeService {
     public func catchUp() async {}
 
     public func awaitGossip() async {}
+
+    /// For a chain without a council.
+    public func scores() async -> [ValidatorScore] { [] }
 
     /// What a node says that judges no blocks.
     public func badBlocks() async -> [BadBlockReport] { [] }

@@ -12,8 +12,6 @@ public struct WatchReport: Sendable {
     /// Signed votes in the forensic archive, and of how many heights.
     public let archivedVotes: Int
     public let archivedHeights: Int
-    /// In the council's order.
-    public let scores: [ValidatorScore]
     public let keyClashes: [KeyClash]
     /// Where this validator has lost its vote log and keeps silent: the last height at which it does, if nobody helps it
     /// out before. nil where it votes, and for rangers.
@@ -35,10 +33,10 @@ public struct WatchReport: Sendable {
 
     public init(
         headHeight: Height, stopped: Standstill?, haltedBecause: String?, archivedVotes: Int,
-        archivedHeights: Int, scores: [ValidatorScore], keyClashes: [KeyClash]
+        archivedHeights: Int, keyClashes: [KeyClash]
     ) {
         (self.headHeight, self.stopped, self.haltedBecause) = (headHeight, stopped, haltedBecause)
         (self.archivedVotes, self.archivedHeights) = (archivedVotes, archivedHeights)
-        (self.scores, self.keyClashes) = (scores, keyClashes)
+        self.keyClashes = keyClashes
     }
 }

@@ -20,7 +20,7 @@ extension WatchReport {
     /// That of a node whose chain ends at `height`, and who watches nobody.
     static func alone(at height: Height, stoppedBecause reason: String? = nil) -> WatchReport {
         WatchReport(
-            headHeight: height, stopped: nil, haltedBecause: reason, archivedVotes: 0, archivedHeights: 0, scores: [],
+            headHeight: height, stopped: nil, haltedBecause: reason, archivedVotes: 0, archivedHeights: 0,
             keyClashes: [])
     }
 }
