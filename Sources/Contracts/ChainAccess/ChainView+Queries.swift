@@ -11,7 +11,7 @@ extension ChainView {
         return head
     }
 
-    /// The number of the latest block.
+    /// For a view that has no cheaper way.
     public func height() async throws(ChainError) -> Height { try await head().height }
 
     /// The recovery record that started the current era. Nil if the chain was never rolled back.

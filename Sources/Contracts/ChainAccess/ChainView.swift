@@ -8,6 +8,8 @@ public import Primitives
 public protocol ChainView: Sendable {
     var chainID: UInt64 { get }
 
+    /// The number of the latest block.
+    func height() async throws(ChainError) -> Height
     /// Nil if the chain has no such block.
     func summary(of block: BlockID) async throws(ChainError) -> BlockSummary?
     func summary(ofBlockWithHash hash: Hash32) async throws(ChainError) -> BlockSummary?

@@ -14,6 +14,7 @@ struct Attestor: Sendable {
     private(set) var isInEraOfRegistry: Bool = true
     /// The blocks up to `height` were looked at. `busy` is the last one that users wait for.
     private var scanned: (height: Height, busy: Height) = (0, 0)
+    private var registry: ShardRegistration?
     private var voted: (blocks: Set<Hash32>, rootHeight: Height, time: Duration) = ([], 0, .zero)
 
     /// A shard without transactions submits a checkpoint after this many blocks, or as many seconds.
@@ -29,11 +30,14 @@ struct Attestor: Sendable {
     ) async throws(ChainError) -> RelayAction? {
         let (root, own, id) = (chains.root, chains.child, chains.child.chainID)
         let era: UInt64 = try await own.latestRecovery()?.era ?? 0
-        isInEraOfRegistry = try await root.registration(of: id)?.era == era
-        guard isInEraOfRegistry else { return nil }
-        var blocks: [Hash32] = try await verified(on: chains, at: now)
+        if registry?.rootEra != rootEra || registry?.rootHeight != heads.root {
+            registry = try await ShardRegistration(of: id, on: root, era: rootEra, height: heads.root)
+        }
+        isInEraOfRegistry = registry?.era == era
+        guard isInEraOfRegistry, let registry else { return nil }
+        var blocks: [Hash32] = try await verified(among: registry.unendorsed, on: own, at: now)
         var checkpoint: (header: Bytes, extension: Bytes, council: Bytes) = ([], [], [])
-        let last: Height = try await root.checkpointHeight(of: id)
+        let last: Height = registry.checkpointHeight
         if heads.own > last, try await isCheckpointDue(after: last, head: heads.own, on: own, at: now) {
             let height: Height = try await own.lastBlock(sealedByCouncilOf: last + 1, through: heads.own)
             let (sealed, council) = try await (own.sealedBlock(at: height), own.council(sealing: .height(height)))
@@ -52,17 +56,15 @@ struct Attestor: Sendable {
 
     /// Those of the waiting checkpoints that this ranger has executed.
     private mutating func verified(
-        on chains: ChainLineage<some ChainView>, at now: Duration
+        among waiting: [(Height, Hash32)], on shard: some ChainView, at now: Duration
     ) async throws(ChainError) -> [Hash32] {
-        let (heights, hashes) = try await chains.root.read(
-            RegistryABI.unendorsed, chains.child.chainID, of: SystemAddress.chainRegistry)
         var blocks: [Hash32] = []
         // Room is left for the two blocks of a new checkpoint.
-        for (height, hash) in zip(heights, hashes).prefix(60) {
-            guard try await chains.child.summary(of: .height(height))?.hash == hash else { break }
+        for (height, hash) in waiting.prefix(60) {
+            guard try await shard.summary(of: .height(height))?.hash == hash else { break }
             blocks.append(hash)
         }
-        foreignCheckpointSince = blocks.isEmpty && !hashes.isEmpty ? foreignCheckpointSince ?? now : nil
+        foreignCheckpointSince = blocks.isEmpty && !waiting.isEmpty ? foreignCheckpointSince ?? now : nil
         return blocks
     }
 
@@ -81,5 +83,22 @@ struct Attestor: Sendable {
         }
         scanned.height = head
         return scanned.busy > last
+    }
+}
+
+/// What the registry says about a shard. It is read once per block of the root.
+private struct ShardRegistration {
+    let rootEra: UInt64
+    let rootHeight: Height
+    let era: UInt64
+    let unendorsed: [(Height, Hash32)]
+    let checkpointHeight: Height
+
+    /// Nil if the shard is not registered.
+    init?(of id: UInt64, on root: some ChainView, era rootEra: UInt64, height: Height) async throws(ChainError) {
+        guard let era = try await root.registration(of: id)?.era else { return nil }
+        let (heights, hashes) = try await root.read(RegistryABI.unendorsed, id, of: SystemAddress.chainRegistry)
+        checkpointHeight = try await root.checkpointHeight(of: id)
+        (self.rootEra, rootHeight, self.era, unendorsed) = (rootEra, height, era, Array(zip(heights, hashes)))
     }
 }

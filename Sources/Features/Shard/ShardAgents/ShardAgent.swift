@@ -32,11 +32,12 @@ package struct ShardAgent: Sendable {
     private let shard: ShardIdentity
     private var relayer: Relayer
     private var attestor = Attestor()
-    private var lanes: [LaneCourier]
+    private var lanes: [LaneRelayer]
     private var rangers: (list: [Address], readAt: Duration)?
     private var nextRelayerStep: Duration = .zero
     /// The shard's head, and when it was first seen.
     private var head: (height: Height, rootHeight: Height, time: Duration)?
+    private var lastRootHeight: Height?
     private var failure: ChainError?
 
     private static let attest = Relayer.Duty.further(0, isOnParent: true)
@@ -47,6 +48,8 @@ package struct ShardAgent: Sendable {
 
     /// Between two steps of the relayer's own duties, unless there is a fault to report.
     private static let relayerInterval: Duration = .milliseconds(900)
+    /// For all rangers but the first. They would only repeat its transactions.
+    private static let standbyRelayerInterval: Duration = .seconds(4)
     private static let rangersLifetime: Duration = .seconds(10)
 
     /// - Precondition: The child of `genesis` is a shard.
@@ -54,7 +57,7 @@ package struct ShardAgent: Sendable {
         guard let shard = genesis.shard else { preconditionFailure("a shard agent runs on a shard") }
         self.shard = shard
         relayer = Relayer(key: key, genesis: genesis, checkpointInterval: Attestor.idleBlocks, ownsAccount: true)
-        lanes = shard.rules.numbers.map { LaneCourier(from: $0, to: shard, duty: Self.deliver(from: $0)) }
+        lanes = shard.rules.numbers.map { LaneRelayer(from: $0, to: shard, duty: Self.deliver(from: $0)) }
     }
 
     package var problems: [ChainError] { relayer.problems + (failure.map { [$0] } ?? []) }
@@ -72,7 +75,8 @@ package struct ShardAgent: Sendable {
             failure = error
         }
         guard isUrgent || now >= nextRelayerStep else { return lines }
-        nextRelayerStep = now + Self.relayerInterval
+        let isInCharge: Bool = isUrgent || rangers?.list.first == relayer.account
+        nextRelayerStep = now + (isInCharge ? Self.relayerInterval : Self.standbyRelayerInterval)
         lines += await relayer.step(on: world.chains, at: now)
         return lines
     }
@@ -89,6 +93,8 @@ package struct ShardAgent: Sendable {
             return false
         }
         let (rootHeight, height) = (try await root.height(), try await own.height())
+        let isNewRootBlock: Bool = rootHeight != lastRootHeight
+        lastRootHeight = rootHeight
         if head?.height != height { head = (height, rootHeight, now) }
         var attestor: Attestor = attestor
         await relayer.perform(Self.attest, on: chains, at: now) { () throws(ChainError) in
@@ -99,7 +105,7 @@ package struct ShardAgent: Sendable {
         // The last block that a rollback has kept is sealed for the old era.
         guard recovery?.height ?? 0 < rootHeight else { return true }
         for index in lanes.indices {
-            var lane: LaneCourier = lanes[index]
+            var lane: LaneRelayer = lanes[index]
             // Each lane has one ranger in charge, and the others step in one by one.
             let rank: Int = (position.index + index) % position.count
             await relayer.perform(lane.duty, on: chains, at: now) { () throws(ChainError) in
@@ -110,6 +116,7 @@ package struct ShardAgent: Sendable {
         await relayer.perform(Self.advanceMove, on: chains, at: now) { () throws(ChainError) in
             try await MovePlanner(shard: own, slots: world.slots).plan(Self.advanceMove)
         }
+        guard isNewRootBlock else { return attestor.isInEraOfRegistry }
         await relayer.perform(Self.noteRootHeader, on: chains, at: now) { () throws(ChainError) in
             try await Self.rootHeader(at: rootHeight, on: chains, rank: position.index)
         }
@@ -159,11 +166,11 @@ package struct ShardAgent: Sendable {
     ) async throws(ChainError) -> RelayAction? {
         let known: Height = try await chains.child.storage(
             of: SystemAddress.shards, [DirectoryEntry.rootHeightSlot], at: .latest)[0].truncatedToUInt64
-        guard height >= known + LaneCourier.takeoverBlocks * Height(rank + 1) else { return nil }
+        guard height >= known + LaneRelayer.takeoverBlocks * Height(rank + 1) else { return nil }
         let (header, council) = try await chains.root.certifiedHeader(at: height)
         let call = ContractCall(ShardABI.noteRootHeader, (header.rlp, council.rlp), to: SystemAddress.shards)
         return RelayAction(
-            duty: noteRootHeader, position: known, call: call, gasLimit: LaneCourier.baseGas, logLine: nil)
+            duty: noteRootHeader, position: known, call: call, gasLimit: LaneRelayer.baseGas, logLine: nil)
     }
 }
 

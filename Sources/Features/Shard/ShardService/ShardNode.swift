@@ -66,13 +66,12 @@ private final class ShardRanger: Sendable {
     private let root: RPCAddress
     private let problems = Mutex<[(text: String, since: ContinuousClock.Instant)]>([])
 
-    private static let pollInterval: Duration = .milliseconds(20)
-    /// The root's height costs a request. It is asked for often only while a block is due.
-    private static let (rootIntervalDue, rootIntervalMax): (Duration, Duration) = (
-        .milliseconds(40), .milliseconds(400)
-    )
+    private static let pollInterval: Duration = .milliseconds(50)
+    /// The root's height costs a request. Unless a block is due, it is asked for only this often.
+    private static let rootIntervalMax: Duration = .milliseconds(500)
     private static let stepIntervalMax: Duration = .milliseconds(1_500)
-    private static let discoveryInterval: Duration = .seconds(5)
+    /// Between two searches for nodes, with and without a problem. The root's node reads files for each.
+    private static let discoveryInterval: (failing: Duration, working: Duration) = (.seconds(5), .seconds(30))
     private static let failurePause: Duration = .milliseconds(500)
     /// A shorter problem is part of a restart or a rollback.
     private static let problemTimeMin: Duration = .seconds(10)
@@ -93,17 +92,19 @@ private final class ShardRanger: Sendable {
         var (agent, parent): (ShardAgent?, ChainClient?) = (nil, nil)
         var shards: [ChainClient?] = shard.rules.numbers.map { _ in nil }
         let (start, own) = (ContinuousClock.now, client([RPCAddress(node.settings.rpc)], of: shard.number))
-        var (nextDiscovery, forecast): (ContinuousClock.Instant, BlockForecast) = (start, BlockForecast())
+        var (discoveredAt, forecast): (ContinuousClock.Instant?, BlockForecast) = (nil, BlockForecast())
         while !Task.isCancelled {
             do throws(ChainError) {
                 let root: ChainClient = if let parent { parent } else { try await connect() }
                 let chains = ChainLineage(ancestors: [root], child: own)
                 parent = root
                 if agent == nil { agent = ShardAgent(key: key, genesis: try await LineageGenesis(of: chains)) }
-                if .now >= nextDiscovery {
+                let interval: Duration =
+                    problems.withLock(\.isEmpty) ? Self.discoveryInterval.working : Self.discoveryInterval.failing
+                if discoveredAt.map({ .now - $0 >= interval }) ?? true {
                     try await root.discoverNodes()
                     shards = try await discover(through: root, known: shards, own: own)
-                    nextDiscovery = .now + Self.discoveryInterval
+                    discoveredAt = .now
                 }
                 let heads: (root: Height, own: Height) = (try await root.height(), node.headHeight)
                 let world = ShardSurroundings(chains: chains, shards: shards) { [node] contract throws(ChainError) in
@@ -161,7 +162,7 @@ private final class ShardRanger: Sendable {
         while true {
             await pause(Self.pollInterval)
             guard node.headHeight == heads.own, .now < end, !Task.isCancelled else { return }
-            guard .now - askedAt >= (forecast.isDue ? Self.rootIntervalDue : Self.rootIntervalMax) else { continue }
+            guard forecast.isDue || .now - askedAt >= Self.rootIntervalMax else { continue }
             askedAt = .now
             if try await root.height() != heads.root { return }
         }

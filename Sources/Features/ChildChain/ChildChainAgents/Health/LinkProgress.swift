@@ -16,7 +16,7 @@ package struct LinkProgress: Sendable {
     package var lacksEndorsers = false
     /// The heads of the parent and the child.
     package var heads: (parent: UInt64, child: UInt64) = (0, 0)
-    /// The time between the parent's latest blocks.
+    /// The time between the parent's latest blocks. It is read only if work is due.
     package var parentBlockTime = Duration.zero
 
     package init() {}
@@ -28,18 +28,18 @@ package struct LinkProgress: Sendable {
         let (parent, child, id) = (chains.parent, chains.child, chains.child.chainID)
         guard try await parent.registration(of: id)?.isFrozen == false else { return nil }
         heads = (try await parent.height(), try await child.height())
-        parentBlockTime = try await Self.blockTime(of: parent, head: heads.parent)
 
         func sentByChild(through height: Height) async throws(ChainError) -> UInt64 {
             try await child.messageCounts(with: parent.chainID, at: .height(min(height, heads.child))).sent
         }
         let checkpoint = try await parent.checkpointHeight(of: id)
-        let hasNewMessages = try await sentByChild(through: heads.child) > sentByChild(through: checkpoint)
-        if hasNewMessages || heads.child >= checkpoint + checkpointInterval { due[.checkpoint] = checkpoint + 1 }
-
-        let finalMessages = try await sentByChild(through: parent.finalizedHeight(of: id))
-        let atParent = try await parent.messageCounts(with: id).received
-        if finalMessages > atParent { due[.deliveryToParent] = atParent + 1 }
+        if heads.child >= checkpoint + checkpointInterval { due[.checkpoint] = checkpoint + 1 }
+        if case let all = try await sentByChild(through: heads.child), all > 0 {
+            if try await all > sentByChild(through: checkpoint) { due[.checkpoint] = checkpoint + 1 }
+            let finalMessages = try await sentByChild(through: parent.finalizedHeight(of: id))
+            let atParent = try await parent.messageCounts(with: id).received
+            if finalMessages > atParent { due[.deliveryToParent] = atParent + 1 }
+        }
 
         // Only the root's head is final.
         var final = try await chains.root.height()
@@ -59,6 +59,7 @@ package struct LinkProgress: Sendable {
             guard error.rejection == .reverted else { throw error }
             lacksEndorsers = true
         }
+        if !due.isEmpty { parentBlockTime = try await Self.blockTime(of: parent, head: heads.parent) }
     }
 
     /// The shorter of the last two intervals, because a single one may include an outage or a time jump.

@@ -8,7 +8,8 @@ import Synchronization
 
 // Keeps the index level with the root, and builds it anew after a start or a rollback.
 extension ShardRouter {
-    private static let pollInterval: Duration = .milliseconds(25)
+    /// While a block of the root is due, and before.
+    private static let pollInterval: (due: Duration, early: Duration) = (.milliseconds(25), .milliseconds(100))
     private static let failurePause: Duration = .milliseconds(200)
 
     /// What a rebuild has so far, and the logs that subscribers were told before it.
@@ -19,7 +20,7 @@ extension ShardRouter {
     }
 
     func followChains() async {
-        var rebuild: Rebuild?
+        var (rebuild, forecast): (Rebuild?, BlockForecast) = (nil, BlockForecast())
         while !Task.isCancelled {
             var problem: String?
             do { try await catchUp(&rebuild) } catch { problem = error.readableDescription }
@@ -28,7 +29,9 @@ extension ShardRouter {
                 return state.problems.index != problem
             }
             if isNew, let problem, !Task.isCancelled { log("cannot index the next block: \(problem)") }
-            await pause(problem == nil ? Self.pollInterval : Self.failurePause)
+            forecast.note(state.withLock { $0.rootHead })
+            let interval: Duration = forecast.isDue ? Self.pollInterval.due : Self.pollInterval.early
+            await pause(problem == nil ? interval : Self.failurePause)
         }
     }
 

@@ -7,12 +7,15 @@ package import Primitives
 import ShardContracts
 
 /// Plans the deliveries from one shard to the ranger's own.
-struct LaneCourier: Sendable {
+struct LaneRelayer: Sendable {
     let duty: Relayer.Duty
     private let source: UInt8
     private let target: ShardIdentity
     /// The root's height at which there was nothing to do.
     private var idleAt: Height?
+    /// The source's final block whose messages had all arrived. If a rollback undoes that, the source's next checkpoint
+    /// shows it: even an idle shard submits one every few blocks.
+    private var drainedAt: Height?
     /// The count of received messages while more were waiting, and the root's height since which it has not changed.
     private var backlog: (received: UInt64, since: Height)?
 
@@ -38,12 +41,14 @@ struct LaneCourier: Sendable {
         let (id, own) = (target.rules.chainID(ofShard: source), chains.child)
         guard let view else { throw .unavailable(reason: "no node of shard \(source) is known") }
         let final: Height = try await chains.root.finalShardBlock(of: id, at: rootHeight).height
-        let received: UInt64 = try await own.messageCounts(with: id).received
         // Its node may lag behind the one that has endorsed.
-        guard final > 0, try await view.height() >= final,
-            try await view.messageCounts(with: own.chainID, at: .height(final)).sent > received
-        else {
+        guard final > 0, final != drainedAt, try await view.height() >= final else {
             (idleAt, backlog) = (rootHeight, nil)
+            return nil
+        }
+        let received: UInt64 = try await own.messageCounts(with: id).received
+        guard try await view.messageCounts(with: own.chainID, at: .height(final)).sent > received else {
+            (idleAt, backlog, drainedAt) = (rootHeight, nil, final)
             return nil
         }
         if backlog?.received != received { backlog = (received, rootHeight) }
