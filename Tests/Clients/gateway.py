@@ -260,6 +260,19 @@ class Faults(unittest.TestCase):
         self.assertRaises(TransactionNotFound, self.eth.get_transaction_receipt, sent)
         self.assertEqual(self.client.receipt(sent)["status"], 1)
 
+    def test_reorganization_does_not_bring_a_fee_spike_back(self):
+        def base_fee():
+            return self.node.eth.get_block("latest")["baseFeePerGas"]
+
+        for handling in ("keep", "drop"):
+            self.client.ask("gateway_feeSpike", 100_000, "500ms")
+            self.node.wait("the spike to end", lambda: base_fee() < 10**10)
+            head = self.node.eth.block_number
+            last = next(number for number in range(head, 0, -1) if self.node.eth.get_block(number)["baseFeePerGas"] > 10**10)
+            self.client.ask("gateway_reorg", self.node.eth.block_number - last, handling)
+            self.node.ask("evm_mine")
+            self.assertLess(base_fee(), 10**10, handling)
+
     def test_seed_fixes_the_decisions(self):
         def failures(*lines, seed):
             self.faults(*lines, seed=seed)

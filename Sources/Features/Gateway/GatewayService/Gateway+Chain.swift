@@ -16,6 +16,8 @@ struct ChainFaultState {
     var requestCount: Int = 0
     /// The base fee before the spike, and when it returns.
     fileprivate var spike: (baseFee: JSONValue, end: ContinuousClock.Instant)?
+    /// The base fee with which the last spike has ended, and a block that has it.
+    fileprivate var restored: (baseFee: JSONValue, height: Height)?
 }
 
 /// A signed transaction that a rollback is about to drop.
@@ -150,6 +152,11 @@ extension Gateway {
 
     /// Mines these blocks and an empty one, and returns how many transactions the node has refused.
     private func rebuild(_ blocks: [[SavedTransaction]], after base: Height) async throws(RPCError) -> Int {
+        // Otherwise a spike would return with the rollback, and the next one would multiply it.
+        if let (baseFee, height) = chain.restored, base < height, chain.spike == nil {
+            _ = try await upstreams.call("anvil_setNextBlockBaseFeePerGas", baseFee)
+            chain.restored = (baseFee, try await upstreams.height() + 1)
+        }
         let minesAtOnce: Bool = try await upstreams.call("anvil_getAutomine") == .bool(true)
         var refused: Int = 0
         for (height, block) in zip((base + 1)..., blocks + [[]]) {
@@ -215,20 +222,25 @@ extension Gateway {
         else { throw .server("the chain has no base fee") }
         let raised: UInt256 = max(fee, Self.spikeBaseFeeMin) &* UInt256(factor)
         chain.spike = (usual, .now + duration)
-        try await setBaseFee(.string(raised.quantity))
+        _ = try await setBaseFee(.string(raised.quantity))
         return "raised the base fee from \(fee) to \(raised) peb for \(duration.text)"
     }
 
     func endFeeSpike() async {
         guard let spike = chain.spike.take() else { return }
-        do { try await setBaseFee(spike.baseFee) } catch { log("cannot restore the base fee: \(error.message)") }
+        do { chain.restored = (spike.baseFee, try await setBaseFee(spike.baseFee)) } catch {
+            log("cannot restore the base fee: \(error.message)")
+        }
     }
 
-    private func setBaseFee(_ fee: JSONValue) async throws(RPCError) {
+    /// - Returns: The height afterwards.
+    private func setBaseFee(_ fee: JSONValue) async throws(RPCError) -> Height {
         try await betweenReorgs { () throws(RPCError) in
             _ = try await upstreams.call("anvil_setNextBlockBaseFeePerGas", fee)
             _ = try await upstreams.call("evm_mine")
-            chain.decidedAt = try await upstreams.height()
+            let height: Height = try await upstreams.height()
+            chain.decidedAt = height
+            return height
         }
     }
 }
