@@ -189,6 +189,14 @@ def rollback_costs_nothing(channels):
     channels.wait_for_nets(**before)
     expect(channels.channels()["bob", "hub1"]["deposit"] == str(150 * KLAY), "a deposit was not made again")
 
+    def reports_only_fees_on_chain():
+        bob, eth = channels.nodes()["bob"]["status"], channels.chain.eth
+        receipts = [receipt for number in range(eth.block_number + 1) for receipt in eth.get_block_receipts(number)]
+        own = [receipt for receipt in receipts if receipt["from"].lower() == bob["account"].lower()]
+        return int(bob["gasSpent"]) == sum(receipt["gasUsed"] * receipt["effectiveGasPrice"] for receipt in own)
+
+    channels.chain.wait("bob to forget the fees of discarded transactions", reports_only_fees_on_chain)
+
 
 def snapshot_includes_the_nodes(channels):
     before = channels.nets()

@@ -23,8 +23,9 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
         var failures = 0
     }
 
-    /// What its transactions have cost.
-    package private(set) var gasSpent: UInt256 = 0
+    /// What its transactions have cost, without those that a rollback has discarded.
+    package var gasSpent: UInt256 { costs.total }
+    private var costs = TransactionCosts()
 
     private let proxy: DeploymentProxy
     private var sender: TransactionSender
@@ -39,18 +40,20 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
 
     /// Collects results. Call it before reading the chain, so that what is read is not older than they are.
     package mutating func update(on chain: some ChainView) async throws(ChainError) {
+        try await costs.review(for: sender.account, on: chain)
         for (id, result) in try await sender.update(on: chain) {
             guard let purpose = attempts.first(where: { $0.value.transactions.contains(id) })?.key else { continue }
             attempts[purpose]?.transactions.removeAll { $0 == id }
             if case .included(let receipt) = result {
                 attempts[purpose]?.notBefore = receipt.height
-                gasSpent += UInt256(receipt.gasUsed) * receipt.gasPrice
+                costs.note(receipt)
             }
             if result.failure != nil { attempts[purpose]?.failures += 1 }
         }
     }
 
     package mutating func noteRollback() {
+        costs.noteRollback()
         for purpose in attempts.keys { attempts[purpose]?.notBefore = 0 }
     }
 
@@ -106,5 +109,38 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
         do throws(ChainError) { try await chain.submit(proxy.creation) } catch {
             guard error.rejection == .alreadyKnown else { throw error }
         }
+    }
+}
+
+/// The sum of an account's fees. After a rollback it asks for the receipts of the latest transactions again.
+private struct TransactionCosts: Sendable {
+    /// Oldest first. A discarded transaction has no cost.
+    private var recent: [(hash: Hash32, cost: UInt256?)] = []
+    private var earlier: UInt256 = 0
+    private var reviewsLeft: Int = 0
+
+    private static let recentMax: Int = 256
+    /// A rollback that keeps transactions needs some blocks to include them again.
+    private static let reviewsMax: Int = 100
+
+    var total: UInt256 { recent.compactMap(\.cost).reduce(earlier, +) }
+
+    mutating func note(_ receipt: ChainReceipt) {
+        recent.removeAll { $0.hash == receipt.transaction }
+        recent.append((receipt.transaction, UInt256(receipt.gasUsed) * receipt.gasPrice))
+        if recent.count > Self.recentMax { earlier += recent.removeFirst().cost ?? 0 }
+    }
+
+    mutating func noteRollback() { reviewsLeft = Self.reviewsMax }
+
+    mutating func review(for account: Address, on chain: some ChainView) async throws(ChainError) {
+        guard reviewsLeft > 0 else { return }
+        let isFirst: Bool = reviewsLeft == Self.reviewsMax
+        let hashes: [Hash32] = recent.filter { isFirst || $0.cost == nil }.map(\.hash)
+        guard !hashes.isEmpty else { return reviewsLeft = 0 }
+        let progress: AccountProgress = try await chain.progress(of: account, transactions: hashes)
+        if isFirst { recent = hashes.map { ($0, nil) } }
+        for receipt in progress.receipts { note(receipt) }
+        reviewsLeft -= 1
     }
 }
