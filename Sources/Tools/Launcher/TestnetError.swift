@@ -78,7 +78,7 @@ public enum TestnetError: Error, Sendable, CustomStringConvertible {
                 + "still running and will recover automatically; see `\(Invocation.testnet("status", in: directory))`"
         case .interrupted(let running, let directory):
             running.isEmpty
-                ? "interrupted: all nodes that this command started have been stopped"
+                ? "interrupted: all nodes that this command started in \(directory) have been stopped"
                 : "interrupted: \(running.joined(separator: ", ")) still running; "
                     + "`\(Invocation.testnet("down", in: directory))` stops all nodes"
         case .waitGivenUp: "interrupted: the network is still running, and the request may still take effect"

@@ -139,6 +139,7 @@ struct ShardNetwork: Sendable {
         }
         let call = ContractCall(ShardOrdersABI.move, (owner, location.shard, target), to: SystemAddress.shards)
         let receipt: ChainReceipt = try await chain.send(call, from: operatorKey())
+        Console.complain("the move is ordered, and continues even if this command ends\n")
         try await wait(for: "\(owner) to reach shard \(target)") {
             if let reason = try await chain.refusal(ofOrderIn: receipt) {
                 throw TestnetError.operation("shard \(location.shard) has refused to move \(owner)", reason: reason)
