@@ -6,6 +6,7 @@
 
 import argparse
 import asyncio
+import fcntl
 import itertools
 import subprocess
 import sys
@@ -17,7 +18,7 @@ from web3.exceptions import ContractLogicError, Web3RPCError
 
 from dashboard import PICTURES, Dashboard
 from nodes import Difference, Node, expect
-from sharded import MAILBOX, SHARDS, ShardedNetwork
+from sharded import MAILBOX, REGISTRY, SHARDS, ShardedNetwork, view
 from vyper_contracts import REPOSITORY, compiled, deploy
 
 KLAY = 10**18
@@ -270,6 +271,24 @@ def malicious_committee_is_replaced(network):
     router.wait("the network to be healthy", lambda: network.health() == ("healthy", set()))
 
 
+def handover_survives_a_snapshot_and_a_restart(network):
+    router, guilty = network.router, network.validators(1)
+    network.run("shards", "kill-router")
+    network.run("inject", "hidden-mint", "--level", "S", "--child", "shard1")
+    results = ["uint64", "uint64", "bytes32", "bytes32"]
+    router.wait("the reserve to be called", lambda: not any(view(network.root, REGISTRY, "shard(uint64)", network.ids[1], results)[3]))
+    # The router holds this lock while it replaces validators.
+    with (network.directory / ".testnet/children/shard1/.firetower.lock").open("rb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        saving = network.start("snapshot", "save", "handover")
+        network.root.reach(network.root.eth.block_number + 4)
+        expect(not list(network.directory.glob(".testnet/snapshots/*handover")), "a shard is copied while it changes")
+    expect(saving.communicate() and saving.returncode == 0, "the snapshot has failed")
+    network.run("snapshot", "restore", "handover")
+    expect(not set(guilty) & set(network.validators(1)), "the reserve has not taken over")
+    pay_everywhere(router, router.eth.accounts)
+
+
 def dashboard_shows_them(network):
     network.run("load", "--child", "shard1", "--tps", 20, "--duration", "1s", "--senders", 4)
     network.run("shards", "move", 6, "--to", other_shard(network, network.router.eth.accounts[6]))
@@ -285,7 +304,7 @@ def dashboard_shows_them(network):
 CHECKS = [
     transfers_arrive, token_works_while_it_moves, failures_have_reasons, sample_books_a_room, large_storage_moves,
     klay_leaves_from_any_shard, router_survives_a_crash, replaced_transactions_stay_replaced, all_shards_roll_back,
-    malicious_committee_is_replaced, dashboard_shows_them]
+    malicious_committee_is_replaced, handover_survives_a_snapshot_and_a_restart, dashboard_shows_them]
 
 
 def main():

@@ -1,4 +1,3 @@
-import Chain
 import Configuration
 import Launcher
 
@@ -12,7 +11,7 @@ struct ChildStarter {
     /// - Parameter report: Gets a line for each descendant.
     func start(below parent: LocalNetwork, named prefix: String = "", report: (String) -> Void) async throws {
         let children = parent.folder.children
-        let isShard: [Bool] = try children.map { try LocalNetwork($0.folder).genesis().rules.shard != nil }
+        let isShard: [Bool] = try children.map { try LocalNetwork($0.folder).isShard() }
         // Shards are of use only together, so they start at the same time. In the order of their numbers.
         let shards = zip(children, isShard).filter(\.1).map(\.0).sorted {
             ($0.name.count, $0.name) < ($1.name.count, $1.name)

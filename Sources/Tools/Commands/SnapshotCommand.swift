@@ -19,7 +19,10 @@ struct SaveSnapshotCommand: AsyncParsableCommand {
     func run() async throws {
         try options.network().requireOwnProcesses(to: "copy the nodes' data")
         try Snapshots.requireRoot(options.folder)
-        say("saved \(name) at block \(try Snapshots(options.folder).save(name).height)")
+        let entry: Snapshots.Entry = try await options.folder.whileShardsAreLocked {
+            try Snapshots(options.folder).save(name)
+        }
+        say("saved \(name) at block \(entry.height)")
     }
 }
 

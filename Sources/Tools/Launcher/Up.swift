@@ -85,9 +85,37 @@ public struct Up: Sendable {
 
     /// - Parameter report: Is given one line for each step.
     /// - Throws: `.interrupted` where the task was cancelled. Whatever is thrown, what was started is stopped again,
-    ///   but for `.silentCouncil`, which passes only while nodes run.
+    ///   but for `.silentCouncil` and a shard without a new block, which recover only while nodes run.
     public func run(
         _ wishes: Wishes, report: @Sendable @escaping (String) -> Void
+    ) async throws(TestnetError) -> (network: LocalNetwork, outcome: Outcome) {
+        let (network, outcome) = try await startUnderLock(wishes, report)
+        guard case .started(let resumed, let height, let elapsed) = outcome, try network.isShard() else {
+            return (network, outcome)
+        }
+        // The next block may need the reserve committee. The router starts that, and takes the folder's lock for it.
+        let (begin, deadline): (ContinuousClock.Instant, Duration) = (.now, try timeout(for: network))
+        try await Plight.telling(of: network, report) { () throws(TestnetError) in
+            for ranger in network.record.rangers where network.isRunning(ranger) {
+                guard let identity = network.process(ranger).identity else { continue }
+                try await Readiness(network: network, report: report)
+                    .wait(for: ranger, identity, height: height, within: deadline)
+            }
+        }
+        let current: LocalNetwork = try LocalNetwork(folder)
+        guard !Task.isCancelled else {
+            throw .interrupted(running: current.runningNodes.map(\.name), directory: folder.path)
+        }
+        return (current, .started(resumed: resumed, height: height, startToBlock: elapsed + (.now - begin)))
+    }
+
+    private func timeout(for network: LocalNetwork) throws(TestnetError) -> Duration {
+        if let deadline { deadline } else { try network.blockIntervalMax() * 2 + Readiness.deadline }
+    }
+
+    /// For a shard, it returns as soon as the nodes respond.
+    private func startUnderLock(
+        _ wishes: Wishes, _ report: @Sendable @escaping (String) -> Void
     ) async throws(TestnetError) -> (network: LocalNetwork, outcome: Outcome) {
         var wishes = wishes
         if wishes.basePort == 0 { wishes.basePort = try folder.holdsNetwork() ? nil : wishes.freeBasePort() }
@@ -180,8 +208,7 @@ public struct Up: Sendable {
         report("started \(nodes.map { "\($0.name) (\(identities[$0.name]?.id ?? 0))" }.joined(separator: ", "))")
         let processes = identities
         let readiness = Readiness(network: network, report: report)
-        let usualDeadline = try network.blockIntervalMax() * 2 + Readiness.deadline
-        let deadline = deadline ?? usualDeadline
+        let deadline = try timeout(for: network)
         let waitFor = { @Sendable (node: NodeRecord, height: Height) async throws(TestnetError) in
             guard let identity = processes[node.name] else { return }
             try await readiness.wait(for: node, identity, height: height, within: deadline)
@@ -203,7 +230,8 @@ public struct Up: Sendable {
             target = (highest?.height ?? 0) + (highest?.isAwaiting == true ? 0 : newBlocks)
         }
         let height = target
-        _ = try await together(nodes) { node throws(TestnetError) in
+        let awaited: [NodeRecord] = try network.isShard() ? [] : nodes
+        _ = try await together(awaited) { node throws(TestnetError) in
             try await waitFor(node, height)
             try await readiness.waitForLinks(of: node)
             let progress = await network.progress(of: node, at: height)

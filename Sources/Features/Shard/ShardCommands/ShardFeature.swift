@@ -15,7 +15,7 @@ extension Feature {
             demos: [Demo("shards", summary: summary) { try await ShardDemo($0).run() }])
         feature.afterUp = { network, _ in try await startRouter(of: network) }
         feature.beforeChildReset = { folder in
-            guard try LocalNetwork(folder).genesis().rules.shard != nil else { return }
+            guard try LocalNetwork(folder).isShard() else { return }
             throw TestnetError.operation(
                 "a shard cannot be deleted by itself, because the other shards count on its accounts",
                 reason: "leave out --child to delete the whole network")

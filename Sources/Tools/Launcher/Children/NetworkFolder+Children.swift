@@ -67,6 +67,19 @@ extension NetworkFolder {
         try await NetworkFolder("\(path)/.locks/\(name)").whileLocked(body)
     }
 
+    /// Runs `body` while the router cannot replace the validators of any shard.
+    package func whileShardsAreLocked<Value>(_ body: () throws -> Value) async throws -> Value {
+        let shards: [NetworkFolder] = try children.map(\.folder).filter { try LocalNetwork($0).isShard() }
+        return try await Self.whileLocked(all: shards[...], body)
+    }
+
+    private static func whileLocked<Value>(
+        all folders: ArraySlice<NetworkFolder>, _ body: () throws -> Value
+    ) async throws -> Value {
+        guard let first = folders.first else { return try body() }
+        return try await first.whileLocked { try await whileLocked(all: folders.dropFirst(), body) }
+    }
+
     private func whileLocked<Value>(_ body: () async throws -> Value) async throws -> Value {
         try make()
         let lock = try await FolderLock.waiting(for: self, within: Self.lockTimeout)

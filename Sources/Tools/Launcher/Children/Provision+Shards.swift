@@ -17,6 +17,8 @@ extension NetworkFolder {
 }
 
 extension LocalNetwork {
+    package func isShard() throws(TestnetError) -> Bool { try genesis().rules.shard != nil }
+
     /// Where the router listens, if the network has shards: on the port below the first node's.
     package var routerEndpoint: Endpoint {
         Endpoint(host: record.hosts?.host(of: "router") ?? Ports.host, port: record.basePort - 1)
