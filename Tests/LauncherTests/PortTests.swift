@@ -59,19 +59,13 @@ struct `A network's ports` {
 
     @Test
     func `of two networks never overlap, whichever bases they are given`() {
-        let ports = Ports.candidates(nodes: 20, atSecond: 0).flatMap { (0..<20).flatMap(Ports(base: $0).all) }
+        let ports = Ports.candidates(nodes: 20).flatMap { (0..<20).flatMap(Ports(base: $0).all) }
         #expect(ports.count >= 200 * 60 && Set(ports.map(\.port)).count == ports.count)
     }
 
     @Test
     func `of a large network are all claimed`() throws {
         #expect(!System.claim(port: try Ports.freeBase(nodes: 21) + 20))
-    }
-
-    @Test(arguments: [0, 299, 1_800_000_000] as [UInt64])
-    func `that were given out a second ago are tried last`(second: UInt64) {
-        #expect(
-            Ports.candidates(nodes: 6, atSecond: second).first == Ports.candidates(nodes: 6, atSecond: second + 1).last)
     }
 
     #if os(Linux)

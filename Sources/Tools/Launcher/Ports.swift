@@ -59,18 +59,15 @@ extension Ports {
     /// A base port for `nodes` nodes at whose ports nobody listens, below those that the system gives to outgoing
     /// connections. Nobody else is given any of these ports while this process runs.
     package static func freeBase(nodes: Int) throws(TestnetError) -> Int {
-        for base in candidates(nodes: nodes, atSecond: System.wallMilliseconds() / 1_000) {
+        // In random order, so that launchers that start together do not compete for the same ports.
+        for base in candidates(nodes: nodes).shuffled() {
             let blocks: StrideTo<Int> = stride(from: base, to: base + max(1, nodes), by: blockSize)
             if Ports(base: base).areFree(nodes: nodes), blocks.allSatisfy(System.claim(port:)) { return base }
         }
         throw .operation("cannot start a network", reason: "cannot find \((3 * nodes).counted("free port"))")
     }
 
-    /// The search starts one block further each second. So the ports that any launcher has given out recently come
-    /// last, and a network that is being restarted keeps them.
-    static func candidates(nodes: Int, atSecond second: UInt64) -> [Int] {
-        let bases: [Int] = bands.flatMap { stride(from: $0.lowerBound, to: $0.upperBound, by: blockSize) }
-        let start: Int = Int(second % UInt64(bases.count))
-        return (bases[start...] + bases[..<start]).filter { $0 % webSocketOffset + nodes <= webSocketOffset }
+    static func candidates(nodes: Int) -> [Int] {
+        bands.flatMap { stride(from: $0.lowerBound, through: $0.upperBound - max(1, nodes), by: blockSize) }
     }
 }
