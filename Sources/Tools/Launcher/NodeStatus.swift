@@ -196,7 +196,22 @@ public final class StatusReader: Sendable {
         return status
     }
 
+    private static let readsMax: Int = 4
+    private static let rereadInterval: Duration = .milliseconds(20)
+
+    /// A batch is not atomic. With the clock offset of a later block, the head would seem as old as the time jump.
     private static func ask(_ client: RPCClient, _ status: inout NodeStatus) async throws(RPCClientError) {
+        for _ in 0..<readsMax {
+            let clockHeight: Height? = try await askOnce(client, &status)
+            if clockHeight == status.height || (status.secondsAhead, status.secondsBehind) == (0, 0) { return }
+            await pause(rereadInterval)
+        }
+    }
+
+    /// - Returns: The block that the clock offset belongs to.
+    private static func askOnce(
+        _ client: RPCClient, _ status: inout NodeStatus
+    ) async throws(RPCClientError) -> Height? {
         let isRanger = status.node.role == .ranger
         let answers = try await client.batch([
             RPCRequest("eth_getBlockByNumber", "latest", false),
@@ -233,12 +248,14 @@ public final class StatusReader: Sendable {
         if let sealers = try? answers[5].get(), let quorum = sealers["quorum"]?.unsigned {
             status.committee = ((sealers["committee"]?.items ?? []).compactMap(\.address), Int(clamping: quorum))
         }
-        guard let answer = try? answers[3].get() else { return }
+        let clockHeight: Height? = (try? answers[4].get())?["headHeight"]?.unsigned
+        guard let answer = try? answers[3].get() else { return clockHeight }
         if isRanger {
             status.ranger = NodeStatus.RangerStatus(answer)
         } else {
             status.deciding = NodeStatus.Deciding(answer)
         }
+        return clockHeight
     }
 }
 
