@@ -60,6 +60,8 @@ public struct FaultTrial: Sendable {
                 let isStuck = await watch(scenario(scheduled, seenBy: observers[0]), network, notebook)
                 let isInterrupted = Task.isCancelled
                 var seen = await ProofReader(network: network, notebook: notebook, check: check).run()
+                // A node may have reported its part since the last look.
+                seen.nameCulprits()
                 await seen.readOtherInjections(from: nodes)
                 return .success(
                     FaultAnswer(
@@ -140,7 +142,7 @@ public struct FaultTrial: Sendable {
     ) async {
         let begin = notebook.now
         while !Task.isCancelled {
-            notebook.nameCulprits()
+            notebook.tell { $0.nameCulprits() }
             if isDone(notebook.observations) { return }
             if let limit, notebook.now - begin > limit { return }
             await pause(Self.lookInterval)
@@ -177,13 +179,11 @@ extension Observations {
     }
 }
 
-extension LabNotebook {
-    /// Takes for culprits who say that they were.
-    fileprivate func nameCulprits() {
-        tell { seen in
-            guard var act = seen.act(of: 0) else { return }
-            act.culprits = seen.nodes.map(\.name).filter { seen.part(of: $0)?.outcome == .applied }
-            seen.tell(act)
-        }
+extension Observations {
+    /// The culprits are the nodes that report having applied the fault.
+    fileprivate mutating func nameCulprits() {
+        guard var act = act(of: 0) else { return }
+        act.culprits = nodes.map(\.name).filter { part(of: $0)?.outcome == .applied }
+        tell(act)
     }
 }
