@@ -285,8 +285,8 @@ def handover_survives_a_snapshot_and_a_restart(network):
         expect(not list(network.directory.glob(".testnet/snapshots/*handover")), "a shard is copied while it changes")
     expect(saving.communicate() and saving.returncode == 0, "the snapshot has failed")
     network.run("snapshot", "restore", "handover")
-    expect(not set(guilty) & set(network.validators(1)), "the reserve has not taken over")
     pay_everywhere(router, router.eth.accounts)
+    expect(not set(guilty) & set(network.validators(1)), "the reserve has not taken over")
 
 
 def dashboard_shows_them(network):
