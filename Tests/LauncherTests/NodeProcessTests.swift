@@ -188,6 +188,16 @@ struct `A node's process` {
         _ = try FolderLock(place)
     }
 
+    /// By a second `close`, the number may belong to another thread's socket.
+    @Test
+    func `closes the descriptor of a refused lock only once`() throws {
+        let lock = try FolderLock(place)
+        var lastError: Int32?
+        do { _ = try FolderLock(place) } catch { lastError = errno }
+        #expect(try #require(lastError) != EBADF)
+        _ = consume lock
+    }
+
     /// Waits until `condition` holds, for at most ten seconds.
     private func until(_ condition: () -> Bool) async throws {
         let clock = ContinuousClock()

@@ -109,7 +109,7 @@ struct FolderLock: ~Copyable {
     let file: Int32
 
     init(_ folder: NetworkFolder) throws(TestnetError) {
-        file = unsafe open(folder.lockPath, O_RDWR | O_CREAT | O_CLOEXEC, 0o644)
+        let file: Int32 = unsafe open(folder.lockPath, O_RDWR | O_CREAT | O_CLOEXEC, 0o644)
         guard file >= 0 else { throw .operation("cannot open \(folder.lockPath)", reason: systemReason()) }
         guard flock(file, LOCK_EX | LOCK_NB) == 0 else {
             let code = errno
@@ -119,6 +119,8 @@ struct FolderLock: ~Copyable {
             }
             throw .busy(directory: folder.path)
         }
+        // Last, because from here on a throw would run `deinit`, and close the descriptor a second time.
+        self.file = file
     }
 
     /// Waits for another launcher to give it back.
