@@ -102,11 +102,26 @@ public struct Up: Sendable {
                     .wait(for: ranger, identity, height: height, within: deadline)
             }
         }
-        let current: LocalNetwork = try LocalNetwork(folder)
+        let current: LocalNetwork = try await requireRunning(network.record.nodes, within: deadline)
         guard !Task.isCancelled else {
             throw .interrupted(running: current.runningNodes.map(\.name), directory: folder.path)
         }
         return (current, .started(resumed: resumed, height: height, startToBlock: elapsed + (.now - begin)))
+    }
+
+    /// Throws if one of a shard's nodes has died, unless the reserve has replaced it.
+    ///
+    /// - Returns: The shard with its present validators.
+    private func requireRunning(_ nodes: [NodeRecord], within deadline: Duration) async throws(TestnetError)
+        -> LocalNetwork
+    {
+        let lock = try await FolderLock.waiting(for: folder, within: deadline)
+        defer { _ = lock }
+        let current: LocalNetwork = try LocalNetwork(folder)
+        for node in current.record.nodes where nodes.contains(node) && current.process(node).state == .stopped {
+            throw .died(node: node.name, log: current.process(node).log)
+        }
+        return current
     }
 
     private func timeout(for network: LocalNetwork) throws(TestnetError) -> Duration {
