@@ -18,6 +18,13 @@ import Testing
         #expect(!run.operations.done.isEmpty)
     }
 
+    @Test func `a shard's forgery is contained after a snapshot of the whole tree was restored`() async throws {
+        let run = await CombinedSimulation.run(CombinedPlan(seed: Seed(6)), contracts: contracts)
+        let shards = try #require(run.shards)
+        #expect(run.violation == nil && run.operations.done.contains(.restoreSnapshot))
+        #expect(shards.audit.messagesDelivered > 0 && shards.worlds[1].oracle.wrongHeight != nil)
+    }
+
     @Test func `the same seed gives the same trace`() async {
         let first = await Simulation.runCombined(
             seed: Seed(2), contracts: contracts, keepsTrace: true)

@@ -29,10 +29,12 @@ struct ChainTotals: Sendable {
     private(set) var revealedDrills: [Height] = []
     private(set) var violation: Oracle.Violation?
     private var lanes: [UInt64: Lane] = [:]
-    private var childStake = TreeAccounts.childStake
+    /// What is left of the stakes that were slashed, by chain.
+    private var childStakes: [UInt64: UInt256] = [:]
     private let chainID: UInt64
+    private let shards: ShardRules?
 
-    init(chainID: UInt64) { self.chainID = chainID }
+    init(_ rules: ChainRules) { (chainID, shards) = (rules.chainID, rules.shards) }
 
     subscript(neighbor: UInt64) -> Lane { lanes[neighbor] ?? Lane() }
 
@@ -68,8 +70,13 @@ struct ChainTotals: Sendable {
             let verdict = RegistryCall.verdict(in: log.data)
         {
             let (guilty, others) = (UInt64(verdict.guilty.count), UInt64(verdict.continuation.council.members.count))
-            let lost = childStake * UInt256(guilty) / UInt256(guilty + others)
-            (childStake, burnedStakes) = (childStake - lost, burnedStakes + lost - verdict.toFinder)
+            let child: UInt64 = UInt256(log.topics[1]).truncatedToUInt64
+            let stake: UInt256 = childStakes[child] ?? TreeAccounts.childStake
+            // A shard continues with its reserve, not with the rest of its committee.
+            let seats: UInt64 =
+                shards?.number(ofChain: child) == nil ? guilty + others : UInt64(ShardCast.validators.count)
+            let lost = stake * UInt256(guilty) / UInt256(seats)
+            (childStakes[child], burnedStakes) = (stake - lost, burnedStakes + lost - verdict.toFinder)
         }
         if log.address == SystemAddress.court,
             let verdict = try? CourtABI.verdictEvent.decode(topics: log.topics, data: log.data)
@@ -116,7 +123,7 @@ struct TotalsCache: Sendable {
     mutating func totals(of world: World, through height: Height) -> ChainTotals {
         let blocks = world.oracle.sealedBlocks.prefix(Int(height))
         let known = blocks.lastIndex { totals[$0.block.hash] != nil }
-        var sum = known.flatMap { totals[blocks[$0].block.hash] } ?? ChainTotals(chainID: world.genesis.rules.chainID)
+        var sum = known.flatMap { totals[blocks[$0].block.hash] } ?? ChainTotals(world.genesis.rules)
         for sealed in blocks.dropFirst(known.map { $0 + 1 } ?? 0) {
             let (block, receipts) = (sealed.block, world.receipts[sealed.block.hash] ?? [])
             sum.add(block, receipts, users: users, slashed: world.validatorsSlashed(by: block))

@@ -3,7 +3,7 @@ import Primitives
 
 /// A feature that a simulated network may have.
 enum SimulatedFeature: Int, CaseIterable, Sendable {
-    case economy, court, child, grandchild, klaytnTransactions, channels, plasma
+    case economy, court, child, grandchild, klaytnTransactions, channels, plasma, shards
 
     var name: String { self == .klaytnTransactions ? "Klaytn transactions" : "\(self)" }
 }
@@ -71,7 +71,8 @@ struct CombinedPlan: Sendable {
         var later = SeededGenerator(seed: seed.value ^ 0xc4a_22e1)
         if later.chance(15) { features.append(.channels) }
         if later.chance(15) { features.append(.plasma) }
-        if has(.grandchild) { busyPhase = .seconds(20) }
+        if later.chance(9) { features.append(.shards) }
+        if has(.grandchild) || has(.shards) { busyPhase = .seconds(20) }
         (corruption, hasCarelessRelayer) = (generator.oneOf([0, 0, 20]), generator.chance(50))
         for level in 0..<1 + [.child, .grandchild].count(where: has) {
             chains.append(drawChain(level: level, &generator))

@@ -27,7 +27,7 @@ struct OperationState: Sendable {
     var done: [SimulatedOperation] = []
     /// The last time at which an operation or a repair was under way.
     var lastDisturbance = Duration.zero
-    var snapshot: (worlds: [World], offences: OffenceRecord)?
+    var snapshot: (worlds: [World], offences: OffenceRecord, shards: ShardSimulation?)?
     /// When the operator responds to the root's invalid block.
     var recoveryTime: Duration?
     /// The levels for which `up` is running.
@@ -52,7 +52,7 @@ extension CombinedSimulation {
         guard isBusy else { return }
         if operations.snapshot == nil, let time = plan.snapshotTime, now >= time {
             worlds[0].record("operator: snapshot save")
-            operations.snapshot = (worlds, offences)
+            operations.snapshot = (worlds, offences, shards)
         }
         // At most one in a step, so that each sees what the one before has done.
         for (index, (kind, time)) in operations.planned.enumerated() where time <= now {
@@ -126,6 +126,7 @@ extension CombinedSimulation {
         guard let snapshot = operations.snapshot else { return false }
         for level in worlds.indices { worlds[level].restore(snapshot.worlds[level], at: now) }
         offences = snapshot.offences
+        if let saved = snapshot.shards { shards?.restore(saved) }
         await startLinks()
         restartOutsideAgents()
         (operations.started, operations.recoveryTime) = ([], nil)
@@ -149,6 +150,7 @@ extension CombinedSimulation {
             worlds[level].befall(.partition(side: Array(generator.shuffled(machines).prefix(count)), lasting: lasting))
         default:
             for level in worlds.indices { worlds[level].befall(.blackout(lasting: lasting)) }
+            shards?.restartShards(after: lasting)
         }
         operations.done.append(kind)
         return true

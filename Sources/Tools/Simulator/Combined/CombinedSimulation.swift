@@ -24,6 +24,7 @@ struct CombinedSimulation: Sendable {
     private(set) var court: (owner: TaskOwner, parties: CourtParties, jobs: SimulatedJobRunner)?
     private var channels: ChannelParties?
     private var plasma: PlasmaParties?
+    var shards: ShardSimulation?
     private(set) var now = Duration.zero
     /// By chain, as of the last audit.
     private(set) var totals: [ChainTotals] = []
@@ -55,11 +56,15 @@ struct CombinedSimulation: Sendable {
                 contracts.channels.proxy.genesisAccounts + ChannelParties.genesisAccounts
                 + PlasmaParties.genesisAccounts
         }
+        let cast: ShardCast? =
+            plan.has(.shards)
+            ? ShardCast(shards: 2, rootCouncil: plan.chains[0].council, features: plan.features, extra: extra) : nil
         for scenario in plan.chains {
             let genesis =
                 worlds.isEmpty
-                ? SimulatedNetwork.rootGenesis(
-                    council: scenario.council, features: plan.features, extra: extra)
+                ? cast?.root
+                    ?? SimulatedNetwork.rootGenesis(
+                        council: scenario.council, features: plan.features, extra: extra)
                 : SimulatedNetwork.childGenesis(
                     council: scenario.council, below: worlds.map(\.genesis), features: plan.features)
             var world = World(scenario, on: SimulatedNetwork.Origin(genesis, hasElectedCouncil: true))
@@ -67,6 +72,10 @@ struct CombinedSimulation: Sendable {
             worlds.append(world)
         }
         await startLinks()
+        if let cast {
+            let own = SeededGenerator(seed: generator.next())
+            shards = await ShardSimulation(cast, below: worlds[0], drawingFrom: own, keepsTrace: keepsTrace)
+        }
         guard plan.has(.court), let marketCode = contracts?.marketCode else { return }
         var tasks = CourtParties.drawTasks(countMax: 2, &generator)
         // Above the court's minimum at any base fee that the council votes for.
@@ -98,7 +107,7 @@ struct CombinedSimulation: Sendable {
         return run
     }
 
-    var violation: Oracle.Violation? { worlds.lazy.compactMap(\.oracle.violation).first }
+    var violation: Oracle.Violation? { worlds.lazy.compactMap(\.oracle.violation).first ?? shards?.violation }
     var isBusy: Bool { now < plan.busyPhase }
 
     private mutating func report(_ violation: Oracle.Violation?) {
@@ -122,6 +131,7 @@ struct CombinedSimulation: Sendable {
         for index in links.indices { await links[index].step(in: &worlds, at: now) }
         await stepCourt()
         await stepChannels()
+        await shards?.step(below: &worlds[0])
         guard var parties = plasma.take() else { return }
         await parties.step(in: &worlds[0], isBusy: isBusy) { $0.clientView() }
         plasma = parties
@@ -225,6 +235,7 @@ struct CombinedSimulation: Sendable {
         if let found = undelivered ?? court?.parties.unfinished.map(Oracle.Violation.courtStalled) { return found }
         if let waiting = channels?.unfinished { return .channelStalled(waiting) }
         if let waiting = plasma?.unfinished { return .plasmaStalled(waiting) }
+        if shards?.hasSettled == false { return .unrecovered("the shards have not settled") }
         guard probed.hasArrived, probed.at > operations.lastDisturbance else {
             let checks = links.compactMap { $0.health(in: worlds, at: now) }
             let reason = checks.lazy.compactMap { $0.findings.first(where: \.isProblem)?.message ?? $0.inconclusive }

@@ -20,8 +20,10 @@ extension Simulation {
 
 extension CombinedSimulation {
     fileprivate var report: SimulationReport {
-        var report = SimulationReport(seed: plan.seed, worlds: worlds, named: ["root", "child", "grandchild"])
-        report.plan = plan.description
+        let names: [String] = Array(["root", "child", "grandchild"].prefix(worlds.count)) + (shards?.shardNames ?? [])
+        var report = SimulationReport(
+            seed: plan.seed, worlds: worlds + (shards?.worlds.dropFirst() ?? []), named: names)
+        report.plan = plan.description + (shards.map { "; \($0)" } ?? "")
         return report
     }
 }

@@ -49,8 +49,11 @@ extension SimulatedNetwork {
             economy.epochLength = 20
             (rules.economy, rules.pocFund) = (economy, SystemAddress.contributions)
         }
-        let accounts = TreeAccounts.funded + (rules.hasCourt ? CourtNetwork.fundedAccounts : []) + extra
-        return genesis(members: votingMembers(count), rules, accounts)
+        return genesis(members: votingMembers(count), rules, rootAccounts(under: rules) + extra)
+    }
+
+    static func rootAccounts(under rules: ChainRules) -> [GenesisAccount] {
+        TreeAccounts.funded + (rules.hasCourt ? CourtNetwork.fundedAccounts : [])
     }
 
     /// - Parameter ancestors: From the root to the parent.

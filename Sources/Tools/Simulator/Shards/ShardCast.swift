@@ -22,17 +22,19 @@ struct ShardCast: Sendable {
     /// The first wallet creates it with its first transaction.
     static let counter: Address = createAddress(sender: wallets[0].address, nonce: 0)
 
-    init(shards count: UInt8, rootCouncil: Int, hasEconomy: Bool) {
+    /// The root also gets these features and accounts.
+    init(shards count: UInt8, rootCouncil: Int, features: [SimulatedFeature], extra: [GenesisAccount] = []) {
         rules = ShardRules(
             count: count, chainID: SimulatedNetwork.chainID + 1_000, operatorAccount: Self.operatorKey.address,
             supply: TreeAccounts.fortune * UInt256(UInt64(Self.wallets.count)))
         let funded: [GenesisAccount] = ([Self.operatorKey] + Self.rangerKeys.joined() + Self.wallets).map {
             GenesisAccount(address: $0.address, balance: TreeAccounts.balance)
         }
-        let plain: Genesis = SimulatedNetwork.rootGenesis(council: rootCouncil, features: hasEconomy ? [.economy] : [])
+        let plain: Genesis = SimulatedNetwork.rootGenesis(council: rootCouncil, features: features)
         var rootRules: ChainRules = plain.rules
         rootRules.features.append(rules.entry)
-        root = Self.genesis(plain.council.members, rootRules, TreeAccounts.funded + funded)
+        root = Self.genesis(
+            plain.council.members, rootRules, SimulatedNetwork.rootAccounts(under: rootRules) + funded + extra)
     }
 
     func genesis(ofShard number: UInt8) -> Genesis {

@@ -45,7 +45,7 @@ extension ShardSimulation {
         for wallet in ShardCast.wallets.indices where generator.chance(40) { transact(from: wallet) }
         if now >= Self.attackTime { misbehave() }
         if hasFullBlocks, now >= Self.attackTime - .seconds(1) { fillRootBlocks() }
-        let level: Int = generator.oneOf(Array(worlds.indices))
+        let level: Int = generator.oneOf(Array(worlds.indices.dropFirst(ownsRoot ? 0 : 1)))
         let (machines, lasting) = (
             Array(worlds[level].machines.indices), Duration.milliseconds(generator.pick(Self.outageMilliseconds))
         )
@@ -59,13 +59,17 @@ extension ShardSimulation {
             let side = Array(generator.shuffled(machines).prefix(Int(generator.pick(1...UInt64(machines.count - 1)))))
             worlds[level].befall(.partition(side: side, lasting: lasting))
         case 14: worlds[level].befall(.blackout(lasting: lasting))
-        case 15:
+        case 15 where ownsRoot:
             // Two records for the same era would compete.
             let eras: Set<Hash32> = Set(worlds[0].machines.map(\.disk.eras.identity.genesis))
             guard eras.count == 1, let machine = worlds[0].operatorMachine else { return }
             worlds[0].decide(at: machine, back: generator.pick(0...12), keepsTransactions: generator.chance(30))
         default: return
         }
+    }
+
+    mutating func restartShards(after outage: Duration) {
+        for level in worlds.indices.dropFirst() { worlds[level].befall(.blackout(lasting: outage)) }
     }
 
     /// Sends a few transactions to the shard on which the wallet is active, if there is one.

@@ -17,8 +17,7 @@ extension Simulation {
     package static func runShards(seed: Seed, keepsTrace: Bool = false) async -> SimulationReport {
         var run = await ShardSimulation(seed: seed, keepsTrace: keepsTrace)
         while run.violation == nil, await run.step() {}
-        var report = SimulationReport(
-            seed: seed, worlds: run.worlds, named: ["root"] + run.cast.rules.numbers.map { "shard\($0)" })
+        var report = SimulationReport(seed: seed, worlds: run.worlds, named: ["root"] + run.shardNames)
         report.plan = run.description
         report.shardFigures = run.figures
         return report
@@ -42,6 +41,7 @@ struct ShardSimulation: Sendable, CustomStringConvertible {
     let attack: Attack
     let hasLyingRanger: Bool
     let hasFullBlocks: Bool
+    let ownsRoot: Bool
     var generator: SeededGenerator
     private(set) var now: Duration = .zero
     /// The height of shard 1 at which its committee was told to misbehave, in that era.
@@ -49,6 +49,7 @@ struct ShardSimulation: Sendable, CustomStringConvertible {
     private var lineages: [LineageGenesis] = []
     private var nodes: [[NodeAgents]] = []
     private var quietSince: Duration?
+    private(set) var hasSettled: Bool = false
 
     static let busyPhase: Duration = .seconds(16)
     private static let (interval, blockTime): (Duration, Duration) = (.milliseconds(250), .milliseconds(500))
@@ -56,14 +57,27 @@ struct ShardSimulation: Sendable, CustomStringConvertible {
 
     init(seed: Seed, keepsTrace: Bool) async {
         var generator = SeededGenerator(seed: seed.value ^ 0x5_4a2d)
-        cast = ShardCast(shards: UInt8(generator.pick(2...4)), rootCouncil: 4, hasEconomy: generator.chance(25))
+        let cast = ShardCast(
+            shards: UInt8(generator.pick(2...4)), rootCouncil: 4, features: generator.chance(25) ? [.economy] : [])
+        await self.init(cast, below: nil, drawingFrom: generator, keepsTrace: keepsTrace)
+    }
+
+    /// - Parameter root: That of a combined run, which disturbs it by itself. Nil to start one.
+    init(_ cast: ShardCast, below root: World?, drawingFrom source: SeededGenerator, keepsTrace: Bool) async {
+        var generator: SeededGenerator = source
+        (self.cast, ownsRoot) = (cast, root == nil)
         attack = generator.chance(65) ? .forgery : generator.chance(25) ? .stall : .none
-        (hasLyingRanger, hasFullBlocks) = (attack == .forgery && generator.chance(50), generator.chance(35))
+        hasLyingRanger = attack == .forgery && generator.chance(50)
+        hasFullBlocks = root == nil && generator.chance(35)
         (audit, self.generator) = (ShardAudit(cast.rules), generator)
-        for (level, genesis) in ([cast.root] + cast.rules.numbers.map(cast.genesis)).enumerated() {
+        if let root { worlds = [root] }
+        for (level, genesis) in ([cast.root] + cast.rules.numbers.map(cast.genesis)).enumerated().dropFirst(
+            worlds.count)
+        {
             var scenario = SimulatedScenario(seed: Seed(self.generator.next()))
             scenario.rangers = level == 0 ? 1 : ShardCast.rangers.count + (level == 1 ? ShardCast.reserve.count : 0)
-            (scenario.transfers, scenario.blockTime, scenario.safetyPhase) = (0, Self.blockTime, Self.busyPhase)
+            (scenario.transfers, scenario.safetyPhase) = (0, Self.busyPhase)
+            scenario.blockTime = root?.scenario.blockTime ?? Self.blockTime
             var world = World(scenario, on: SimulatedNetwork.Origin(genesis, hasElectedCouncil: true))
             (world.keepsTrace, world.keepsNotes) = (keepsTrace, false)
             worlds.append(world)
@@ -79,6 +93,8 @@ struct ShardSimulation: Sendable, CustomStringConvertible {
 
     var violation: Oracle.Violation? { worlds.lazy.compactMap(\.oracle.violation).first }
 
+    var shardNames: [String] { cast.rules.numbers.map { "shard\($0)" } }
+
     var figures: [(name: String, count: UInt64)] {
         let isContained: Bool = worlds[1].oracle.wrongHeight != nil && violation == nil
         let counts: [(String, Int)] = [
@@ -93,6 +109,19 @@ struct ShardSimulation: Sendable, CustomStringConvertible {
     var description: String {
         "\(cast.rules.count) shards, attack: \(attack)" + (hasLyingRanger ? ", a lying ranger" : "")
             + (hasFullBlocks ? ", full blocks" : "")
+    }
+
+    /// A step of a combined run, which lends its root.
+    mutating func step(below root: inout World) async {
+        swap(&root, &worlds[0])
+        hasSettled = await !step()
+        swap(&root, &worlds[0])
+    }
+
+    /// The shards' part of `snapshot restore`.
+    mutating func restore(_ saved: ShardSimulation) {
+        for level in worlds.indices.dropFirst() { worlds[level].restore(saved.worlds[level], at: now) }
+        (nodes, attacked) = (nodes.map { $0.map { _ in NodeAgents() } }, saved.attacked)
     }
 
     /// - Returns: False when the run is over.
