@@ -75,6 +75,22 @@ import Testing
         }
     }
 
+    @Test func `a time jump in a block that is not stored yet is no stall`() async throws {
+        try await TestServer.run { configuration in
+            configuration.rhythm = BlockRhythm(period: .seconds(1), ageMax: .seconds(5), roundMax: 4) {
+                1_700_000_003_000
+            }
+        } _: { world in
+            for _ in 0..<2 { try world.chain.append([]) }
+            // As of block 3.
+            world.node.set { $0.clockOffset = 3_600_000 }
+            #expect(try await get("/ready", world).status == 200)
+            // Block 3 turns out to be an hour old.
+            try world.chain.append([])
+            #expect(try await get("/ready", world).status == 503)
+        }
+    }
+
     /// How old the newest block is, in which round the next one, and what is said of it.
     static let standstills: [(age: UInt64, round: UInt64?, reason: String?)] = [
         (0, nil, nil), (5, 3, nil), (6, nil, "no new block for 6s after block 3, expected one every 1s"),

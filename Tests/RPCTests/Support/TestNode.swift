@@ -38,6 +38,7 @@ final class TestNode: NodeService, TestnetService {
         var scores: [ValidatorScore] = []
         var explanations: [Hash32: FaultExplanation] = [:]
         var keyClashes: [KeyClash] = []
+        var clockOffset: Int64 = 0
         var links: [LinkOrder] = []
         var badBlocks: [BadBlockReport] = []
     }
@@ -140,9 +141,11 @@ final class TestNode: NodeService, TestnetService {
 
     func watchReport() async -> WatchReport {
         get {
-            WatchReport(
+            var report = WatchReport(
                 headHeight: 3, stopped: $0.stopped, haltedBecause: nil, archivedVotes: 12, archivedHeights: 3,
                 keyClashes: $0.keyClashes)
+            report.clockOffset = $0.clockOffset
+            return report
         }
     }
 
