@@ -5,6 +5,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import traceback
 from pathlib import Path
 
 from browser import Browser
@@ -159,10 +160,11 @@ class Network:
             start = time.monotonic()
             try:
                 check(subject)
-            except Difference as difference:
+            except Exception as error:
+                traceback.print_exc()
                 logs = sorted(self.directory.glob(f".testnet/{feature}-*/log"))
                 lines = [line for log in logs for line in log.read_text(encoding="utf-8").splitlines()[-12:]]
-                sys.exit("\n".join([f"{check.__name__}: {difference}", self.run(feature, "status"), *lines]))
+                sys.exit("\n".join([self.run(feature, "status", check=False), *lines, f"{check.__name__}: {error!r}"]))
             print(f"{check.__name__}: {time.monotonic() - start:.0f} s", flush=True)
 
     def health(self):

@@ -89,6 +89,10 @@ class SchedulerTests(unittest.TestCase):
             self.assertIn(text, output)
         self.assertFalse((self.directory / "used").exists())
 
+    def test_the_summary_repeats_an_exception_and_the_end_of_the_log(self):
+        _, output = self.run_parts(shell("a", "python3 -c 'raise TimeoutError(7)' || seq 100; false"))
+        self.assertEqual([output.count(text) for text in ("a| TimeoutError: 7\n", "a| 100\n")], [2, 2], output)
+
     def test_whatever_was_left_out_is_in_the_summary(self):
         passed, output = self.run_parts(
             shell("a", "echo no fixtures; exit 77"), shell("b", "false", skip_reason="requires root"),

@@ -22,7 +22,7 @@ TAIL_LINES_MAX = 60
 ERROR_LINES_MAX = 40
 # Of each part that fails, repeated at the end: a CI service may keep only the end of the output.
 SUMMARY_LINES_MAX = 6
-ERROR_LINE = re.compile(r"recorded an issue|^✘|Fatal error|error: |^(FAIL|ERROR): |^Traceback |^\w+\.py: ")
+ERROR_LINE = re.compile(r"recorded an issue|^✘|Fatal error|error: |^(FAIL|ERROR): |^\w+\.py: |^\w+(\.\w+)+: |^\w+Error\b")
 # A part that passes can say in such a line what it left out.
 NOTICE_LINE = re.compile(r"\*\*\* .* \*\*\*")
 
@@ -163,7 +163,7 @@ class Scheduler:
             self._record(job.part, Result(outcome, job.started, seconds, cpu_seconds, " ".join(notes)))
             if outcome is Outcome.FAILED:
                 print("".join(f"{job.part.name}| {line}\n" for line in excerpt(lines)), end="", flush=True)
-                self._causes += [f"{job.part.name}| {line}" for line in error_lines(lines)[:SUMMARY_LINES_MAX]]
+                self._causes += [f"{job.part.name}| {line}" for line in causes(lines)]
 
     def _record(self, part: Part, result: Result) -> None:
         self._results[part.name] = result
@@ -213,6 +213,11 @@ def signal_group(job: Job, number: signal.Signals) -> None:
 def excerpt(lines: Sequence[str]) -> list[str]:
     """The end of a log, after the error messages that came before it."""
     return [*error_lines(lines[:-TAIL_LINES_MAX])[:ERROR_LINES_MAX], *lines[-TAIL_LINES_MAX:]]
+
+
+def causes(lines: Sequence[str]) -> list[str]:
+    """The first errors and the last lines of a log. Python names an exception only after its traceback."""
+    return list(dict.fromkeys([*error_lines(lines)[:SUMMARY_LINES_MAX], *lines[-SUMMARY_LINES_MAX:]]))
 
 
 def error_lines(lines: Sequence[str]) -> list[str]:
