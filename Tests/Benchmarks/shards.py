@@ -111,27 +111,37 @@ def load_accounts(network: Any, count: int) -> list[str]:
     return accounts
 
 
+def disturb(network: Any) -> None:
+    """Kills a node or the router, or partitions a chain, for a moment."""
+    chain = random.choice([[]] + [["--child", f"shard{shard}"] for shard in network.ids])
+    node, *others = random.sample(["cn1", "cn2", "cn3", "cn4", "rn1", "rn2", "rn3"][:7 if chain else 6], k=7 if chain else 6)
+    steps = random.choice([
+        (["kill", node, *chain], ["start", node, *chain]), (["kill", node, *chain], ["start", node, *chain]),
+        (["partition", f"{node},{others[0]}", "/", ",".join(others[1:]), *chain], ["heal", *chain]),
+        (["shards", "kill-router"], ["up"])])
+    for words in steps:
+        network.run(*words)
+        time.sleep(random.uniform(0.5, 2.5))
+
+
 def messages(program: str, count: int) -> None:
-    """Every transfer crosses, while nodes and the router are killed and chains are partitioned."""
-    rate, senders, disturbances = 600, 40, 0
+    """Every transfer crosses, under disturbances. A machine that cannot keep the rate needs several rounds."""
+    rate, senders, disturbances, rounds_max, count = 600, 40, 0, 20, count or 100_000
     with ShardedNetwork(program, shards=4, blockTime="1s") as network:
-        load = network.start("load", "--tps", rate, "--duration", f"{(count or 105_000) // rate}s", "--senders", senders, "--crossing", 100)
-        time.sleep(12)
-        while load.poll() is None:
-            chain = random.choice([[]] + [["--child", f"shard{shard}"] for shard in network.ids])
-            node, *others = random.sample(["cn1", "cn2", "cn3", "cn4", "rn1", "rn2", "rn3"][:7 if chain else 6], k=7 if chain else 6)
-            steps = random.choice([
-                (["kill", node, *chain], ["start", node, *chain]), (["kill", node, *chain], ["start", node, *chain]),
-                (["partition", f"{node},{others[0]}", "/", ",".join(others[1:]), *chain], ["heal", *chain]),
-                (["shards", "kill-router"], ["up"])])
-            for words in steps:
-                network.run(*words)
-                time.sleep(random.uniform(0.5, 2.5))
-            disturbances += 1
-        print(*load.communicate())
-        expect(load.returncode == 0, "the load has failed")
+        for _ in range(rounds_max):
+            missing = count - sum(shard["delivered"] for shard in network.json("shards")["shards"])
+            if missing <= 0:
+                break
+            load = network.start("load", "--tps", rate, "--duration", f"{missing // rate + 30}s", "--senders", senders, "--crossing", 100)
+            time.sleep(12)
+            while load.poll() is None:
+                disturb(network)
+                disturbances += 1
+            print(*load.communicate())
+            expect(load.returncode == 0, "the load has failed")
         last = network.router.eth.block_number
         delivered = network.audit(network.router.eth.accounts + load_accounts(network, senders), range(5, last + 1))
+        expect(delivered >= count, f"only {delivered:,} of {count:,} messages were sent")
         print(f"{delivered:,} messages under {disturbances} kills and partitions; the supply is right at all {last} root blocks")
 
 
