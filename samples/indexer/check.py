@@ -61,6 +61,9 @@ def wrong_balances(name: str, url: str, node_url: str) -> list[str]:
     while indexer.block < last:
         indexer.poll()
         time.sleep(0.05)
+    # Until then a reorganization could discard the block while its balances are read.
+    while node.eth.block_number < last + SETTLED:
+        time.sleep(0.05)
     actual = {account: token.functions.balanceOf(account).call(block_identifier=last) for account in accounts}
     return [f"{account} has {balance}, and the indexer says {indexer.balances[account]}"
             for account, balance in actual.items() if indexer.balances[account] != balance]

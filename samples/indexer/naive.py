@@ -3,6 +3,7 @@
 from collections import Counter
 
 from web3.contract import Contract
+from web3.exceptions import Web3RPCError
 
 
 class Indexer:
@@ -14,7 +15,12 @@ class Indexer:
     def poll(self) -> None:
         head = self.token.w3.eth.block_number
         if head > self.block:
-            for event in self.token.events.Transfer().get_logs(from_block=self.block + 1, to_block=head):
+            try:
+                events = self.token.events.Transfer().get_logs(from_block=self.block + 1, to_block=head)
+            except Web3RPCError:
+                # The head has just gone back. The next poll asks again.
+                return
+            for event in events:
                 self.balances[event["args"]["sender"]] -= event["args"]["value"]
                 self.balances[event["args"]["receiver"]] += event["args"]["value"]
             self.block = head
