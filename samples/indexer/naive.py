@@ -17,7 +17,9 @@ class Indexer:
         if head > self.block:
             try:
                 events = self.token.events.Transfer().get_logs(from_block=self.block + 1, to_block=head)
-            except Web3RPCError:
+            except Web3RPCError as error:
+                if "beyond current head" not in str(error):
+                    raise
                 # The head has just gone back. The next poll asks again.
                 return
             for event in events:
