@@ -10,6 +10,7 @@ import fcntl
 import itertools
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 from eth_abi import decode, encode
 from eth_account import Account
@@ -260,6 +261,23 @@ def all_shards_roll_back(network):
     expect(pay_everywhere(router, accounts)[0] == 9_999 * KLAY, "the shards have not returned to their genesis")
 
 
+def router_waits_for_a_shard_that_rolls_back_late(network):
+    router, sender = network.router, network.router.eth.accounts[0]
+    transfer, shard = {"from": sender, "to": sender, "gas": hex(21_000)}, network.home(sender)
+    router.receipt(router.ask("eth_sendTransaction", transfer))
+    nodes = [(node["name"], "--child", f"shard{shard}") for node in network.record(shard)["nodes"]]
+    for node in nodes:
+        network.run("pause", *node)
+    network.run("rollback", 0)
+    with ThreadPoolExecutor() as pool:
+        sent = pool.submit(router.ask, "eth_sendTransaction", transfer)
+        # The ranger resumes first, with the router's request waiting and the discarded nonce in its state.
+        for node in reversed(nodes):
+            network.run("resume", *node)
+    expect(router.eth.get_transaction(sent.result())["nonce"] == 0, "the nonce is from before the rollback")
+    expect(router.receipt(sent.result())["status"], "the transfer has failed")
+
+
 def malicious_committee_is_replaced(network):
     router, accounts = network.router, network.router.eth.accounts
     first = router.eth.block_number
@@ -304,7 +322,8 @@ def dashboard_shows_them(network):
 CHECKS = [
     transfers_arrive, token_works_while_it_moves, failures_have_reasons, sample_books_a_room, large_storage_moves,
     klay_leaves_from_any_shard, router_survives_a_crash, replaced_transactions_stay_replaced, all_shards_roll_back,
-    malicious_committee_is_replaced, handover_survives_a_snapshot_and_a_restart, dashboard_shows_them]
+    router_waits_for_a_shard_that_rolls_back_late, malicious_committee_is_replaced, handover_survives_a_snapshot_and_a_restart,
+    dashboard_shows_them]
 
 
 def main():

@@ -5,6 +5,7 @@ import Configuration
 import EthRPC
 import Health
 import JSON
+import Logging
 import NodeHost
 import Primitives
 import RPCServer
@@ -41,7 +42,13 @@ struct RootMonitor: Sendable {
         result.rollbackObjection = { await objection(keepsTransactions: $1) }
         result.afterRollback = {
             // It answers once it has followed. One that is not running follows when it starts.
-            _ = try? await router(timeout: .seconds(20)).call(ShardRouter.followMethodName)
+            do {
+                let own = ChainClient([RPCAddress(node.settings.rpc)], chainID: node.chain.rules.chainID)
+                let era: UInt64 = try await own.latestRecovery()?.era ?? 0
+                _ = try await router(timeout: .seconds(20)).call(ShardRouter.followMethodName, .quantity(era))
+            } catch {
+                node.log.info("the router has not confirmed the rollback yet: \(error.readableDescription)")
+            }
         }
         return result
     }

@@ -1,6 +1,7 @@
 import Chain
 import ChainAccess
 import ChainClient
+import ChildChainAgents
 import JSON
 import Primitives
 import ShardAgents
@@ -79,6 +80,16 @@ extension ShardRouter {
         state.withLock { ($0.index, $0.era) = (done.index, era) }
         for block in new { await announce(block) }
         log("indexed \(Height(done.index.blocks.count).counted("block")) of era \(era)")
+    }
+
+    /// Whether the shard's ranger has followed the root's latest rollback. Until then its nonces, balances and pool are
+    /// those of discarded blocks.
+    func hasFollowedRoot(_ number: UInt8) async throws(ChainError) -> Bool {
+        let (chain, (era, known)) = (shard(number), state.withLock { ($0.era, $0.followed[number]) })
+        if era == 0 || (known?.era == era && known?.ranger == chain.address) { return true }
+        guard try await ChainLineage(ancestors: [root], child: chain).followedRootEra() >= era else { return false }
+        state.withLock { $0.followed[number] = (chain.address, era) }
+        return true
     }
 
     private static func next(of index: RouterIndex) -> (height: Height, heights: [Height])? {

@@ -195,9 +195,9 @@ extension ShardRouter {
             method("evm_revert", "Rolls the root and all shards back.", "snapshot") { arguments throws(RPCError) in
                 try await self.revert(RPCRequest("evm_revert", parameters: arguments.values.map(JSONTree.init)))
             },
-            method(Self.followMethodName, "Returns once the router has followed the root's latest rollback.") {
-                _ throws(RPCError) in
-                try await self.followRoot()
+            method(Self.followMethodName, "Returns once the router has followed the root's latest rollback.", "era?") {
+                arguments throws(RPCError) in
+                try await self.followRoot(into: arguments[0].flatMap { JSONTree($0).unsigned })
                 return true
             },
         ]
@@ -214,8 +214,11 @@ extension ShardRouter {
         return try await relaying { () throws(ChainError) in try await patient.requestOnce(request) }
     }
 
-    private func followRoot() async throws(RPCError) {
-        let era: UInt64 = try await relaying { () throws(ChainError) in try await root.latestRecovery()?.era ?? 0 }
+    /// - Parameter known: The caller's era. The router's own node of the root may not have rolled back yet.
+    private func followRoot(into known: UInt64?) async throws(RPCError) {
+        let era: UInt64 = try await relaying { () throws(ChainError) in
+            if let known { known } else { try await root.latestRecovery()?.era ?? 0 }
+        }
         while state.withLock({ $0.era < era }), !Task.isCancelled {
             _ = try await indexed { $0.head }
             await pause(.milliseconds(5))

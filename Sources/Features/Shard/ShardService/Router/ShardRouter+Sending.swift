@@ -15,6 +15,7 @@ import Validation
 // A transaction goes to its sender's shard, and again to the next one if the sender moves before it is included.
 extension ShardRouter {
     private static let resendInterval: Duration = .milliseconds(250)
+    private static let rollbackPollInterval: Duration = .milliseconds(50)
     /// Blocks after which a transaction that a shard has accepted is offered again. The gap doubles each time.
     private static let resendBlocks: Height = 6
     /// Blocks after which a transaction that no shard has included is given up.
@@ -87,6 +88,7 @@ extension ShardRouter {
         var (accepted, refused): ([Hash32], [(entry: RouterPool.Entry, rejection: NodeRejection)]) = ([], [])
         pool.noteOffer(of: entries.map(\.transaction.hash), acceptedBy: nil, at: head)
         do throws(ChainError) {
+            guard try await hasFollowedRoot(number) else { return [:] }
             for (entry, rejection) in zip(entries, try await shard(number).rejections(of: calls)) {
                 guard let rejection, rejection.kind != .alreadyKnown else {
                     accepted.append(entry.transaction.hash)
@@ -169,9 +171,30 @@ extension ShardRouter {
 
     func pendingNonce(of account: Address) async throws(RPCError) -> UInt64 {
         // An account keeps its nonce on the shard that it has left.
-        let home: ChainClient = shard(try await indexed { $0.placement.home(of: account).shard })
-        let known = try await relaying { () throws(ChainError) in try await home.nonce(of: account, at: .pending) }
-        return pool.nextNonce(of: account, from: known)
+        let home: UInt8 = try await indexed { $0.placement.home(of: account).shard }
+        let end: ContinuousClock.Instant = .now + Self.waitTimeout
+        while true {
+            var problem: String = "shard \(home) has not followed the latest rollback yet: try again"
+            do throws(ChainError) {
+                if let known = try await nonce(of: account, on: home) {
+                    return pool.nextNonce(of: account, from: known)
+                }
+            } catch {
+                // A node may reject a read while it rolls back.
+                guard case .rejected = error else { throw .server(error.description) }
+                problem = error.description
+            }
+            guard .now < end, !Task.isCancelled else { throw .server(problem) }
+            await pause(Self.rollbackPollInterval)
+        }
+    }
+
+    /// Nil unless a ranger that has followed the latest rollback has answered.
+    private func nonce(of account: Address, on number: UInt8) async throws(ChainError) -> UInt64? {
+        let (chain, ranger): (ChainClient, RPCAddress) = (shard(number), shard(number).address)
+        guard try await hasFollowedRoot(number) else { return nil }
+        let nonce: UInt64 = try await chain.nonce(of: account, at: .pending)
+        return chain.address == ranger ? nonce : nil
     }
 
     /// Fills in, signs and sends a transaction of a development account.

@@ -37,6 +37,8 @@ package final class ShardRouter: Sendable {
         var index: RouterIndex?
         /// The root's era that the index is of.
         var era: UInt64 = 0
+        /// By shard: the ranger that was last seen to have rolled back, and with which era of the root.
+        var followed: [UInt8: (ranger: RPCAddress, era: UInt64)] = [:]
         var rootHead: Height = 0
         /// Why the index does not advance, and why the operator's work fails.
         var problems: (index: String?, operator: String?) = (nil, nil)
