@@ -20,6 +20,7 @@ package struct TreeRollback: Sendable {
 
     /// A node that takes longer, such as a paused one, follows by itself later.
     private static let timeout = Duration.seconds(3)
+    private static let retryInterval: Duration = .milliseconds(50)
 
     /// Nil if no launcher has started the node, so that it knows no nodes of child chains.
     package init?(in node: NodeContext) {
@@ -100,11 +101,20 @@ package struct TreeRollback: Sendable {
     private func notify(_ node: Endpoint, of chain: LaunchedChain) async {
         var options = ChainClient.Options()
         options.timeout = Self.timeout
-        do throws(ChainError) {
-            _ = try await ChainClient([RPCAddress(node)], chainID: chain.rules.chainID, options)
-                .requestOnce(RPCRequest(followParentMethodName))
-        } catch {
-            host.log.info("the node of \(chain.name) at \(node) has not confirmed the rollback yet: \(error)")
+        let client = ChainClient([RPCAddress(node)], chainID: chain.rules.chainID, options)
+        let end: ContinuousClock.Instant = .now + Self.timeout
+        while true {
+            do throws(ChainError) {
+                _ = try await client.requestOnce(RPCRequest(followParentMethodName))
+                return
+            } catch {
+                // A node rejects the request if it has just started, or if a peer rolls it back while it reads its chain.
+                guard case .rejected = error, .now < end, !Task.isCancelled else {
+                    return host.log.info(
+                        "the node of \(chain.name) at \(node) has not confirmed the rollback yet: \(error)")
+                }
+                await pause(Self.retryInterval)
+            }
         }
     }
 }
