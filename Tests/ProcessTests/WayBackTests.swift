@@ -41,6 +41,17 @@ extension Processes {
         }
 
         @Test
+        func `names the node that a partition has kept from rolling back`() async throws {
+            try await TestNetwork.run(council: 1, rangers: 1) { network in
+                try await network.advance(1, network.record.nodes)
+                let run = try await NodeProgram.run("partition", "cn1", "/", "rn1", "--dir", network.folder.path)
+                try #require(run.succeeded, "\(run.testDescription)")
+                let outcome = try await WayBack(network.network).goOn(from: 0, keepsTransactions: false)
+                #expect(outcome.lagging == ["rn1"])
+            }
+        }
+
+        @Test
         func `does so together, whichever node is asked, and a late one follows`() async throws {
             try await TestNetwork.run { network in
                 let (cn1, cn2, cn4, rn1) = (

@@ -46,7 +46,7 @@ struct RecoverCommand: AsyncParsableCommand {
         let outcome = try await interruptible { () throws(TestnetError) in
             try await way.goOn(from: fault.lastGood, without: guilty, keepsTransactions: true)
         }
-        say("block \(outcome.height + 1) reached every running node after \(outcome.duration.seconds(digits: 2)) s")
+        say("block \(outcome.height + 1) reached \(outcome.nodes) after \(outcome.duration.seconds(digits: 2)) s")
         outcome.tellOfTransactions()
         for node in guilty {
             say("to add \(node.name) to the council again: \(network.command("add council \(node.name)"))")
@@ -72,12 +72,16 @@ struct RewindCommand: AsyncParsableCommand {
             try await way.goOn(from: height, keepsTransactions: keeps)
         }
         say(
-            "rolled back to block \(outcome.height) on every running node in \(outcome.duration.seconds(digits: 2)) s")
+            "rolled back to block \(outcome.height) on \(outcome.nodes) in \(outcome.duration.seconds(digits: 2)) s")
         outcome.tellOfTransactions()
     }
 }
 
 extension WayBack.Outcome {
+    fileprivate var nodes: String {
+        "every running node" + (lagging.isEmpty ? "" : " except \(lagging.joined(separator: ", "))")
+    }
+
     fileprivate func tellOfTransactions() {
         let (left, kept) = transactions
         guard left > 0 else { return }

@@ -30,6 +30,8 @@ public struct WayBack: Sendable {
         public let duration: Duration
         /// Transactions of the blocks that were left, and how many of them wait for a block again or are in one.
         public let transactions: (left: Int, kept: Int)
+        /// The running nodes that have not confirmed the rollback, such as those behind a partition.
+        public let lagging: [String]
     }
 
     /// Nodes have so long to make the next block.
@@ -114,7 +116,17 @@ public struct WayBack: Sendable {
         let duration = ContinuousClock.now - start
         var kept = 0
         for hash in left where (try? await client.call("eth_getTransactionByHash", hash))?.isNull == false { kept += 1 }
-        return Outcome(height: height, duration: duration, transactions: (left.count, kept))
+        let record: JSONTree? = await recoveryRecord(of: guide)
+        let records: [JSONTree?] = try await together(running) { await recoveryRecord(of: $0) }
+        let lagging: [String] = zip(running, records).filter { $1 == nil || $1 != record }.map(\.0.name)
+        return Outcome(height: height, duration: duration, transactions: (left.count, kept), lagging: lagging)
+    }
+
+    /// Nil if the node does not respond.
+    private func recoveryRecord(of node: NodeRecord) async -> JSONTree? {
+        let client: RPCClient = network.client(node)
+        defer { client.close() }
+        return try? await client.call("council_decision", "pending")
     }
 
     private func wait(for node: NodeRecord, above height: Height) async throws(TestnetError) {
