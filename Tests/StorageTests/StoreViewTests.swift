@@ -1,7 +1,9 @@
 import Chain
 import Crypto
 import EVM
+import Foundation
 import Primitives
+import Synchronization
 import Testing
 import Trie
 import Validation
@@ -155,7 +157,7 @@ struct `A view of a chain on disk` {
         #expect(found.place == TransactionPlace(height: 3, position: 1))
     }
 
-    @Test func `of a reader stays still while blocks are appended and flushed`() async throws {
+    @Test func `of a reader stays still while blocks are appended and flushed`() throws {
         var chain = try TestChain(seed: 13)
         let store = try fill(&chain, blocks: 3, flushed: 2)
         let reader = try store.reader()
@@ -163,27 +165,41 @@ struct `A view of a chain on disk` {
         var later = chain
         for _ in 0..<30 { try later.grow(transfers: 4) }
         let expected = try later.ledgers.map { ledger in try addresses.map { try ledger.account($0) } }
-        let reading = Task.detached {
-            var last: Height = 0
-            while last < 33 {
-                last = try reader.read { (view) throws(StorageError) in
-                    for height in [view.headHeight, view.headHeight / 2] {
-                        for (address, account) in zip(addresses, expected[Int(height)]) {
-                            #expect(try view.account(address, at: height) == account)
+        // A thread, because a task would spin for as long as the writer's task waits behind other tests.
+        let isWriting = Mutex(true)
+        let problems = Mutex<[String]>([])
+        let (hasRead, hasEnded) = (DispatchSemaphore(value: 0), DispatchSemaphore(value: 0))
+        Thread.detachNewThread {
+            while isWriting.withLock({ $0 }) {
+                do {
+                    try reader.read { (view) throws(StorageError) in
+                        for height in [view.headHeight, view.headHeight / 2] {
+                            let found = try addresses.map { one throws(StorageError) in
+                                try view.account(one, at: height)
+                            }
+                            if try view.header(at: height) == nil || found != expected[Int(height)] {
+                                problems.withLock { $0.append("block \(height) differs at head \(view.headHeight)") }
+                            }
                         }
-                        #expect(try view.header(at: height) != nil)
+                        _ = try view.proof(of: addresses[0], slots: [], at: view.headHeight)
                     }
-                    _ = try view.proof(of: addresses[0], slots: [], at: view.headHeight)
-                    return view.headHeight
+                } catch {
+                    problems.withLock { $0.append("\(error)") }
                 }
+                hasRead.signal()
+            }
+            hasEnded.signal()
+        }
+        #expect(throws: Never.self) {
+            for (index, block) in later.blocks.dropFirst(3).enumerated() {
+                try store.append(block)
+                if index % 4 == 0 { try store.flush() }
+                hasRead.wait()
             }
         }
-        for (index, block) in later.blocks.dropFirst(3).enumerated() {
-            try store.append(block)
-            if index % 4 == 0 { try store.flush() }
-            await Task.yield()
-        }
-        try await reading.value
+        isWriting.withLock { $0 = false }
+        hasEnded.wait()
+        #expect(problems.withLock { $0 } == [])
         #expect(reader.headHeight == 33)
     }
 
