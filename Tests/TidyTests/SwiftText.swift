@@ -30,7 +30,14 @@ struct SwiftText {
 
     /// The line number, from 1, of position `index` in the code.
     func line(of index: Int) -> Int {
-        code[..<index].reduce(1) { $1 == UInt8(ascii: "\n") ? $0 + 1 : $0 }
+        // Counted from the last word before it: counting from the start is quadratic in the size of a file.
+        var (low, high) = (0, words.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if words[middle].range.lowerBound <= index { low = middle + 1 } else { high = middle }
+        }
+        let (start, line) = low == 0 ? (0, 1) : (words[low - 1].range.lowerBound, words[low - 1].line)
+        return line + code[start..<index].count { $0 == UInt8(ascii: "\n") }
     }
 
     private static func words(of code: [UInt8]) -> [Word] {
@@ -78,7 +85,10 @@ extension SwiftText {
 
         /// Passes one character of code, or one comment or literal.
         private mutating func step() {
-            if starts(with: "//") {
+            let byte = source[index]
+            if byte != UInt8(ascii: "/"), byte != UInt8(ascii: "#"), byte != UInt8(ascii: "\"") {
+                pass(blank: false)
+            } else if starts(with: "//") {
                 skipLineComment()
             } else if starts(with: "/*") {
                 skipBlockComment()
