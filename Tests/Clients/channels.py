@@ -5,6 +5,7 @@
 """
 
 import argparse
+import contextlib
 import http.client
 import itertools
 import json
@@ -210,9 +211,10 @@ def snapshot_includes_the_nodes(channels):
     channels.wait_for_nets(**before)
 
 
-def kills_lose_nothing(channels):
-    """Clients repeat each request until they have its result, while nodes are killed."""
-    before, is_over, paid = channels.nets(), threading.Event(), {"alice": 0, "bob": 0}
+@contextlib.contextmanager
+def payments_in_both_directions(channels):
+    """Yields the amounts and the fees that each has paid so far. Clients repeat each request until they have its result."""
+    is_over, paid = threading.Event(), {"alice": 0, "bob": 0}
     urls = {name: node["url"] for name, node in channels.nodes().items()}
     fees = dict(paid)
 
@@ -232,16 +234,36 @@ def kills_lose_nothing(channels):
     payers = [threading.Thread(target=keep_paying, args=pair, daemon=True) for pair in (("alice", "bob"), ("bob", "alice"))]
     for payer in payers:
         payer.start()
-    choices = random.Random(1)
-    for _ in range(channels.kills):
-        time.sleep(choices.uniform(0.02, 0.3))
-        name = choices.choice(NAMES)
-        channels.run("kill", name)
-        channels.run("start", name)
-    is_over.set()
+    try:
+        yield paid, fees
+    finally:
+        is_over.set()
     for payer in payers:
         payer.join(60)
     expect(min(paid.values()) > 0 and not any(payer.is_alive() for payer in payers), f"payments are stuck after {paid}")
+
+
+def snapshot_during_payments_is_consistent(channels):
+    """A log that is copied before its partner's would be outdated, and its node would stop signing."""
+    before = channels.nets()
+    with payments_in_both_directions(channels) as (paid, _):
+        channels.chain.wait("payments", lambda: min(paid.values()) > 0)
+        channels.network.run("snapshot", "save", "busy")
+    channels.network.run("snapshot", "restore", "busy")
+    nets = channels.nets()
+    expect(nets["hub1"] > before["hub1"] and nets["hub2"] >= before["hub2"], f"a hub lacks its fees: {before}, then {nets}")
+    for payer, target in (("alice", "bob"), ("bob", "alice")):
+        channels.run("pay", payer, target, "0.1")
+
+
+def kills_lose_nothing(channels):
+    before, choices = channels.nets(), random.Random(1)
+    with payments_in_both_directions(channels) as (paid, fees):
+        for _ in range(channels.kills):
+            time.sleep(choices.uniform(0.02, 0.3))
+            name = choices.choice(NAMES)
+            channels.run("kill", name)
+            channels.run("start", name)
     channels.wait_for_nets(
         alice=before["alice"] + paid["bob"] - paid["alice"] - fees["alice"],
         bob=before["bob"] + paid["alice"] - paid["bob"] - fees["bob"])
@@ -304,8 +326,9 @@ def main():
         network.check_services("channel", channels, [
             commands_pay, api_is_described_and_guarded, start_ends_a_fault, stopped_tower_protects_nothing,
             sample_sells_a_quote, rollback_needs_the_depositors, rollback_costs_nothing,
-            kept_deposits_wait_for_the_contracts, snapshot_includes_the_nodes, kills_lose_nothing, dashboard_shows_them,
-            child_reset_waits_for_its_channels, lost_log_is_reported, faulty_chain_is_not_trusted])
+            kept_deposits_wait_for_the_contracts, snapshot_includes_the_nodes, kills_lose_nothing,
+            snapshot_during_payments_is_consistent, dashboard_shows_them, child_reset_waits_for_its_channels,
+            lost_log_is_reported, faulty_chain_is_not_trusted])
 
 
 if __name__ == "__main__":
