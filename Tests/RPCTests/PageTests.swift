@@ -103,6 +103,7 @@ import Testing
 
     /// A network whose commands say what they were.
     private struct Neighbours: NetworkService {
+        let featureCommands = ["task market"]
         func nodes() async -> [NetworkNode] {
             [
                 NetworkNode(

@@ -45,6 +45,9 @@ package struct Feature: Sendable {
     package var scenarioConditions: [any ScenarioCondition.Type] = []
     /// The JavaScript modules and style sheets that it adds to the dashboard: the `embeddedFiles` of its folder `Dashboard`.
     package var dashboardFiles: [(path: String, text: String)] = []
+    /// The commands that the dashboard may run through `testnet_command`, such as "channel inject FAULT". A word in
+    /// capitals is any name. Every client of a node can run them, so they must not take a path or print a key.
+    package var dashboardCommands: [String] = []
 
     package init(
         chain: ChainFeature? = nil, node: NodeFeature? = nil,

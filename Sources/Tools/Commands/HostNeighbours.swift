@@ -38,6 +38,8 @@ struct HostNeighbours: LaunchedNetwork {
 
     var deletedChainsPath: String { begun.folder.top.deletedChainsPath }
 
+    var featureCommands: [String] { Feature.installed.flatMap { $0.dashboardCommands } }
+
     func nodes() async -> [NetworkNode] {
         let areProcesses = await canRun()
         let network = network

@@ -7,8 +7,13 @@ import Launcher
 
 extension Feature {
     /// A minimal feature to copy from: a native contract, a JSON-RPC method, an agent and a command.
-    package static let heartbeat = Feature(
-        chain: .heartbeat, node: heartbeatService, commands: [FeatureCommand(HeartbeatCommand.self, in: "Heartbeat")])
+    package static var heartbeat: Feature {
+        var feature = Feature(
+            chain: .heartbeat, node: heartbeatService,
+            commands: [FeatureCommand(HeartbeatCommand.self, in: "Heartbeat")])
+        feature.dashboardCommands = ["heartbeat"]
+        return feature
+    }
 }
 
 struct HeartbeatCommand: AsyncParsableCommand {

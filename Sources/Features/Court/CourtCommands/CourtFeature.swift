@@ -34,6 +34,7 @@ extension Feature {
         feature.scenarioActions = [PostTaskAction.self, StartSolverAction.self, StartChallengerAction.self]
         feature.scenarioConditions = [RefutedClaimCondition.self, FinishedTaskCondition.self]
         feature.dashboardFiles = embeddedFiles
+        feature.dashboardCommands = ["task market", "task dispute"]
         return feature
     }
 }

@@ -29,6 +29,9 @@ extension Feature {
         feature.scenarioActions = [PlasmaFaultAction.self]
         feature.scenarioConditions = [NoCoinLossCondition.self]
         feature.dashboardFiles = embeddedFiles
+        feature.dashboardCommands = [
+            "plasma up", "plasma pay NODE NODE KLAY", "plasma inject FAULT", "plasma deposit NODE KLAY",
+        ]
         return feature
     }
 }

@@ -7,6 +7,7 @@ import RPCServer
 ///
 /// - Parameter isCommanding: Whether the manifest allows faults on purpose.
 func networkMethods(_ network: any NetworkService, commanding isCommanding: Bool) -> [RPCMethod] {
+    let accepted = AcceptedCommands(features: network.featureCommands)
     let state = RPCMethod(
         "testnet_network",
         "Returns the nodes of this test network (name, role, address, account, url, and process: running, paused, "
@@ -25,18 +26,16 @@ func networkMethods(_ network: any NetworkService, commanding isCommanding: Bool
                 writer.name("canCommand")
                 writer.bool(canCommand)
                 writer.name("commands")
-                writer.array(commands) { writer, name in writer.string(name) }
+                writer.array(accepted.names) { writer, name in writer.string(name) }
             }
         })
     let command = RPCMethod(
         "testnet_command",
-        "Runs a `firetower` command with its arguments: inject, partition, delay, heal, pause, resume, kill, stop, "
-            + "start, load, `add validator NODE`, `up --child NAME`, `task market`, `task dispute`, `channel up`, "
-            + "`channel pay NODE NODE KLAY`, `channel inject FAULT`, the same three for `plasma`, or "
-            + "`plasma deposit NODE KLAY`. exitCode is null if the command is still running when the request times out.",
+        "Runs a `firetower` command with its arguments: \(accepted.summary). "
+            + "exitCode is null if the command is still running when the request times out.",
         [.required("words", .words)], result: "object: exitCode, text",
         .asking { arguments, writer throws(RPCError) in
-            let words = try arguments.read(0, commandWords)
+            let words = try arguments.read(0) { value throws(ArgumentError) in try accepted.words(value) }
             switch await network.run(words) {
             case .failure(let refusal): throw .server(refusal.message)
             case .success(let outcome):
@@ -56,46 +55,55 @@ func networkMethods(_ network: any NetworkService, commanding isCommanding: Bool
 }
 
 /// The commands that change a running network and nothing else.
-private let commands: [String] = [
-    "inject", "partition", "delay", "heal", "pause", "resume", "kill", "stop", "start", "load", "add", "up", "task",
-    "channel", "plasma",
-]
-/// Other options name files, programs or other networks.
-private let options: [String] = [
-    "--node", "--height", "--level", "--round", "--seed", "--jitter", "--tps", "--kind", "--duration",
-]
-/// The only forms in which each of these commands is accepted. An argument in capitals is any name.
-private let fixedForms: [[String]] = [
-    ["add", "validator", "NODE"], ["up", "--child", "NAME"], ["task", "market"], ["task", "dispute"],
-    ["channel", "up"], ["channel", "pay", "NODE", "NODE", "KLAY"], ["channel", "inject", "FAULT"],
-    ["plasma", "up"], ["plasma", "pay", "NODE", "NODE", "KLAY"], ["plasma", "inject", "FAULT"],
-    ["plasma", "deposit", "NODE", "KLAY"],
-]
-private let wordsMax = 256
+private struct AcceptedCommands: Sendable {
+    /// These take any names, and `options`.
+    private static let freeForm: [String] = [
+        "inject", "partition", "delay", "heal", "pause", "resume", "kill", "stop", "start", "load",
+    ]
+    /// Other options name files, programs or other networks.
+    private static let options: [String] = [
+        "--node", "--height", "--level", "--round", "--seed", "--jitter", "--tps", "--kind", "--duration",
+    ]
+    private static let wordsMax: Int = 256
 
-private func commandWords(_ value: JSONValue) throws(ArgumentError) -> [String] {
-    guard let items = value.array else { throw ArgumentError("expected an array, found \(value.kind)") }
-    guard (1...wordsMax).contains(items.count) else {
-        throw ArgumentError("expected an array of 1 to \(wordsMax) strings")
+    /// The only forms in which each other command is accepted. An argument in capitals is any name.
+    private let fixedForms: [[String]]
+    let names: [String]
+    let summary: String
+
+    init(features: [String]) {
+        let lines: [String] = ["add validator NODE", "up --child NAME"] + features
+        fixedForms = lines.map { line in line.split(separator: " ").map { String($0) } }
+        var names: [String] = Self.freeForm
+        for form in fixedForms where !names.contains(form[0]) { names.append(form[0]) }
+        self.names = names
+        summary = (Self.freeForm + lines.map { "`\($0)`" }).joined(separator: ", ")
     }
-    var words: [String] = []
-    for item in items {
-        guard let word = item.string else { throw ArgumentError("expected a string, found \(item.kind)") }
-        words.append(word)
-    }
-    guard commands.contains(words[0]) else {
-        throw ArgumentError("the command must be one of \(commands.joined(separator: ", "))")
-    }
-    let forms: [[String]] = fixedForms.filter { $0[0] == words[0] }
-    if !forms.isEmpty {
-        guard forms.contains(where: { fits(words, $0) }) else {
-            throw ArgumentError(
-                "expected the form \(forms.map { $0.joined(separator: " ") }.joined(separator: " or "))")
+
+    func words(_ value: JSONValue) throws(ArgumentError) -> [String] {
+        guard let items = value.array else { throw ArgumentError("expected an array, found \(value.kind)") }
+        guard (1...Self.wordsMax).contains(items.count) else {
+            throw ArgumentError("expected an array of 1 to \(Self.wordsMax) strings")
         }
-    } else if words.contains(where: { $0.hasPrefix("-") && !options.contains($0) }) {
-        throw ArgumentError("unsupported option: expected one of \(options.joined(separator: ", "))")
+        var words: [String] = []
+        for item in items {
+            guard let word = item.string else { throw ArgumentError("expected a string, found \(item.kind)") }
+            words.append(word)
+        }
+        guard names.contains(words[0]) else {
+            throw ArgumentError("the command must be one of \(names.joined(separator: ", "))")
+        }
+        let forms: [[String]] = fixedForms.filter { $0[0] == words[0] }
+        if !forms.isEmpty {
+            guard forms.contains(where: { fits(words, $0) }) else {
+                throw ArgumentError(
+                    "expected the form \(forms.map { $0.joined(separator: " ") }.joined(separator: " or "))")
+            }
+        } else if words.contains(where: { $0.hasPrefix("-") && !Self.options.contains($0) }) {
+            throw ArgumentError("unsupported option: expected one of \(Self.options.joined(separator: ", "))")
+        }
+        return words
     }
-    return words
 }
 
 private func fits(_ words: [String], _ form: [String]) -> Bool {

@@ -72,6 +72,9 @@ public protocol NetworkService: Sendable {
     /// Whether `run` can work: the nodes are processes of this machine.
     func canRun() async -> Bool
 
+    /// The commands that features add to `testnet_command`, such as "channel inject FAULT". A word in capitals is any name.
+    var featureCommands: [String] { get }
+
     /// Runs a command of `testnet`, such as ["pause", "cn2"], and waits a while for its end.
     func run(_ words: [String]) async -> Result<NetworkOutcome, FaultRefusal>
 }
