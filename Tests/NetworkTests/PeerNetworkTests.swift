@@ -133,10 +133,10 @@ import Testing
     }
 
     @Test func `a connect to nobody fails in words`() async throws {
-        let (node, gone) = (try await TestNode(1), try await TestNode(2))
-        await gone.network.shutdown()
+        let node = try await TestNode(1)
         try await with(node) {
-            try await node.connect(to: gone)
+            // A port that was just closed can go to another test, or stay open in a process that one is starting.
+            try await node.act { $0.connect(to: Endpoint(host: "127.0.0.1", port: 1)) }
             try await node.act { $0.connect(to: Endpoint(host: "no-such-host.invalid", port: 1)) }
             try await wait("both failed") { node.log.now.failed.count == 2 }
             for failure in node.log.now.failed {
