@@ -21,6 +21,8 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
         /// The call is not sent again before the agent has read this block.
         var notBefore: Height = 0
         var failures = 0
+        /// What its transaction sends to the creator of the CREATE2 proxy, for that one's gas.
+        var proxyFunding: UInt256 = 0
     }
 
     /// What its transactions have cost, without those that a rollback has discarded.
@@ -46,7 +48,7 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
             attempts[purpose]?.transactions.removeAll { $0 == id }
             if case .included(let receipt) = result {
                 attempts[purpose]?.notBefore = receipt.height
-                costs.note(receipt)
+                costs.note(receipt, prepaying: attempts[purpose]?.proxyFunding ?? 0)
             }
             if result.failure != nil { attempts[purpose]?.failures += 1 }
         }
@@ -71,9 +73,14 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
             var attempt = attempts[call.purpose] ?? Attempt()
             guard attempt.transactions.isEmpty, height >= attempt.notBefore else { continue }
             defer { attempts[call.purpose] = attempt }
+            attempt.proxyFunding = 0
             do throws(ChainError) {
-                try await send(
-                    call, gasLimit: attempt.failures == 0 ? call.gasLimit : nil, &attempt.transactions, on: chain)
+                if call.call.to == proxy.own, try await chain.code(of: proxy.own, at: .latest).isEmpty {
+                    try await restoreProxy(&attempt, on: chain)
+                } else {
+                    try await send(
+                        call, gasLimit: attempt.failures == 0 ? call.gasLimit : nil, &attempt.transactions, on: chain)
+                }
             } catch {
                 guard !error.isUnavailable else { throw error }
                 attempt.failures += 1
@@ -87,9 +94,6 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
     private mutating func send(
         _ due: ScheduledCall<Purpose>, gasLimit: Gas?, _ sent: inout [PendingTransaction.ID], on chain: some ChainView
     ) async throws(ChainError) {
-        if due.call.to == proxy.own, try await chain.code(of: proxy.own, at: .latest).isEmpty {
-            return try await restoreProxy(&sent, on: chain)
-        }
         let gasLimit: Gas = if let gasLimit { gasLimit } else { try await sender.gasLimit(for: due.call, on: chain) }
         // If a rollback has just removed the contract, the call would succeed as a plain transfer.
         if let contract = due.call.to, !due.call.value.isZero, try await chain.code(of: contract, at: .latest).isEmpty {
@@ -100,11 +104,13 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
     }
 
     /// A rollback may also have removed the CREATE2 proxy. Its creator must be funded, and its transaction sent again.
-    private mutating func restoreProxy(
-        _ sent: inout [PendingTransaction.ID], on chain: some ChainView
-    ) async throws(ChainError) {
+    private mutating func restoreProxy(_ attempt: inout Attempt, on chain: some ChainView) async throws(ChainError) {
+        let balance: UInt256 = try await chain.balance(of: proxy.creator, at: .latest)
         if let transfer = try await proxy.funding(on: chain) {
-            return sent.append(try await sender.submit(transfer, on: chain))
+            // Another node may be funding it, and nobody can take a surplus back.
+            guard try await chain.balance(of: proxy.creator, at: .pending) == balance else { return }
+            attempt.proxyFunding = transfer.value
+            return attempt.transactions.append(try await sender.submit(transfer, on: chain))
         }
         do throws(ChainError) { try await chain.submit(proxy.creation) } catch {
             guard error.rejection == .alreadyKnown else { throw error }
@@ -115,7 +121,7 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
 /// The sum of an account's fees. After a rollback it asks for the receipts of the latest transactions again.
 private struct TransactionCosts: Sendable {
     /// Oldest first. A discarded transaction has no cost.
-    private var recent: [(hash: Hash32, cost: UInt256?)] = []
+    private var recent: [(hash: Hash32, cost: UInt256?, prepaid: UInt256)] = []
     private var earlier: UInt256 = 0
     private var reviewsLeft: Int = 0
 
@@ -125,9 +131,11 @@ private struct TransactionCosts: Sendable {
 
     var total: UInt256 { recent.compactMap(\.cost).reduce(earlier, +) }
 
-    mutating func note(_ receipt: ChainReceipt) {
+    /// - Parameter amount: What the transaction has sent for another account's fee. Nil if that was noted before.
+    mutating func note(_ receipt: ChainReceipt, prepaying amount: UInt256? = nil) {
+        let prepaid: UInt256 = amount ?? recent.first { $0.hash == receipt.transaction }?.prepaid ?? 0
         recent.removeAll { $0.hash == receipt.transaction }
-        recent.append((receipt.transaction, UInt256(receipt.gasUsed) * receipt.gasPrice))
+        recent.append((receipt.transaction, UInt256(receipt.gasUsed) * receipt.gasPrice + prepaid, prepaid))
         if recent.count > Self.recentMax { earlier += recent.removeFirst().cost ?? 0 }
     }
 
@@ -139,7 +147,7 @@ private struct TransactionCosts: Sendable {
         let hashes: [Hash32] = recent.filter { isFirst || $0.cost == nil }.map(\.hash)
         guard !hashes.isEmpty else { return reviewsLeft = 0 }
         let progress: AccountProgress = try await chain.progress(of: account, transactions: hashes)
-        if isFirst { recent = hashes.map { ($0, nil) } }
+        if isFirst { recent = recent.map { ($0.hash, nil, $0.prepaid) } }
         for receipt in progress.receipts { note(receipt) }
         reviewsLeft -= 1
     }
