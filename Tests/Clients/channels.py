@@ -26,6 +26,7 @@ SAMPLE = Path(__file__).resolve().parents[2] / "samples/channels/quotes.py"
 request = runpy.run_path(SAMPLE)["request"]
 KLAY = 10**18
 NAMES = ["alice", "bob", "hub1", "hub2", "tower"]
+PROXY_CREATOR = Web3.to_checksum_address("0x3fab184622dc19b6109349b94811493bf2a45362")
 identifiers = itertools.count(1)
 
 
@@ -194,7 +195,8 @@ def rollback_costs_nothing(channels):
         bob, eth = channels.nodes()["bob"]["status"], channels.chain.eth
         receipts = [receipt for number in range(eth.block_number + 1) for receipt in eth.get_block_receipts(number)]
         own = [receipt for receipt in receipts if receipt["from"].lower() == bob["account"].lower()]
-        return int(bob["gasSpent"]) == sum(receipt["gasUsed"] * receipt["effectiveGasPrice"] for receipt in own)
+        prepaid = sum(eth.get_transaction(one["transactionHash"])["value"] for one in own if one["to"] == PROXY_CREATOR)
+        return int(bob["gasSpent"]) == prepaid + sum(receipt["gasUsed"] * receipt["effectiveGasPrice"] for receipt in own)
 
     channels.chain.wait("bob to forget the fees of discarded transactions", reports_only_fees_on_chain)
 
@@ -298,6 +300,9 @@ def lost_log_is_reported(channels):
         file.unlink()
     channels.run("start", "bob")
     channels.chain.wait("the finding", lambda: "channel.logLost bob" in channels.network.health()[1])
+    findings = json.loads(channels.network.run("status", "--json", check=False))[0]["health"]["findings"]
+    named = " ".join(one["message"] for one in findings if one["code"] == "channel.logLost")
+    expect("hub1" in named and "hub2" in named, f"a channel is not named: {findings}")
     expect(channels.run("pay", "bob", "hub2", "1", code=1)["failures"][0]["reason"] == "logLost", "bob still pays")
     net = int(channels.channels()["hub2", "bob"]["net"])
     channels.run("close", "bob", "hub2", "--no-wait")

@@ -64,10 +64,16 @@ package struct ServiceMonitor: Sendable {
                     "the \(kind.noun) is not responding", advice: "Run `firetower \(kind.name) start \(node.name)`.")
             ]
         }
-        return (status["findings"]?.items ?? []).map {
-            HealthFinding(
-                HealthFinding.Code($0["code"]?.text ?? ""), .warning, subject: node.name, $0["message"]?.text ?? "",
-                advice: $0["advice"]?.text)
+        // A report has one finding for each code and subject, and a node can have the same problem several times.
+        let byCode: [String: [JSONTree]] = Dictionary(grouping: status["findings"]?.items ?? []) {
+            $0["code"]?.text ?? ""
+        }
+        return byCode.sorted { $0.key < $1.key }.map { code, findings in
+            let messages: [String] = findings.compactMap { $0["message"]?.text }
+            let advice: [String] = Set(findings.compactMap { $0["advice"]?.text }).sorted()
+            return HealthFinding(
+                HealthFinding.Code(code), .warning, subject: node.name, messages.joined(separator: "; "),
+                advice: advice.isEmpty ? nil : advice.joined(separator: " "))
         }
     }
 }
