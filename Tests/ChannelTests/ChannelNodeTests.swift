@@ -7,7 +7,7 @@ import Testing
 @testable import ChannelAgents
 @testable import Simulator
 
-private let (alice, bob, hub1, hub2, hub3) = (0, 1, 2, 3, 4)
+private let (alice, bob, hub1, hub2, hub3, tower) = (0, 1, 2, 3, 4, 5)
 
 @Suite struct ChannelNodeTests {
     @Test func `a hub asks for exactly what it needs to forward an amount`() {
@@ -94,6 +94,39 @@ private let (alice, bob, hub1, hub2, hub3) = (0, 1, 2, 3, 4)
         await bench.run(seconds: 45)
         #expect(try bench.isPaidOut(alice, bob))
         #expect(try bench.net(of: alice, with: bob) == 0)
+    }
+
+    @Test(arguments: [true, false])
+    func `a payee that dies right after a payment keeps it, or reports the loss if its watchtower was down`(
+        hasTower: Bool
+    ) async throws {
+        var bench = try await ChannelBench(channels: [(alice, bob)])
+        let partner = bench.account(bob)
+        try await bench.pay(alice, bob, 1, id: 1)
+        if !hasTower { bench.network.stop(tower, for: 1_000) }
+        try bench.ask(alice) { try $0.pay(partner, amount: 10, id: 2) }
+        bench.network.exchange()
+        #expect(try bench.ask(alice) { $0.payment(2)?.status } == .succeeded)
+        bench.network.stop(bob, for: 45_000)
+        try bench.ask(alice) { try $0.close(with: partner, force: true) }
+        await bench.run(seconds: 47)
+        let (book, index) = try bench.channel(of: bob, with: alice)
+        #expect(try bench.isPaidOut(bob, alice))
+        #expect(try bench.net(of: bob, with: alice) == (hasTower ? 11 : 1))
+        #expect(book.shortfall(of: index) == (hasTower ? 0 : 10))
+    }
+
+    @Test(arguments: [(3, 900), (25, 0)] as [(Int, UInt256)])
+    func `a discarded withdrawal is repeated unless it had expired`(seconds: Int, withdrawn: UInt256) async throws {
+        var bench = try await ChannelBench(channels: [(alice, bob)])
+        let (own, partner) = (bench.account(alice), bench.account(bob))
+        try bench.ask(alice) { try $0.withdraw(900, from: partner) }
+        await bench.run(seconds: seconds)
+        bench.world.decide(at: 0, back: UInt64(seconds), keepsTransactions: false)
+        await bench.run(seconds: 25)
+        let (book, index) = try bench.channel(of: alice, with: bob)
+        #expect(book.onChain(index)?[own].withdrawn == withdrawn)
+        #expect(book.spendable(in: index) == 1_000 - withdrawn)
     }
 
     @Test func `a bad message is rejected with its reason and changes nothing`() async throws {

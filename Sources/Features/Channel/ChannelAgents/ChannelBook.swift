@@ -134,6 +134,12 @@ extension ChannelBook {
         return (paid(channel.received), paid(channel.sent))
     }
 
+    /// What the payout of a settled channel lacks of the payments in the node's log.
+    package func shortfall(of index: Int) -> UInt256 {
+        guard let chain = onChain(index), chain.isFinished, !channels[index].hasLostLog else { return 0 }
+        return entitlement(in: index, ofPartner: false).reduced(by: chain[account].payout)
+    }
+
     /// Whether the node could sign a payment in this channel now, given enough balance.
     package func isUsable(_ index: Int) -> Bool {
         channels[index].closure == .none && obstacleToSigning(in: index) == nil

@@ -147,7 +147,7 @@ package struct ChannelEvent: Hashable, Sendable {
         case .channelSettled: "was paid \(amount) in total from its settled channel with \(peer)"
         case .closeAnswered:
             "saw \(peer) close \(client.map { "on \(name($0))" } ?? "their channel"), and the newest balance proof "
-                + "of \(peer) is now on chain"
+                + "that it has from \(peer) is now on chain"
         case .secretRegistered: "was not paid \(amount) by \(peer) in time, and the secret is now on chain"
         case .lockExpired: "saw a lock of \(amount) from \(peer) expire"
         case .quotaReached: "refused a lock from \(peer), which has used up its quota"

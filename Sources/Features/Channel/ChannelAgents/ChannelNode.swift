@@ -42,7 +42,12 @@ package struct ChannelNode: Sendable {
     /// - Parameter includingDeferred: Whether to write also what nothing depends on. Hosts do so after each tick.
     package mutating func takeEffects(includingDeferred: Bool = false) -> ChannelEffects {
         payer.startQueued(&book)
-        return book.takeEffects(includingDeferred: includingDeferred)
+        if book.journal.isUrgent { watchtowerClient.update(&book) }
+        var effects: ChannelEffects = book.takeEffects(includingDeferred: includingDeferred)
+        // A node that dies after it has confirmed or forwarded a payment must have told its watchtower.
+        let tower: Address? = book.settings.watchtower
+        effects.messages = effects.messages.filter { $0.peer == tower } + effects.messages.filter { $0.peer != tower }
+        return effects
     }
 
     // MARK: Time and the chain

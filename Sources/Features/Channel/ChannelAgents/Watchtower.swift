@@ -105,7 +105,7 @@ extension WatchRequest {
     var version: (UInt64, UInt64) { (proof.nonce, UInt64(secrets.count)) }
 }
 
-/// Keeps a node's watchtower up to date. It countersigns once per tick, so that a payment takes no second signature.
+/// Keeps a node's watchtower up to date. The payments of one durable write share a countersignature.
 struct WatchtowerClient: Sendable {
     private struct Delivery: Sendable {
         var confirmed: (UInt64, UInt64) = (0, 0)

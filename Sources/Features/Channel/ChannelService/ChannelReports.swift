@@ -181,6 +181,14 @@ struct ChannelReports {
                     "channel.closeWaiting", "the channel with \(partner) is not closed while \(partner) is offline",
                     "Start \(partner), or run `firetower channel close \(name) \(partner) --force`.")
             }
+            let shortfall: UInt256 = book.shortfall(of: index)
+            if !shortfall.isZero {
+                return .finding(
+                    "channel.underpaid",
+                    "the channel with \(partner) has paid out \(shortfall.formattedKLAY) too little",
+                    "A balance proof or a deposit was not on chain in time. To settle again, roll back to before the close, "
+                        + "with both nodes running.")
+            }
             guard book.channels[index].hasLostLog, state != "settled" else { return nil }
             return .finding(
                 "channel.logLost",
