@@ -122,11 +122,15 @@ private let (alice, bob, hub1, hub2, hub3, tower) = (0, 1, 2, 3, 4, 5)
         let (own, partner) = (bench.account(alice), bench.account(bob))
         try bench.ask(alice) { try $0.withdraw(900, from: partner) }
         await bench.run(seconds: seconds)
+        let before = try bench.channel(of: alice, with: bob)
+        try #require(before.book.onChain(before.index)?[own].withdrawn == 900)
+        bench.network.events = []
         bench.world.decide(at: 0, back: UInt64(seconds), keepsTransactions: false)
         await bench.run(seconds: 25)
         let (book, index) = try bench.channel(of: alice, with: bob)
         #expect(book.onChain(index)?[own].withdrawn == withdrawn)
         #expect(book.spendable(in: index) == 1_000 - withdrawn)
+        #expect(bench.network.events.contains { $0.event.kind == .withdrawn } == (withdrawn != 0))
     }
 
     @Test func `a bad message is rejected with its reason and changes nothing`() async throws {
