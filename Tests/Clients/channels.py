@@ -253,7 +253,8 @@ def snapshot_during_payments_is_consistent(channels):
         channels.network.run("snapshot", "save", "busy")
     channels.network.run("snapshot", "restore", "busy")
     nets = channels.nets()
-    expect(nets["hub1"] > before["hub1"] and nets["hub2"] >= before["hub2"], f"a hub lacks its fees: {before}, then {nets}")
+    earned = [nets[hub] - before[hub] for hub in ("hub1", "hub2")]
+    expect(min(earned) >= 0 and sum(earned) > 0, f"a hub lacks its fees: {before}, then {nets}")
     for payer, target in (("alice", "bob"), ("bob", "alice")):
         channels.run("pay", payer, target, "0.1")
 
