@@ -50,6 +50,8 @@ class Faults(unittest.TestCase):
 
     def setUp(self):
         self.faults()
+        # If a reorganization has dropped a transaction, its sender's next one waits for a later test to fill the gap.
+        self.client.ask("anvil_dropAllTransactions")
 
     def faults(self, *lines, seed=1):
         self.known = self.client.ask("gateway_setFaults", "\n".join(lines), seed)["disturbed"]
