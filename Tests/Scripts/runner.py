@@ -18,7 +18,7 @@ sys.path.insert(0, str(REPOSITORY / "scripts/testing"))
 
 import plan  # noqa: E402
 from features import FEATURES, GROUPS  # noqa: E402
-from scheduler import Lane, Part, Scheduler  # noqa: E402
+from scheduler import Lane, Part, Scheduler, causes  # noqa: E402
 
 DEADLINE_SECONDS = 60
 # Runs one part that starts a child, and a detached process as `firetower up` does. Both write their process id.
@@ -56,6 +56,10 @@ class SchedulerTests(unittest.TestCase):
         with contextlib.redirect_stdout(io.StringIO()) as output:
             passed = Scheduler(parts, dict.fromkeys(Lane, slots), self.directory).run()
         return passed, output.getvalue()
+
+    def test_summary_has_the_whole_comment_of_a_failed_expectation(self):
+        log = ["✘ Test recorded an issue", "↳ status 1", "  output: no", "✔ Test passed", *["  later"] * 50]
+        self.assertEqual(causes(log), [log[0], "↳ status 1 output: no", "  later"])
 
     def wait_until(self, condition):
         deadline = time.monotonic() + DEADLINE_SECONDS

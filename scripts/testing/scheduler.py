@@ -22,6 +22,7 @@ TAIL_LINES_MAX = 60
 ERROR_LINES_MAX = 40
 # Of each part that fails, repeated at the end: a CI service may keep only the end of the output.
 SUMMARY_LINES_MAX = 6
+COMMENT_LENGTH_MAX: int = 1_000
 ERROR_LINE = re.compile(r"recorded an issue|^✘|Fatal error|error: |^(FAIL|ERROR): |^\w+\.py: |^\w+(\.\w+)+: |^\w+Error\b")
 # A part that passes can say in such a line what it left out.
 NOTICE_LINE = re.compile(r"\*\*\* .* \*\*\*")
@@ -222,8 +223,11 @@ def causes(lines: Sequence[str]) -> list[str]:
 
 def error_lines(lines: Sequence[str]) -> list[str]:
     errors = []
-    for before, line in itertools.pairwise(["", *lines]):
-        # Swift Testing prints the comment of a failed expectation below it.
-        if ERROR_LINE.search(line) or (line.startswith("↳") and "recorded an issue" in before):
+    for index, (before, line) in enumerate(itertools.pairwise(["", *lines])):
+        # Swift Testing prints the comment of a failed expectation below it, with further lines indented.
+        if line.startswith("↳") and "recorded an issue" in before:
+            rest = itertools.takewhile(lambda text: text.startswith(" "), lines[index + 1:])
+            errors.append(" ".join([line, *map(str.strip, rest)])[:COMMENT_LENGTH_MAX])
+        elif ERROR_LINE.search(line):
             errors.append(line)
     return errors
