@@ -229,6 +229,20 @@ import Testing
             ])
     }
 
+    @Test func `the initiator reports at once that its block is already being built`() throws {
+        var node = try node(council: 1)
+        let order = Injection(fault: .wrongStateRoot, level: .sealed, height: 1)
+        #expect(node.initiator(of: order) == node.node.address && !node.isTooLateToInitiate(order))
+        for event: Event in [.started, .timer(.blockDue)] { _ = node.handle(event, at: .seconds(1)) }
+        #expect(node.isTooLateToInitiate(order) && !node.isTooLateToInitiate(order.moved(to: 2)))
+        #expect(!node.isTooLateToInitiate(Injection(fault: .doubleCommit, level: .conduct, height: 1)))
+        var restarted = node
+        _ = restarted.inject(order, at: .seconds(1))
+        #expect(restarted.orders.isWaiting(order))
+        node.declineAsLate(order)
+        #expect(node.injectionReports.count == 1 && !node.orders.isWaiting(order) && node.orders.ahead.isEmpty)
+    }
+
     @Test func `settled orders are forgotten beyond a limit, oldest first, and waiting ones never`() throws {
         var node = try node()
         let waiting = Injection(fault: .amnesia, level: .conduct, height: 9)

@@ -150,6 +150,18 @@ extension Processes {
         }
 
         @Test
+        func `is yes although the next block is already proposed`() async throws {
+            try await TestNetwork.run(rangers: 1, blockTime: .milliseconds(10)) { network in
+                // With slow links, some block is being voted on nearly all the time.
+                try #require(try await run(network, "delay", "all", "60ms").succeeded)
+                for fault in ["wrong-transactions-root", "equivocating-proposer", "wrong-state-root"] {
+                    let answer = try await run(network, "inject", fault, "--height", "+1", "--wait", "10s")
+                    #expect(answer.status == 0, "\(answer.testDescription)")
+                }
+            }
+        }
+
+        @Test
         func `is neither yes nor no where it cannot be asked for`() async throws {
             try await TestNetwork.run { network in
                 for (arguments, status, words) in [

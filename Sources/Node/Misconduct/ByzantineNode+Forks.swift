@@ -7,9 +7,11 @@ import Primitives
 extension ByzantineNode {
     /// Takes up the order for a fork at the next height, as a liar or as one who is kept apart.
     mutating func stageFork() {
-        guard fork == nil, let stage, let part = stage.parts.first(where: { $0.order.level == .fork }),
-            let cast = part.cast
+        guard let stage, let part = stage.parts.first(where: { $0.order.level == .fork }), let cast = part.cast
         else { return }
+        // An injection that reached its initiator too late is repeated at a later height.
+        if let fork, fork.height < stage.height { giveUpFork("the fork at height \(stage.height) has replaced it") }
+        guard fork == nil else { return }
         let isLiar = cast.liars.contains(address)
         guard cast.liars.first == stage.committee.proposer(height: stage.height, round: part.order.round).address
         else {
@@ -55,7 +57,8 @@ extension ByzantineNode {
     private mutating func giveUpFork(_ why: String) {
         guard let fork else { return }
         self.fork = nil
-        settle(fork.order, .missed(why))
+        // Denying a commit is provable without a second block, so that validator is not honest.
+        settle(fork.order, fork.hasForgotten ? .applied(height: fork.height, round: fork.secondRound) : .missed(why))
     }
 
     // MARK: The first block

@@ -1,6 +1,7 @@
 import Chain
+import Consensus
 public import Node
-import Primitives
+public import Primitives
 import Validation
 
 /// What was ordered for the height above the head, and what has come of it so far.
@@ -41,6 +42,28 @@ extension ByzantineNode {
         }
         orders.keep(order)
         setStage()
+    }
+
+    /// The validator without which the fault does not start. Only a guess if the committee is still to be drawn.
+    public func initiator(of order: Injection) -> Address? {
+        let cast: InjectionCast? = InjectionCast(order, in: node.committee(at: order.height, parent: node.tail.hash))
+        return cast?.silent.first ?? cast?.liars.first
+    }
+
+    /// Whether this node is the initiator, and the block is already being built or voted on.
+    public func isTooLateToInitiate(_ order: Injection) -> Bool {
+        // A vote can also be contradicted afterwards.
+        if order.round == 0, order.fault == .doubleCommit || order.fault == .amnesia { return false }
+        return node.consensus.height == order.height && node.consensus.round == 0 && node.consensus.isUnderWay
+            && initiator(of: order) == address
+    }
+
+    /// Reports a new order as missed, because it `isTooLateToInitiate`.
+    ///
+    /// Not for an order that is restored after a restart: its quorum may have prepared the block.
+    public mutating func declineAsLate(_ order: Injection) {
+        guard orders.take(order) else { return }
+        _ = orders.settle(order, .missed("block \(order.height) was proposed before the injection request arrived"))
     }
 
     private mutating func takeRangersPart(in order: Injection) {

@@ -128,6 +128,8 @@ actor Host {
         for action in byzantine.inject(injection, at: uptime) { perform(action) }
     }
 
+    func declineAsLate(_ injection: Injection) { byzantine.declineAsLate(injection) }
+
     func hold(_ drill: DrillOrder) {
         if byzantine.circulated?.number != drill.height { byzantine.hold(drill) }
     }

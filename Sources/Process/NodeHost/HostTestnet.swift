@@ -114,7 +114,14 @@ extension Host {
     ) -> Result<FaultRequest, FaultRefusal> {
         let effective = injection.moved(to: byzantine.effectiveHeight(of: injection))
         if let reason = byzantine.refusal(of: effective) { return .failure(FaultRefusal(reason)) }
-        guard !onlyChecking else { return .success(FaultRequest(effective)) }
+        var response: FaultRequest = FaultRequest(effective)
+        response.initiator = byzantine.initiator(of: effective)
+        response.isTooLate = byzantine.isTooLateToInitiate(effective)
+        guard !onlyChecking else { return .success(response) }
+        guard !response.isTooLate else {
+            declineAsLate(effective)
+            return .success(response)
+        }
         if effective.isDurable {
             do throws(ConfigurationError) {
                 try file.write(byzantine.durableInjections + [effective], era: node.eras.identity.genesis)
@@ -123,7 +130,7 @@ extension Host {
             }
         }
         obey(effective)
-        return .success(FaultRequest(effective))
+        return .success(response)
     }
 
     /// - Returns: How many orders were withdrawn.

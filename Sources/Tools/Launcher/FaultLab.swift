@@ -71,74 +71,6 @@ public struct FaultLab: Sendable {
         public let nodes: [String]
     }
 
-    /// An order for "+2" is given at most so often: a fast chain may seal that block before all nodes are told of it.
-    private static let ordersMax = 10
-
-    /// Sends the order to every running node, so that each knows its part: the acting node commits the fault,
-    /// and for level S the others of the council look away at that height.
-    public func inject(_ order: FaultOrder) async throws(TestnetError) -> Scheduled {
-        let nodes = network.record.nodes.filter { network.isRunning($0) }
-        let actor = try actor(of: order, among: nodes)
-        if let actor, !nodes.contains(actor) { throw .notRunning(node: actor.name) }
-        guard !nodes.isEmpty else { throw network.isDown }
-        var ordersLeft = Self.ordersMax
-        while true {
-            let head = try await head(of: nodes)
-            let height = order.height.height(from: head)
-            do throws(TestnetError) {
-                return try await inject(order, at: height, after: head, by: actor, telling: nodes)
-            } catch {
-                ordersLeft -= 1
-                guard ordersLeft > 0, case .ahead = order.height, try await self.head(of: nodes) >= height else {
-                    throw error
-                }
-            }
-        }
-    }
-
-    private func head(of nodes: [NodeRecord]) async throws(TestnetError) -> Height {
-        let heads = try await together(nodes) { node throws(TestnetError) in
-            try await ask(node) { client throws(RPCClientError) in try await client.height() }
-        }
-        return heads.max() ?? 0
-    }
-
-    /// On a busy machine the chain goes on while nodes are told: then "+2" is later, or the block would be made by then.
-    private func unhurried(
-        _ wish: HeightWish, _ height: Height, since head: Height, telling nodes: [NodeRecord]
-    ) async throws(TestnetError) -> Height {
-        guard case .ahead = wish else { return height }
-        let now = try await self.head(of: nodes)
-        return now > head ? max(height, now + 2 + 2 * (now - head)) : height
-    }
-
-    private func inject(
-        _ order: FaultOrder, at height: Height, after head: Height, by actor: NodeRecord?, telling nodes: [NodeRecord]
-    ) async throws(TestnetError) -> Scheduled {
-        guard height > head else {
-            throw .operation("cannot inject at height \(height)", reason: "block \(head) is already sealed")
-        }
-        var request: [String: JSONTree] = [
-            "fault": .string(order.fault), "height": .string(height.quantity), "seed": .string(order.seed.quantity),
-        ]
-        if let level = order.level { request["level"] = .string(level) }
-        if let round = order.round { request["round"] = .string(round.quantity) }
-        if let actor { request["node"] = .string(actor.address.hex) }
-        // All are asked before one is told: what some of them refuse must not be half an order.
-        request["check"] = .bool(true)
-        _ = try await call("testnet_inject", .object(request), on: nodes)
-        request["check"] = nil
-        let height = try await unhurried(order.height, height, since: head, telling: nodes)
-        request["height"] = .string(height.quantity)
-        let answers = try await call("testnet_inject", .object(request), on: nodes)
-        let scheduled = answers.compactMap { $0["height"]?.unsigned }.max()
-        let round = answers.compactMap { $0["round"]?.unsigned }.max()
-        let level = answers.compactMap { $0["level"]?.text }.first
-        return Scheduled(
-            height: scheduled ?? height, round: round ?? 0, level: level ?? order.level ?? "",
-            isAtOnce: actor?.role == .ranger, actor: actor?.address, nodes: nodes.map(\.name))
-    }
-
     /// Withdraws every fault that was ordered and has not begun, at every running node.
     ///
     /// - Returns: How many faults that were.
@@ -155,12 +87,6 @@ public struct FaultLab: Sendable {
         return try await together(nodes) { node throws(TestnetError) in
             try await ask(node) { client throws(RPCClientError) in try await client.call(request) }
         }
-    }
-
-    /// Who is named; nil leaves it to the nodes. Of the rangers one lies: were it all, nobody would be left to ask.
-    private func actor(of order: FaultOrder, among running: [NodeRecord]) throws(TestnetError) -> NodeRecord? {
-        if let name = order.node { return try network.record.node(name) }
-        return order.fault == "lying-ranger" ? running.first { $0.role == .ranger } : nil
     }
 
     /// A fault that nodes can commit.
@@ -326,7 +252,7 @@ public struct FaultLab: Sendable {
         return match
     }
 
-    private func ask<Value>(
+    func ask<Value>(
         _ node: NodeRecord, _ question: (RPCClient) async throws(RPCClientError) -> Value
     ) async throws(TestnetError) -> Value {
         let client = network.client(node)

@@ -11,28 +11,14 @@ func testnetMethods(_ context: RPCContext, _ testnet: any TestnetService) -> [RP
             .asking { _, writer in
                 let catalogue = await testnet.faultCatalogue()
                 writer.array(catalogue) { writer, fault in
-                    writer.object { writer in
-                        writer.name("fault")
-                        writer.string(fault.name)
-                        writer.name("id")
-                        writer.string(fault.id)
-                        writer.name("levels")
-                        writer.array(fault.levels) { writer, level in writer.string(level.rawValue) }
-                        writer.name("rounds")
-                        writer.array(Array(fault.rounds)) { writer, round in writer.quantity(round) }
-                        writer.name("deed")
-                        writer.string(fault.deed)
-                        writer.name("summary")
-                        writer.string(fault.summary)
-                        writer.name("observable")
-                        writer.string(fault.observable)
-                    }
+                    writer.object { $0.catalogueEntry(fault) }
                 }
             }),
         RPCMethod(
             "testnet_inject",
             "Injects a fault into this node: {fault, level?, height?, round?, seed?, node?, check?}. With check, "
-                + "only reports what would happen.",
+                + "only reports what would happen. Send it to the response's initiator last, which sets tooLate "
+                + "if the block is already proposed.",
             [.required("fault", .fault)], result: "the scheduled fault",
             .asking { arguments, writer throws(RPCError) in
                 let (request, onlyChecking) = try context.faultRequest(arguments)
@@ -165,6 +151,23 @@ private func heightArgument(_ value: JSONValue?, head: Height) throws(ArgumentEr
 }
 
 extension JSONWriter {
+    fileprivate mutating func catalogueEntry(_ fault: FaultDescription) {
+        name("fault")
+        string(fault.name)
+        name("id")
+        string(fault.id)
+        name("levels")
+        array(fault.levels) { writer, level in writer.string(level.rawValue) }
+        name("rounds")
+        array(Array(fault.rounds)) { writer, round in writer.quantity(round) }
+        name("deed")
+        string(fault.deed)
+        name("summary")
+        string(fault.summary)
+        name("observable")
+        string(fault.observable)
+    }
+
     fileprivate mutating func armed(_ request: FaultRequest) {
         name("fault")
         string(request.fault)
@@ -178,6 +181,12 @@ extension JSONWriter {
         quantity(request.seed)
         name("node")
         if let actor = request.actor { string(actor.hex) } else { null() }
+        if let initiator = request.initiator {
+            name("initiator")
+            string(initiator.hex)
+            name("tooLate")
+            bool(request.isTooLate)
+        }
     }
 
     fileprivate mutating func status(_ status: FaultStatus) {

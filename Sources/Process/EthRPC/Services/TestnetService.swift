@@ -28,6 +28,10 @@ public struct FaultRequest: Sendable, Hashable {
     public let seed: UInt64
     /// The validator or ranger that commits it; nil: whoever's turn it is.
     public let actor: Address?
+    /// In a response: the validator without which the fault does not start.
+    public var initiator: Address?
+    /// In a response: this node is the initiator, and the block is already proposed.
+    public var isTooLate: Bool = false
 
     public init(
         fault: String, level: FaultLevel?, height: Height, round: UInt64?, seed: UInt64, actor: Address? = nil
