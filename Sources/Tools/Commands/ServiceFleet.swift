@@ -118,7 +118,8 @@ extension ServiceFleet {
                     : "run \(fleet.command(advice)) for each"
                 throw TestnetError.operation(
                     "the child chain was not deleted, because \(holder) hold \(held.formattedKLAY)",
-                    reason: "\(remedy). To delete it anyway, add --force")
+                    reason:
+                        "\(remedy). To delete it anyway, with this and whatever its other contracts hold, add --force")
             }
         }
     }
