@@ -133,6 +133,9 @@ struct ChannelCloseCommand: AsyncParsableCommand {
             or:
                 "the channel is settled: \(ends.node) got its deposit of \(channel.amount("deposit").formattedKLAY) back, "
                 + "with a result of \(channel.signedKLAY("net"))")
+        if case let shortfall = channel.amount("shortfall"), !shortfall.isZero {
+            Console.complain("warning: that is \(shortfall.formattedKLAY) less than \(ends.node) was owed\n")
+        }
     }
 }
 

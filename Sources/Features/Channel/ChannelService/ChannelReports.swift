@@ -138,6 +138,7 @@ struct ChannelReports {
                 chain?.isFinished == true ? 0 : Int64(channel.sent.locks.count + channel.received.locks.count)),
             "nonce": .count(channel.sent.proof.nonce), "partnerNonce": .count(channel.received.proof.nonce),
             "pending": .bool(isPending && (chain?.state ?? .open) == .open), "logLost": .bool(channel.hasLostLog),
+            "shortfall": .peb(book.shortfall(of: index)),
             "protected": node.isProtected(channel).map { .bool($0 || chain?.state == .settled) } ?? .null,
         ]
     }
@@ -170,6 +171,15 @@ struct ChannelReports {
         return book.channels.indices.compactMap { index in
             let (partner, state) = (name(of: book.channels[index].partner), state(of: index, in: book))
             if state == "restoring" {
+                let deposited: UInt256 = book.onChain(index)?[book.settings.account].deposit ?? 0
+                let missing: UInt256 = max(book.channels[index].dueDeposit, deposited) - deposited
+                guard missing <= book.facts.balance else {
+                    return .finding(
+                        "channel.depositUnfunded",
+                        "the node must deposit \(missing.formattedKLAY) in the channel with \(partner) again, and has "
+                            + book.facts.balance.formattedKLAY,
+                        "Add KLAY with `firetower fund \(book.settings.account)`.")
+                }
                 return .finding(
                     "channel.restoring", "a rollback has removed a deposit from the channel with \(partner)",
                     "Keep both nodes running. Each makes its deposit again. A forced close before that forfeits what "
