@@ -97,6 +97,50 @@ def stopped_tower_protects_nothing(channels):
     channels.chain.wait("protection", lambda: all(one["protected"] for one in channels.channels().values()))
 
 
+def rolls_back(channels, block, keeps=False):
+    return "error" not in channels.chain.web3.provider.make_request("testnet_goOn", [{"block": hex(block), "keepTransactions": keeps}])
+
+
+def rollback_needs_funds_on_the_child(channels, child):
+    def alice():
+        return channels.run("status", *child)[0]["status"]
+
+    before = channels.chain.eth.block_number
+    # It sends a message to the child, which therefore follows a rollback to before it.
+    channels.network.run("bridge", "deploy")
+    amount = int(alice()["balance"]) // KLAY + 100
+    channels.network.run("fund", alice()["account"], 200, *child)
+    after = channels.chain.eth.block_number
+    channels.run("deposit", "alice", "bob", amount, *child)
+    expect(not any(rolls_back(channels, before, keeps) for keeps in (False, True)), "alice cannot afford her deposit again")
+    expect(rolls_back(channels, after), "a rollback that leaves the child as it is was refused")
+
+
+def rollback_does_not_count_on_withdrawals(channels):
+    before = channels.chain.eth.block_number
+    for hub in ("hub1", "hub2"):
+        for verb in ("deposit", "withdraw"):
+            channels.run(verb, "alice", hub, 6_000)
+    expect(not rolls_back(channels, before), "alice cannot afford both deposits if a withdrawal has expired")
+
+
+def unfunded_deposit_is_reported(channels):
+    """Kept cheat codes come before kept transactions, so the second one takes the KLAY for the deposit."""
+    def codes():
+        return [one["code"] for one in channels.nodes()["bob"]["status"]["findings"]]
+
+    nets, account, before = channels.nets(), channels.nodes()["bob"]["status"]["account"], channels.chain.eth.block_number
+    channels.chain.ask("anvil_setBalance", account, hex(30_000 * KLAY))
+    channels.chain.wait("the balance", lambda: int(channels.nodes()["bob"]["status"]["balance"]) > 20_000 * KLAY)
+    channels.run("deposit", "bob", "hub2", 20_000)
+    channels.chain.ask("anvil_setBalance", account, hex(KLAY))
+    channels.chain.ask("evm_mine")
+    expect(rolls_back(channels, before, keeps=True), "the rollback was refused")
+    channels.chain.wait("the finding", lambda: codes() == ["channel.depositUnfunded"])
+    channels.network.run("fund", account, 30_000)
+    channels.wait_for_nets(**nets)
+
+
 def child_reset_waits_for_its_channels(channels):
     child = ("--child", "shop")
     channels.network.run("up", *child, "--council", "1", "--rangers", "1", "--block-time", "250ms")
@@ -113,6 +157,7 @@ def child_reset_waits_for_its_channels(channels):
     reset = channels.network.start("reset", *child)
     reset.communicate()
     expect(reset.returncode == 1 and balance() > KLAY, "the reset was not refused, or has emptied a node's account")
+    rollback_needs_funds_on_the_child(channels, child)
     channels.run("close", "alice", "bob", *child)
     channels.network.run("reset", *child)
 
@@ -162,8 +207,7 @@ def sample_sells_a_quote(channels):
 def rollback_needs_the_depositors(channels):
     channels.run("kill", "alice")
     for keeps in (False, True):
-        response = channels.chain.web3.provider.make_request("testnet_goOn", [{"block": "0x0", "keepTransactions": keeps}])
-        expect("error" in response, "alice's deposits were discarded, although she may never make them again")
+        expect(not rolls_back(channels, 0, keeps), "alice's deposits were discarded, although she may never make them again")
     channels.run("start", "alice")
 
 
@@ -334,7 +378,8 @@ def main():
             sample_sells_a_quote, rollback_needs_the_depositors, rollback_costs_nothing,
             kept_deposits_wait_for_the_contracts, snapshot_includes_the_nodes, kills_lose_nothing,
             snapshot_during_payments_is_consistent, dashboard_shows_them, child_reset_waits_for_its_channels,
-            lost_log_is_reported, faulty_chain_is_not_trusted])
+            rollback_does_not_count_on_withdrawals, unfunded_deposit_is_reported, lost_log_is_reported,
+            faulty_chain_is_not_trusted])
 
 
 if __name__ == "__main__":

@@ -80,8 +80,11 @@ struct HostEras: EraService {
 
     func goOn(by order: ContinuationOrder) async -> Result<Continuation, FaultRefusal> {
         if let reason = problem(endingAt: order.height) { return .failure(FaultRefusal(reason)) }
+        let proposal: ProposedRollback = ProposedRollback(
+            height: order.height, keepsTransactions: order.keepsTransactions,
+            keptHeight: { try await extensions.compactMap(\.keptHeight).first?($0, order.height) })
         for objection in extensions.compactMap(\.rollbackObjection) {
-            guard let reason = await objection(order.height, order.keepsTransactions) else { continue }
+            guard let reason = await objection(proposal) else { continue }
             return .failure(FaultRefusal(reason))
         }
         let result = await rollBack(by: order)

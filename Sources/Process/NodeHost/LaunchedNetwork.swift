@@ -1,5 +1,5 @@
 package import Chain
-import ChainClient
+package import ChainClient
 package import EthRPC
 import JSON
 package import Primitives
@@ -43,4 +43,6 @@ package struct LaunchedChain: Sendable {
     package init(name: String, directory: String, rules: ChainRules, nodes: [Endpoint]) {
         (self.name, self.directory, self.rules, self.nodes) = (name, directory, rules, nodes)
     }
+
+    package func client() -> ChainClient { ChainClient(nodes.map { RPCAddress($0) }, chainID: rules.chainID) }
 }

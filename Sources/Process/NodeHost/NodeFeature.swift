@@ -14,6 +14,16 @@ package import Validation
 /// It returns an empty extension if the feature has nothing to do on this chain or this node.
 package typealias NodeFeature = @Sendable (NodeContext) throws -> NodeExtension
 
+/// A rollback to which a feature can still object.
+package struct ProposedRollback: Sendable {
+    /// The last block that is kept.
+    package let height: Height
+    /// Of this chain. A descendant keeps none.
+    package let keepsTransactions: Bool
+    /// The last block that a descendant would keep. Nil if descendants do not follow.
+    package let keptHeight: @Sendable (LaunchedChain) async throws -> Height?
+}
+
 /// The JSON-RPC methods and background agents of one feature on one node.
 package struct NodeExtension: Sendable {
     /// Nil if the feature has no methods.
@@ -23,7 +33,10 @@ package struct NodeExtension: Sendable {
     /// Runs for `council_health` and `/metrics`, and must return within a few seconds. It never affects `/ready`.
     package var healthChecks: (@Sendable (RPCContext) async -> [HealthCheck])?
     /// Runs when this node is asked to roll the network back to a block. It returns the reason if that must not happen.
-    package var rollbackObjection: (@Sendable (Height, _ keepsTransactions: Bool) async -> String?)?
+    package var rollbackObjection: (@Sendable (ProposedRollback) async -> String?)?
+    /// The last block that a descendant would keep if this chain rolled back to the given one. For the feature that
+    /// makes descendants follow.
+    package var keptHeight: (@Sendable (LaunchedChain, Height) async throws -> Height)?
     /// Runs after such a rollback, before the caller gets the response.
     package var afterRollback: (@Sendable () async -> Void)?
 

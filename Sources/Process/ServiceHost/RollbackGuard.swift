@@ -16,9 +16,8 @@ package enum ChainCommitment: Sendable {
     case duty(of: Address?)
     /// It is restored once the chain has a commitment about the same subject at this level or a higher one.
     case progress(subject: [Hash32], level: UInt256)
-    /// KLAY that the account has put into the contracts, and that it has taken out.
+    /// KLAY that the account has put into the contracts.
     case deposit(Address, UInt256)
-    case payout(Address, UInt256)
 }
 
 /// Keeps a rollback from taking away what was paid off chain (docs/rollback.md).
@@ -56,18 +55,18 @@ package final class RollbackGuard: Sendable {
     }
 
     /// Nil if the rollback is safe, or a halted chain's only way to continue.
-    func objection(toKeeping height: Height, keepsTransactions: Bool) async -> String? {
+    func objection(to rollback: ProposedRollback) async -> String? {
         awaited.withLock { $0 = nil }
         var reason: String?
         do {
-            reason = try await loss(after: height, keepsTransactions: keepsTransactions)
-            if reason == nil { reason = try await lossInDescendants() }
+            reason = try await loss(after: rollback.height, keepsTransactions: rollback.keepsTransactions)
+            if reason == nil { reason = try await lossInDescendants(by: rollback) }
         } catch {
             reason = "cannot be checked for the \(kind.noun)s: \(error.readableDescription)"
         }
         guard let reason else { return nil }
         let nodes = await node.network?.nodes().compactMap { try? RPCAddress(parsing: $0.url) } ?? []
-        guard await ChainClient.hasHalted(at: nodes) else { return "a rollback to block \(height) \(reason)" }
+        guard await ChainClient.hasHalted(at: nodes) else { return "a rollback to block \(rollback.height) \(reason)" }
         node.log.warning("the recovery \(reason)")
         return nil
     }
@@ -75,40 +74,42 @@ package final class RollbackGuard: Sendable {
     private func loss(after height: Height, keepsTransactions: Bool) async throws -> String? {
         let folders = try kind.folders(in: node.networkDirectory)
         guard let terms = try folders.first.map(terms) else { return nil }
-        let discarded = try await commitments(terms, after: height)
+        let discarded = try await commitments(terms, on: chain, after: height)
         guard !discarded.isEmpty, let last = terms.contracts.last else { return nil }
         // Kept transactions restore everything, unless they depend on a deployment that may not be repeated.
         if keepsTransactions, try await !chain.code(of: last, at: .height(height)).isEmpty { return nil }
-        var (duties, deposits, payouts): (Set<Address?>, [Address: UInt256], [Address: UInt256]) = ([], [:], [:])
-        for commitment in discarded {
-            switch commitment {
-            case .duty(let account): duties.insert(account)
-            case .deposit(let account, let amount): deposits[account, default: 0] += amount
-            case .payout(let account, let amount): payouts[account, default: 0] += amount
-            case .progress: break
-            }
-        }
+        var duties: Set<Address?> = []
+        for case .duty(let account) in discarded { duties.insert(account) }
         let needed = try folders.filter { try duties.contains(nil) || duties.contains($0.account()) }
         if let problem = try await unreadiness(of: needed, option: "") {
             return "would discard transactions on which off-chain payments depend, and \(problem)"
         }
-        for folder in needed where !keepsTransactions {
-            let account: Address = try folder.account()
-            let (paid, received) = (deposits[account] ?? 0, payouts[account] ?? 0)
-            guard paid > received, case let balance = try await sealedBalance(of: account, at: height),
-                balance <= paid - received
-            else { continue }
-            return "would leave the \(kind.noun) \(folder.name) \(balance.formattedKLAY), too little to deposit "
-                + "\((paid - received).formattedKLAY) again. Keep the block that has funded it, or add --keep-transactions"
+        if !keepsTransactions, let problem = try await shortage(of: needed, for: discarded, on: chain, at: height) {
+            return "\(problem). Choose a later block, or add --keep-transactions"
         }
         if !needed.isEmpty { awaited.withLock { $0 = (terms, height, Self.levels(of: discarded)) } }
         return nil
     }
 
-    /// Other methods include the cheat codes that followed the block, which the rollback discards.
-    private func sealedBalance(of account: Address, at height: Height) async throws(ChainError) -> UInt256 {
-        let request = RPCRequest("eth_getProof", .address(account), [], BlockID.height(height).json)
-        return try await chain.request(request).field("balance").uint256()
+    /// Nil if each service can afford its discarded deposits with its balance at `height`.
+    ///
+    /// Discarded payouts do not count. One may have expired, or depend on a deposit for which no KLAY is left.
+    private func shortage(
+        of folders: [ServiceFolder], for discarded: [ChainCommitment], on chain: ChainClient, at height: Height
+    ) async throws -> String? {
+        var deposits: [Address: UInt256] = [:]
+        for case .deposit(let account, let amount) in discarded { deposits[account, default: 0] += amount }
+        for folder in folders {
+            let account: Address = try folder.account()
+            guard let total = deposits[account], !total.isZero else { continue }
+            // Other methods include the cheat codes that followed the block, which the rollback discards.
+            let request = RPCRequest("eth_getProof", .address(account), [], BlockID.height(height).json)
+            let balance: UInt256 = try await chain.request(request).field("balance").uint256()
+            guard balance <= total else { continue }
+            return "would leave the \(kind.noun) \(folder.name) \(balance.formattedKLAY), too little to deposit "
+                + "\(total.formattedKLAY) again"
+        }
+        return nil
     }
 
     private static func levels(of commitments: [ChainCommitment]) -> [[Hash32]: UInt256] {
@@ -117,12 +118,21 @@ package final class RollbackGuard: Sendable {
         return levels
     }
 
-    /// A child chain follows with a rollback of its own, whose depth is not known here.
-    private func lossInDescendants() async throws -> String? {
+    /// A child chain follows with a rollback of its own, which keeps no transactions.
+    private func lossInDescendants(by rollback: ProposedRollback) async throws -> String? {
         for child in node.network?.descendants ?? [] {
             let folders = try kind.folders(in: child.directory)
-            guard let problem = try await unreadiness(of: folders, option: " --child \(child.name)") else { continue }
-            return "may discard transactions of the child chain \(child.name), and \(problem)"
+            if let problem = try await unreadiness(of: folders, option: " --child \(child.name)") {
+                return "may discard transactions of the child chain \(child.name), and \(problem)"
+            }
+            guard let terms = try folders.first.map(terms), let height = try await rollback.keptHeight(child) else {
+                continue
+            }
+            let chain: ChainClient = child.client()
+            let discarded: [ChainCommitment] = try await commitments(terms, on: chain, after: height)
+            if let problem = try await shortage(of: folders, for: discarded, on: chain, at: height) {
+                return "\(problem) on the child chain \(child.name). Choose a later block, or restore a snapshot"
+            }
         }
         return nil
     }
@@ -138,7 +148,9 @@ package final class RollbackGuard: Sendable {
         return "the \(kind.noun) \(report.name) could not send them again: \(reason)"
     }
 
-    private func commitments(_ terms: Terms, after height: Height) async throws(ChainError) -> [ChainCommitment] {
+    private func commitments(_ terms: Terms, on chain: ChainClient, after height: Height) async throws(ChainError)
+        -> [ChainCommitment]
+    {
         let head: Height = try await chain.height()
         guard head > height else { return [] }
         var logs: [ChainLog] = []
@@ -157,7 +169,7 @@ package final class RollbackGuard: Sendable {
             while .now < min(end, latest.since + Self.blockTimeout), !Task.isCancelled {
                 if case let head = try await chain.height(), head != latest.height {
                     latest = (head, .now)
-                    let levels = Self.levels(of: try await commitments(terms, after: height))
+                    let levels = Self.levels(of: try await commitments(terms, on: chain, after: height))
                     if discarded.allSatisfy({ levels[$0.key] ?? 0 >= $0.value }) { return }
                 }
                 await pause(Self.pollInterval)

@@ -23,7 +23,7 @@ package struct ServiceMonitor: Sendable {
         )
         var result = NodeExtension(methods: { _ in all })
         result.healthChecks = { _ in await monitor.checks() }
-        result.rollbackObjection = { await rollbackGuard.objection(toKeeping: $0, keepsTransactions: $1) }
+        result.rollbackObjection = { await rollbackGuard.objection(to: $0) }
         result.afterRollback = { await rollbackGuard.waitUntilRestored() }
         return result
     }

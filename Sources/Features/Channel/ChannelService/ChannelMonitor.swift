@@ -25,7 +25,6 @@ private func commitments(in log: ChainLog) -> [ChainCommitment] {
     return switch topic {
     case ChannelABI.deposited.topic: [.duty(of: account), .progress(subject: log.topics, level: amount)]
     case ChannelABI.wrapped.topic: [.deposit(account, amount)]
-    case ChannelABI.unwrapped.topic: [.payout(account, amount)]
     // A node or its watchtower has met a deadline.
     case ChannelABI.updated.topic, ChannelABI.revealed.topic: [.duty(of: nil)]
     default: []

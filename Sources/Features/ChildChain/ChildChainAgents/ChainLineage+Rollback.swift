@@ -1,7 +1,7 @@
 package import Chain
 package import ChainAccess
 import ChildChainContracts
-import Primitives
+package import Primitives
 
 /// The messages that a child chain has received from its parent, by their number and the hash of all of them.
 struct Inbox {
@@ -16,6 +16,18 @@ struct Inbox {
             of: SystemAddress.mailbox, [lane.receivedSlot, lane.receivedHashSlot], at: .height(height))
         self.init(count: words[0], hash: words[1])
     }
+}
+
+/// A binary search for the end of a property that the genesis block has, and block `limit` does not.
+package func lastHeight(
+    below limit: Height, where holds: (Height) async throws(ChainError) -> Bool
+) async throws(ChainError) -> Height {
+    var (good, bad): (Height, Height) = (0, limit)
+    while good + 1 < bad {
+        let middle: Height = good + (bad - good) / 2
+        if try await holds(middle) { good = middle } else { bad = middle }
+    }
+    return good
 }
 
 // What a rollback of the root means for a descendant.
@@ -34,11 +46,8 @@ extension ChainLineage {
             let reference = try await referenceHeight(after: recovery, hasFollowed: hasFollowed),
             try await !hasSent(suspect, by: reference)
         else { return nil }
-        var (good, bad) = (Height(0), head)
-        while good + 1 < bad {
-            let middle = good + (bad - good) / 2
-            let inbox = try await Inbox(of: child, from: parent.chainID, at: middle)
-            if try await hasSent(inbox, by: reference) { good = middle } else { bad = middle }
+        let good: Height = try await lastHeight(below: head) { height throws(ChainError) in
+            try await hasSent(Inbox(of: child, from: parent.chainID, at: height), by: reference)
         }
         // The council stays as it is, because validators that have left may no longer exist. Kept transactions would
         // include the delivery of the discarded messages.

@@ -20,7 +20,8 @@ extension Feature {
                     return await (above.map { [$0] } ?? []) + childHealthChecks(context, launched: node.network)
                 }
                 if let tree = TreeRollback(in: node) {
-                    result.rollbackObjection = { height, _ in await tree.objection(toKeeping: height) }
+                    result.rollbackObjection = { await tree.objection(toKeeping: $0.height) }
+                    result.keptHeight = { try await tree.keptHeight(of: $0, ifRootKeeps: $1) }
                     result.afterRollback = { await tree.waitForDescendants() }
                 }
                 return result

@@ -1,6 +1,6 @@
 import ABI
 import Chain
-import ChainAccess
+package import ChainAccess
 import ChainClient
 import ChildChainAgents
 import ChildChainContracts
@@ -87,6 +87,26 @@ package struct TreeRollback: Sendable {
     private func funds(of child: UInt64, at block: BlockID) async throws(ChainError) -> UInt256 {
         let bond = try await own.registration(of: child, at: block)?.bond ?? 0
         return try await bond + own.messageCounts(with: child, at: block).held
+    }
+
+    /// Predicts the block to which `ChainLineage.requiredRollback` would return a descendant.
+    package func keptHeight(of chain: LaunchedChain, ifRootKeeps height: Height) async throws(ChainError) -> Height {
+        let (id, child): (UInt64, ChainClient) = (chain.rules.chainID, chain.client())
+        var (parent, parentHeight): (ChainClient, Height) = (own, height)
+        if let above = network.descendants.first(where: { $0.rules.chainID == chain.rules.parent?.parentID }) {
+            (parent, parentHeight) = (above.client(), try await keptHeight(of: above, ifRootKeeps: height))
+        }
+        let kept: BlockID = .height(parentHeight)
+        if chain.rules.shard != nil {
+            guard try await parent.registration(of: id, at: kept) != nil else { return 0 }
+            return try await parent.read(ShardRegistryABI.shard, id, of: SystemAddress.chainRegistry, at: kept).0
+        }
+        let sent: UInt64 = try await parent.messageCounts(with: id, at: kept).sent
+        func survives(_ block: Height) async throws(ChainError) -> Bool {
+            try await child.messageCounts(with: parent.chainID, at: .height(block)).received <= sent
+        }
+        let head: Height = try await child.height()
+        return try await survives(head) ? head : lastHeight(below: head, where: survives)
     }
 
     /// Returns when all running nodes of the descendants have followed. A chain can do that only after its parent.

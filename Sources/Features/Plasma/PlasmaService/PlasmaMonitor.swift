@@ -33,12 +33,11 @@ private func commitments(in logs: [ChainLog], operator account: Address) throws(
         case .submitted: found += [.duty(of: account), progress]
         // Later owners of the coin have not been given the entries before the checkpoint.
         case .checkpointed: found.append(.duty(of: account))
-        case .paid(_, let claimant, let amount): found.append(.payout(claimant, amount))
         case .started(let coin, _): started.insert(coin)
         // If the start of the exit is kept, it is open again and must be challenged again.
         case .refuted(let coin, _, _), .challenged(let coin, _), .dismissed(let coin, _):
             if !started.contains(coin) { found += [.duty(of: nil), progress] }
-        case .revealed: break
+        case .revealed, .paid: break
         }
     }
     return found

@@ -39,7 +39,7 @@ struct RootMonitor: Sendable {
         var result = NodeExtension(methods: { _ in [nodesMethod, statusMethod] })
         guard node.network != nil else { return result }
         result.healthChecks = { _ in [await healthCheck()] }
-        result.rollbackObjection = { await objection(keepsTransactions: $1) }
+        result.rollbackObjection = { await objection(keepsTransactions: $0.keepsTransactions) }
         result.afterRollback = {
             // It answers once it has followed. One that is not running follows when it starts.
             do {
