@@ -12,6 +12,7 @@ import sys
 import tempfile
 import time
 import unittest
+from unittest import mock
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(REPOSITORY / "scripts/testing"))
@@ -108,6 +109,18 @@ class SchedulerTests(unittest.TestCase):
     def test_a_part_that_can_never_start_is_an_error(self):
         with self.assertRaisesRegex(ValueError, "orphan"):
             self.run_parts(shell("orphan", "true", needs=["missing"]))
+
+    def test_a_signal_does_not_interrupt_polling(self):
+        completed = []
+
+        def poll(process):
+            signal.raise_signal(signal.SIGTERM)
+            completed.append(process)
+
+        self.addCleanup(signal.signal, signal.SIGTERM, signal.signal(signal.SIGTERM, lambda *_: sys.exit(1)))
+        with mock.patch.object(subprocess.Popen, "poll", poll), self.assertRaises(SystemExit):
+            self.run_parts(shell("short", "true"))
+        self.assertEqual(len(completed), 1)
 
     def test_a_signal_ends_children_and_detached_processes(self):
         environment = os.environ | {"PYTHONPATH": str(REPOSITORY / "scripts/testing")}

@@ -12,10 +12,9 @@ from types import FrameType
 
 from features import FEATURES, GROUPS
 from plan import STEPS, Plan, UnknownNameError
-from scheduler import Lane, Part, Scheduler
+from scheduler import STOP_SIGNALS, Lane, Part, Scheduler
 
 LOGS = Path(".build/test-logs")
-STOP_SIGNALS = [signal.SIGINT, signal.SIGTERM, signal.SIGHUP]
 TIMED_PARTS_MAX = 8
 
 

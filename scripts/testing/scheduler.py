@@ -9,7 +9,7 @@ import shutil
 import signal
 import subprocess
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -20,6 +20,7 @@ POLL_SECONDS = 0.1
 CLEANUP_SECONDS_MAX = 15
 TAIL_LINES_MAX = 60
 ERROR_LINES_MAX = 40
+STOP_SIGNALS: list[signal.Signals] = [signal.SIGINT, signal.SIGTERM, signal.SIGHUP]
 # Of each part that fails, repeated at the end: a CI service may keep only the end of the output.
 SUMMARY_LINES_MAX = 6
 COMMENT_LENGTH_MAX: int = 1_000
@@ -96,7 +97,8 @@ class Scheduler:
         try:
             while self._waiting or self._running:
                 waiting = len(self._waiting)
-                self._start_ready_parts()
+                with signals_deferred():
+                    self._start_ready_parts()
                 if not self._running and len(self._waiting) == waiting:
                     raise ValueError(f"these parts can never start: {[part.name for part in self._waiting]}")
                 time.sleep(POLL_SECONDS)
@@ -142,14 +144,15 @@ class Scheduler:
             # A process group, not a session: Linux compares nice values only within a session.
             process = subprocess.Popen(
                 [*prefix, *part.command], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                env={**os.environ, **part.environment}, preexec_fn=os.setpgrp)
+                env={**os.environ, **part.environment}, preexec_fn=prepare_child)
         self._running.append(Job(part, process, self._now()))
         print(f"{self._now():5.0f} s  {part.name} started", flush=True)
 
     def _collect_finished_jobs(self) -> None:
         for job in list(self._running):
             cpu_before = children_cpu_seconds()
-            code = job.process.poll()
+            with signals_deferred():
+                code = job.process.poll()
             if code is None:
                 continue
             self._running.remove(job)
@@ -192,6 +195,21 @@ class Scheduler:
                 f" {result.outcome.value}  {result.note}".rstrip())
         print(f"{'total':{width}}  {'':5}  {self._now():7.0f}  {children_cpu_seconds():5.0f}\n")
         print(f"{self._count(Outcome.PASSED)} passed, {self._count(Outcome.FAILED)} failed", flush=True)
+
+
+@contextlib.contextmanager
+def signals_deferred() -> Iterator[None]:
+    """An exception from a signal handler could lose a new process, or leave the lock of `Popen.poll` held forever."""
+    signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS)
+    try:
+        yield
+    finally:
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, STOP_SIGNALS)
+
+
+def prepare_child() -> None:
+    os.setpgrp()
+    signal.pthread_sigmask(signal.SIG_UNBLOCK, STOP_SIGNALS)
 
 
 def lowest_priority() -> list[str]:
