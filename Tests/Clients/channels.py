@@ -124,17 +124,25 @@ def rollback_does_not_count_on_withdrawals(channels):
     expect(not rolls_back(channels, before), "alice cannot afford both deposits if a withdrawal has expired")
 
 
+def deposit_sees_the_latest_balance(channels):
+    """Each request follows a change of the balance sooner than the node polls the chain."""
+    hub = channels.nodes()["hub1"]
+    for balance, code in [(0, "insufficientFunds"), (1_000 * KLAY, None)] * 4:
+        channels.network.set_balance(hub["status"]["account"], balance)
+        answer = request(f"{hub['url']}/v1/channels/bob/deposit", {"amount": "1 KLAY"})[1]
+        expect(answer.get("error", {}).get("code") == code, f"with {balance} peb: {answer}")
+        channels.nets()
+
+
 def unfunded_deposit_is_reported(channels):
     """Kept cheat codes come before kept transactions, so the second one takes the KLAY for the deposit."""
     def codes():
         return [one["code"] for one in channels.nodes()["bob"]["status"]["findings"]]
 
     nets, account, before = channels.nets(), channels.nodes()["bob"]["status"]["account"], channels.chain.eth.block_number
-    channels.chain.ask("anvil_setBalance", account, hex(30_000 * KLAY))
-    channels.chain.wait("the balance", lambda: int(channels.nodes()["bob"]["status"]["balance"]) > 20_000 * KLAY)
+    channels.network.set_balance(account, 30_000 * KLAY)
     channels.run("deposit", "bob", "hub2", 20_000)
-    channels.chain.ask("anvil_setBalance", account, hex(KLAY))
-    channels.chain.ask("evm_mine")
+    channels.network.set_balance(account, KLAY)
     expect(rolls_back(channels, before, keeps=True), "the rollback was refused")
     channels.chain.wait("the finding", lambda: codes() == ["channel.depositUnfunded"])
     channels.network.run("fund", account, 30_000)
@@ -378,8 +386,8 @@ def main():
             sample_sells_a_quote, rollback_needs_the_depositors, rollback_costs_nothing,
             kept_deposits_wait_for_the_contracts, snapshot_includes_the_nodes, kills_lose_nothing,
             snapshot_during_payments_is_consistent, dashboard_shows_them, child_reset_waits_for_its_channels,
-            rollback_does_not_count_on_withdrawals, unfunded_deposit_is_reported, lost_log_is_reported,
-            faulty_chain_is_not_trusted])
+            rollback_does_not_count_on_withdrawals, unfunded_deposit_is_reported, deposit_sees_the_latest_balance,
+            lost_log_is_reported, faulty_chain_is_not_trusted])
 
 
 if __name__ == "__main__":

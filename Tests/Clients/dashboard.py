@@ -154,6 +154,11 @@ class Network:
         expect(process.returncode == code, f"{words}: exit code {process.returncode}: {output}{errors}")
         return json.loads(output or "null")
 
+    def set_balance(self, account, peb):
+        """Services see the change only once a block has it."""
+        self.nodes["cn1"].ask("anvil_setBalance", account, hex(peb))
+        self.nodes["cn1"].ask("evm_mine")
+
     def check_services(self, feature, subject, checks):
         """Runs the checks in turn. If one fails, exits with the status and the logs of the feature's services."""
         for check in checks:

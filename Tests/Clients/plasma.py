@@ -198,6 +198,18 @@ def child_reset_waits_for_its_coins(plasma):
     plasma.network.run("reset", *child)
 
 
+def exit_sees_the_latest_balance(plasma):
+    carol = plasma.nodes()["carol"]
+    coin = plasma.deposit("carol")
+    plasma.network.set_balance(carol["status"]["account"], 0)
+    plasma.chain.wait("the empty account", lambda: plasma.nodes()["carol"]["status"]["balance"] == "0")
+    plasma.run("exit", "carol", coin, code=1)
+    plasma.network.set_balance(carol["status"]["account"], 100 * KLAY)
+    status, answer = request(f"{carol['url']}/v1/exits", {"coins": [coin]})
+    expect(status == 200, answer)
+    expect(coin not in plasma.owners(), "the coin has not exited")
+
+
 def coins_outlive_the_operators_store(plasma):
     count = sum(owner == "bob" for owner in plasma.owners().values())
     plasma.delete_store("operator")
@@ -235,8 +247,8 @@ def main():
             commands_pay_and_exit, concurrent_payments_use_different_coins, stopped_recipient_gets_the_coin_later,
             bad_offers_are_refused, rollback_loses_no_coin, rollback_needs_funds_and_challengers,
             snapshot_includes_the_nodes, kills_lose_no_coin, dashboard_shows_history_and_exits,
-            child_reset_waits_for_its_coins, wallet_without_its_store_takes_no_coin, coins_outlive_the_operators_store,
-            faulty_chain_is_not_trusted])
+            child_reset_waits_for_its_coins, exit_sees_the_latest_balance, wallet_without_its_store_takes_no_coin,
+            coins_outlive_the_operators_store, faulty_chain_is_not_trusted])
 
 
 if __name__ == "__main__":

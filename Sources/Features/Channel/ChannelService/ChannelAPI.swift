@@ -23,6 +23,7 @@ struct ChannelAPI {
     private var responses: [(responder: ServiceResponder, status: HTTPResponseStatus, body: JSONTree)] = []
     /// By payment.
     private var waits: [UInt64: [(responder: ServiceResponder, since: ContinuousClock.Instant)]] = [:]
+    private var funding: FundingQueue = FundingQueue()
     private var streams: [ServiceResponder] = []
     private var lastWarning: String?
 
@@ -52,6 +53,25 @@ struct ChannelAPI {
         guard let (operation, parameter) = ChannelOperation.matching(request) else {
             return refuse(responder, .notFound, "unknownOperation", "see GET /openapi.json for the operations")
         }
+        guard operation == .open || operation == .deposit else {
+            return perform(operation, parameter, request, responder, &node)
+        }
+        let entry = FundingQueue.Entry(
+            operation: operation, parameter: parameter, request: request, responder: responder)
+        if !funding.add(entry) { refuse(responder, .limitReached(FundingQueue.countMax)) }
+    }
+
+    /// - Parameter start: When the reading of the chain began that the node has just observed.
+    mutating func resumeFunding(readSince start: ContinuousClock.Instant, _ node: inout ChannelNode) {
+        for entry in funding.take(arrivedBefore: start) {
+            perform(entry.operation, entry.parameter, entry.request, entry.responder, &node)
+        }
+    }
+
+    private mutating func perform(
+        _ operation: ChannelOperation, _ parameter: String, _ request: ServiceRequest, _ responder: ServiceResponder,
+        _ node: inout ChannelNode
+    ) {
         do {
             let document: JSONTree =
                 request.body.isEmpty ? [:] : try JSONTree(parsing: request.body, file: "the request")
@@ -67,10 +87,14 @@ struct ChannelAPI {
         } catch let refusal as Refusal {
             refuse(responder, refusal.status, refusal.code, refusal.message)
         } catch let refusal as ChannelRefusal {
-            refuse(responder, refusal.status, String("\(refusal)".prefix { $0 != "(" }), refusal.message)
+            refuse(responder, refusal)
         } catch {
             refuse(responder, .badRequest, "invalidRequest", error.readableDescription)
         }
+    }
+
+    private mutating func refuse(_ responder: ServiceResponder, _ refusal: ChannelRefusal) {
+        refuse(responder, refusal.status, String("\(refusal)".prefix { $0 != "(" }), refusal.message)
     }
 
     private mutating func refuse(
@@ -189,6 +213,9 @@ struct ChannelAPI {
     }
 
     mutating func expireWaits(_ node: inout ChannelNode) {
+        for entry in funding.take(arrivedBefore: .now - FundingQueue.timeout) {
+            refuse(entry.responder, .chainUnavailable)
+        }
         let limit = ContinuousClock.now - Self.paymentWait
         for (id, waiting) in waits where waiting[0].since <= limit { endWaits(for: id, &node) { $0 <= limit } }
     }

@@ -146,8 +146,9 @@ package actor ChannelHost {
         var agent = agent
         while !Task.isCancelled {
             do throws(ChainError) {
+                let began: ContinuousClock.Instant = .now
                 let facts = try await agent.read(on: chain, locks: await heldLocks)
-                let calls = await observe(facts, gasSpent: agent.gasSpent)
+                let calls = await observe(facts, readSince: began, gasSpent: agent.gasSpent)
                 for (purpose, reason) in try await agent.submit(calls, on: chain) {
                     await warn("a transaction keeps failing (\(purpose.name)): \(reason)")
                 }
@@ -170,11 +171,13 @@ package actor ChannelHost {
 
     private func warn(_ text: String) { api.warn(text) }
 
-    private func observe(_ facts: ChainFacts, gasSpent: UInt256) -> [DueCall] {
+    private func observe(_ facts: ChainFacts, readSince began: ContinuousClock.Instant, gasSpent: UInt256) -> [DueCall]
+    {
         beginInput()
         api.gasSpent = gasSpent
         guard !hasChainFault else { return [] }
         node.observe(facts)
+        api.resumeFunding(readSince: began, &node)
         let calls = node.dueCalls()
         flush()
         return failure == nil ? calls : []

@@ -132,7 +132,10 @@ struct WalletRole: PlasmaRole {
             // The recipient's wallet may be new.
             steps = 0
             return ["coins": .array(paid.compactMap { wallet.book.coins[$0] }.map { reports.json($0, of: wallet) })]
-        case ["POST", "exits"]: try wallet.exit(coins(besides: "force"), force: body["force"].present?.bool() ?? false)
+        case ["POST", "exits"]:
+            // The KLAY for the bond may have arrived since the last step.
+            if wallet.book.ledger.balance <= PlasmaContract.bond { _ = try await step(on: chain) }
+            try wallet.exit(coins(besides: "force"), force: body["force"].present?.bool() ?? false)
         case ["POST", "truncations"]: try wallet.truncate(coins())
         case ["POST", "offers"]:
             guard let objection = try await wallet.receive(CoinOffer(body), on: chain) else {
