@@ -145,7 +145,8 @@ def unfunded_deposit_is_reported(channels):
     channels.network.set_balance(account, KLAY)
     expect(rolls_back(channels, before, keeps=True), "the rollback was refused")
     channels.chain.wait("the finding", lambda: codes() == ["channel.depositUnfunded"])
-    channels.network.run("fund", account, 30_000)
+    advice = next(text for text in channels.network.run("channel", "status").split("`")[1::2] if " fund " in text)
+    subprocess.run(advice.replace("AMOUNT", "30000"), shell=True, check=True, cwd=channels.network.directory)
     channels.wait_for_nets(**nets)
 
 

@@ -165,6 +165,16 @@ extension ServiceFleet {
             reason: "add --force to accept that")
     }
 
+    /// One line for each health finding, with commands that select this network.
+    package func findingLines(of reports: [ServiceReport]) -> [String] {
+        reports.flatMap { report -> [String] in
+            (report.status?["findings"]?.items ?? []).map { finding -> String in
+                let advice: String = Invocation.pastable(finding["advice"]?.text ?? "", in: network.folder.path)
+                return "\(report.name): \(finding["message"]?.text ?? ""). \(advice)"
+            }
+        }
+    }
+
     private func waitUntilReady(_ nodes: [ServiceFolder], within timeout: Duration) async throws {
         for node in nodes {
             try await wait(for: "\(node.name) to start", at: node, within: timeout) { try isReady(node, status: $0) }

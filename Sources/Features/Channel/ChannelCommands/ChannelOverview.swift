@@ -11,11 +11,13 @@ import ServiceHost
 /// The state of all channel nodes, for people and as JSON.
 struct ChannelOverview {
     private let reports: [ServiceReport]
+    private let findings: [String]
     private let hint: String
 
     init(of fleet: ChannelFleet) async throws {
         hint = "there are no channel nodes: run \(fleet.network.command("channel up"))"
         reports = try await fleet.reports()
+        findings = fleet.findingLines(of: reports)
     }
 
     var json: JSONTree { .array(reports.map(\.json)) }
@@ -24,7 +26,6 @@ struct ChannelOverview {
         guard !reports.isEmpty else { return [hint] }
         var nodes = Table("node", "role", "state", "account balance", "API")
         var channels = Table("channel", "state", "can send", "can receive", "locked", "net", "watchtower")
-        var findings: [String] = []
         let isWatched: Bool = reports.contains { $0.role == ChannelRole.watchtower.rawValue && $0.status != nil }
         let protections: [JSONTree: String] = [true: "up to date", false: isWatched ? "behind" : "down"]
         for report in reports {
@@ -38,9 +39,6 @@ struct ChannelOverview {
                     cells: ["\(report.name) > \(channel["partner"]?.text ?? "")", channel["state"]?.text ?? ""]
                         + ["spendable", "receivable", "locked"].map { channel.amount($0).formattedKLAY }
                         + [channel.signedKLAY("net"), protection])
-            }
-            for finding in status?["findings"]?.items ?? [] {
-                findings.append("\(report.name): \(finding["message"]?.text ?? ""). \(finding["advice"]?.text ?? "")")
             }
         }
         return [nodes.lines, channels.lines.count > 1 ? channels.lines : [], findings].filter { !$0.isEmpty }

@@ -178,7 +178,7 @@ struct ChannelReports {
                         "channel.depositUnfunded",
                         "the node must deposit \(missing.formattedKLAY) in the channel with \(partner) again, and has "
                             + book.facts.balance.formattedKLAY,
-                        "Add KLAY with `firetower fund \(book.settings.account)`.")
+                        "Add KLAY with `firetower fund \(book.settings.account) AMOUNT`.")
                 }
                 return .finding(
                     "channel.restoring", "a rollback has removed a deposit from the channel with \(partner)",

@@ -38,7 +38,7 @@ extension ServiceOptions {
 
     fileprivate func printStatus(of fleet: PlasmaFleet) async throws {
         let reports = try await fleet.reports()
-        var (table, findings): (Table, [String]) = (Table("node", "state", "holds", "API"), [])
+        var table: Table = Table("node", "state", "holds", "API")
         for report in reports {
             guard let status = report.status else {
                 table.add(report.name, "down")
@@ -51,16 +51,12 @@ extension ServiceOptions {
                     separator: ", ")
                 : "\(count("coinCount", "coin")), can spend \(status.amount("owned").formattedKLAY)"
             table.add(report.name, "running", holds, report.url ?? "")
-            findings +=
-                status["findings"]?.items?.map {
-                    "\(report.name): \($0["message"]?.text ?? ""). \($0["advice"]?.text ?? "")"
-                } ?? []
         }
         print(
             .array(reports.map(\.json)),
             or: reports.isEmpty
                 ? "there are no Plasma nodes: run \(fleet.command("up"))"
-                : (table.lines + findings).joined(separator: "\n"))
+                : (table.lines + fleet.findingLines(of: reports)).joined(separator: "\n"))
     }
 }
 

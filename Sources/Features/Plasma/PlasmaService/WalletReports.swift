@@ -164,7 +164,7 @@ struct WalletReports {
                 .finding(
                     "plasma.depositUnfunded",
                     "the wallet must deposit \(book.pendingDeposits.formattedKLAY), and has \(book.ledger.balance.formattedKLAY)",
-                    "Add KLAY with `firetower fund \(book.account)`."))
+                    "Add KLAY with `firetower fund \(book.account) AMOUNT`."))
         }
         if wallet.hasLostStore {
             findings.append(
