@@ -129,6 +129,12 @@ class Automine(unittest.TestCase):
         self.assertEqual(self.network.everywhere("eth_getBalance", STRANGER), {json.dumps(hex(100))})
         self.assertEqual(self.network.everywhere("eth_blockNumber"), {json.dumps(hex(21))})
 
+    def test_a_ranger_estimates_a_payment_to_the_zero_address_like_a_validator(self):
+        # Creation code that passes its value on to the zero address.
+        burn = {"from": DEV0, "value": "0x1", "data": "0x5f5f5f5f345f5af1"}
+        self.assertEqual(self.network.everywhere("eth_estimateGas", burn), {json.dumps(self.rpc("eth_estimateGas", burn))})
+        self.assertEqual(balance(self.ranger, "0x" + "00" * 20, "pending"), 0)
+
     def test_the_fields_of_the_next_blocks_are_set(self):
         rpc, start = self.rpc, self.rpc.head("timestamp") + 5_000
         for method, value in [

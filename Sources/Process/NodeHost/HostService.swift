@@ -58,9 +58,7 @@ struct HostService: NodeService {
                 ? nil
                 : (
                     node.tail.height, node.pool, node.nextBaseFee, node.nextBlock.timestampMilliseconds,
-                    node.nextBlock.coinbase ?? node.council(at: node.tail.height + 1).member(
-                        self.host.publicKey.address)?.rewardAddress
-                        ?? .zero
+                    self.pendingBeneficiary(of: node)
                 )
         }
         guard let (parent, pool, baseFee, timestamp, beneficiary) = next else { return .unchanged }
@@ -70,6 +68,13 @@ struct HostService: NodeService {
                 after: parent, poolVersion: pool.version,
                 candidates: candidates.map { SentTransaction($0.transaction, from: $0.sender) },
                 beneficiary: beneficiary, timestamp: timestamp / 1_000))
+    }
+
+    /// A ranger names a validator. The reward would create the zero address, and gas estimates for calls that pay that
+    /// address would then lack the cost of a new account.
+    private func pendingBeneficiary(of node: borrowing Node<P256>) -> Address {
+        let council: Council = node.council(at: node.tail.height + 1)
+        return node.nextBlock.coinbase ?? (council.member(host.publicKey.address) ?? council.members[0]).rewardAddress
     }
 
     func peers() async -> [PeerReport] {
