@@ -538,7 +538,9 @@ let tests: [Target] = [
         ]),
     tests(
         "ChainClientTests",
-        uses: ["Primitives", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess", "Node", "ChainClient"]),
+        uses: [
+            "Primitives", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess", "OffChain", "Node", "ChainClient",
+        ]),
     tests("LabTests", uses: ["Primitives", "JSON", "Configuration", "Lab", "Scenarios"]),
     tests(
         "MisconductTests",

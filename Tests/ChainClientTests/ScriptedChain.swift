@@ -16,6 +16,9 @@ final class ScriptedChain: ChainView {
         var pool: [UInt64: Transaction] = [:]
         /// The next submissions fail like this. After `.unavailable` the pool has the transaction nevertheless.
         var failures: [ChainError] = []
+        /// What every transaction needs, whatever the estimate says.
+        var gasNeeded: Gas = 21_000
+        var reverts = false
         var submissions = 0
         var rebroadcasts: [Transaction] = []
 
@@ -68,7 +71,9 @@ final class ScriptedChain: ChainView {
             while state.pool[next] != nil { next += 1 }
             let receipts = state.included.filter { transactions.contains($0.hash) }.map {
                 ChainReceipt(
-                    transaction: $0.hash, height: state.head, succeeded: true, gasUsed: 21_000, gasPrice: state.baseFee,
+                    transaction: $0.hash, height: state.head,
+                    succeeded: !state.reverts && $0.gasLimit >= state.gasNeeded,
+                    gasUsed: min($0.gasLimit, state.gasNeeded), gasPrice: state.baseFee,
                     createdContract: nil, logs: [])
             }
             return AccountProgress(

@@ -1,6 +1,7 @@
 import Chain
 import Crypto
 import Node
+import OffChain
 import Primitives
 import Synchronization
 import Testing
@@ -54,6 +55,32 @@ struct TransactionSenderTests {
         let included = chain.state.withLock(\.included)
         #expect(included.count == 1)
         #expect(includedHash(try await result(&sender)) == included.first?.hash)
+    }
+
+    @Test(arguments: [(30_000, [26_250, 52_500]), (21_000, [26_250, 26_250])] as [(Gas, [Gas])])
+    func `a failed call gets more gas only if it ran out`(needed: Gas, limits: [Gas]) async throws {
+        chain.state.withLock { ($0.gasNeeded, $0.reverts) = (needed, true) }
+        var sender = TransactionSender(key: key)
+        for _ in limits {
+            try await sender.submit(call, on: chain)
+            chain.mine()
+            #expect(try await result(&sender)?.failure != nil)
+        }
+        #expect(chain.state.withLock { $0.included.map(\.gasLimit) } == limits)
+    }
+
+    @Test func `a scheduled call that passes its estimate and keeps reverting is reported`() async throws {
+        chain.state.withLock { $0.reverts = true }
+        var scheduler = CallScheduler<Int>(key: key, proxy: try DeploymentProxy())
+        let due = ScheduledCall(purpose: 7, call: ContractCall(to: .zero))
+        var reported: [[Int]] = []
+        for _ in 0..<5 {
+            try await scheduler.update(on: chain)
+            let warnings = try await scheduler.submit([due], asOf: chain.state.withLock(\.head), on: chain)
+            reported.append(warnings.map(\.purpose))
+            chain.mine()
+        }
+        #expect(reported == [[], [], [], [], [7]])
     }
 
     @Test func `an earlier version that is included counts as included, not as replaced`() async throws {

@@ -21,6 +21,8 @@ public struct TransactionSender: Sendable {
     private var staleUpdates = 0
     /// The foreign nonce that holds up `pending`, and the height at which that was first seen.
     private var blocked: (nonce: UInt64, since: Height)?
+    /// The latest calls that have run out of gas, oldest first.
+    private var underestimated: [ContractCall] = []
 
     /// The gas limit of a transaction (EIP-7825).
     public static let gasMax: Gas = 1 << 24
@@ -35,6 +37,7 @@ public struct TransactionSender: Sendable {
     static let rebroadcastBlocks: Height = 4
     /// Updates after which an earlier era is accepted: the network was then created again, not merely behind.
     static let staleUpdatesMax = 100
+    private static let underestimatedMax: Int = 16
     private static let transferGas: Gas = 21_000
 
     /// - Parameter ownsAccount: Whether nobody else sends from the account. A stuck transaction that an earlier process
@@ -43,10 +46,13 @@ public struct TransactionSender: Sendable {
         (self.key, account, self.policy, self.ownsAccount) = (key, key.address, policy, ownsAccount)
     }
 
-    /// A gas limit for `call`, a quarter above the estimate. A call that would revert throws, with its reason.
+    /// A gas limit for `call`, a quarter above the estimate, or twice that if the call has run out of gas before.
+    ///
+    /// A call that would revert throws, with its reason.
     public func gasLimit(for call: ContractCall, on chain: some ChainView) async throws(ChainError) -> Gas {
         do throws(ChainError) {
-            return min(Self.gasMax, min(Self.gasMax, try await chain.estimateGas(of: call, from: account)) * 5 / 4)
+            let limit: Gas = min(Self.gasMax, try await chain.estimateGas(of: call, from: account)) * 5 / 4
+            return min(Self.gasMax, underestimated.contains(call) ? 2 * limit : limit)
         } catch {
             guard case .rejected = error, case let balance = try await chain.balance(of: account), balance < call.value
             else { throw error }
@@ -144,11 +150,19 @@ public struct TransactionSender: Sendable {
             } else if let fees {
                 result = await keepInPool(&entry, progress, fees, on: chain)
             }
+            if case .included(let receipt) = result { noteGasUse(of: entry, receipt) }
             if let result { results.append((entry.id, result)) } else { remaining.append(entry) }
         }
         pending = remaining
         if let fees { await unblock(progress, fees, on: chain) }
         return results
+    }
+
+    /// An inner call that runs out of gas leaves each caller a 64th of its gas (EIP-150), so some remains unused.
+    private mutating func noteGasUse(of entry: PendingTransaction, _ receipt: ChainReceipt) {
+        underestimated.removeAll { $0 == entry.call }
+        guard !receipt.succeeded, receipt.gasUsed >= entry.transaction.gasLimit / 8 * 7 else { return }
+        underestimated = (underestimated + [entry.call]).suffix(Self.underestimatedMax)
     }
 
     /// Makes sure that the node has `entry` with a fee cap that covers the base fee.

@@ -21,6 +21,8 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
         /// The call is not sent again before the agent has read this block.
         var notBefore: Height = 0
         var failures = 0
+        /// Of the latest transaction that failed, until it is reported.
+        var unreportedFailure: String?
         /// What its transaction sends to the creator of the CREATE2 proxy, for that one's gas.
         var proxyFunding: UInt256 = 0
     }
@@ -50,7 +52,9 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
                 attempts[purpose]?.notBefore = receipt.height
                 costs.note(receipt, prepaying: attempts[purpose]?.proxyFunding ?? 0)
             }
-            if result.failure != nil { attempts[purpose]?.failures += 1 }
+            guard let failure = result.failure else { continue }
+            attempts[purpose]?.failures += 1
+            attempts[purpose]?.unreportedFailure = failure
         }
     }
 
@@ -74,6 +78,9 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
             guard attempt.transactions.isEmpty, height >= attempt.notBefore else { continue }
             defer { attempts[call.purpose] = attempt }
             attempt.proxyFunding = 0
+            if attempt.failures >= Self.failuresUntilWarning, let failure = attempt.unreportedFailure.take() {
+                warnings.append((call.purpose, failure))
+            }
             do throws(ChainError) {
                 if call.call.to == proxy.own, try await chain.code(of: proxy.own, at: .latest).isEmpty {
                     try await restoreProxy(&attempt, on: chain)
