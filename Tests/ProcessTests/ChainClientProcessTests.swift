@@ -57,6 +57,19 @@ extension Processes {
             }
         }
 
+        @Test func `catching up leaves a node that is behind, and no other`() async throws {
+            try await TestNetwork.run(council: 1, rangers: 1) { network in
+                let (validator, ranger) = (network.record.nodes[0], network.record.nodes[1])
+                _ = try await Links(network.network).partition([["cn1"], ["rn1"]])
+                try await network.advance(3, [validator])
+                for nodes in [[validator, ranger], [ranger, validator]] {
+                    let chain = try await ChainClient(nodes.map { RPCAddress($0.rpc) })
+                    await chain.catchUp()
+                    #expect(chain.address.endpoint == validator.rpc)
+                }
+            }
+        }
+
         @Test func `a task's default deposit follows the base fee`() async throws {
             try await TestNetwork.run(council: 1, rangers: 0) { network in
                 let (chain, _) = try await connect(to: network)

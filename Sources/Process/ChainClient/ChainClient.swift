@@ -88,6 +88,9 @@ public final class ChainClient: Sendable {
         return try await node.results(of: [call]) + node.results(of: reads)
     }
 
+    /// Changes to another node if that is ahead, so that the next reads show what other clients have already seen.
+    public func catchUp() async { await nodes.replaceIfBehind() }
+
     /// Runs `attempt` on the node in use, and on others for as long as the node is at fault.
     ///
     /// - Parameter attempt: Also receives whether an earlier attempt ended without a response.

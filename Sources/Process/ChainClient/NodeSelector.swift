@@ -64,6 +64,14 @@ final class NodeSelector: Sendable {
         return NodeHealth.best(of: found.map(\.health), toReplace: nil).map { use(found[$0].client) } ?? node
     }
 
+    /// The current node is probed last, so that a block between the probes does not make it look behind.
+    func replaceIfBehind() async {
+        let node: RPCClient = current
+        let others = await probe(candidates(besides: [node.address]))
+        let own: NodeHealth? = await probe([node]).first?.health
+        if let best = NodeHealth.best(of: others.map(\.health), toReplace: own) { _ = use(others[best].client) }
+    }
+
     /// Sends a request to some other nodes, and ignores their responses: the caller has an answer from its own node.
     func sendToOthers(_ request: RPCRequest) async {
         await withTaskGroup { group in

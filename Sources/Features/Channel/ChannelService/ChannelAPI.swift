@@ -39,6 +39,8 @@ struct ChannelAPI {
         set { reports.names = newValue }
     }
 
+    var awaitsBalance: Bool { !funding.isEmpty }
+
     func account(named name: String) -> Address? { names.first { $0.value == name }?.key }
 
     /// A warning that repeats is logged once.

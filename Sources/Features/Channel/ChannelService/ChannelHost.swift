@@ -147,6 +147,7 @@ package actor ChannelHost {
         while !Task.isCancelled {
             do throws(ChainError) {
                 let began: ContinuousClock.Instant = .now
+                if await awaitsBalance { await chain.catchUp() }
                 let facts = try await agent.read(on: chain, locks: await heldLocks)
                 let calls = await observe(facts, readSince: began, gasSpent: agent.gasSpent)
                 for (purpose, reason) in try await agent.submit(calls, on: chain) {
@@ -168,6 +169,7 @@ package actor ChannelHost {
     }
 
     private var heldLocks: [HashLock] { node.heldLocks }
+    private var awaitsBalance: Bool { api.awaitsBalance }
 
     private func warn(_ text: String) { api.warn(text) }
 

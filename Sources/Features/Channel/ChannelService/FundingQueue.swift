@@ -17,6 +17,8 @@ struct FundingQueue {
 
     private var entries: [Entry] = []
 
+    var isEmpty: Bool { entries.isEmpty }
+
     /// - Returns: False if the queue is full.
     mutating func add(_ entry: Entry) -> Bool {
         guard entries.count < Self.countMax else { return false }

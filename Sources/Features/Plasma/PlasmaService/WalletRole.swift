@@ -115,8 +115,7 @@ struct WalletRole: PlasmaRole {
         case ["POST", "deposits"]:
             try body.object(["amount", "coins"])
             let count: Int = try body["coins"].present?.integer(1...PlasmaLimits.coinsMax) ?? 1
-            // The account may have been funded since the last step.
-            _ = try await step(on: chain)
+            try await refreshBalance(on: chain)
             let new = try wallet.deposit(body["amount"].amount(), coins: count, salt: .random(in: 0 ... .max))
             return ["coins": .array(new.map { .string($0.coinText) })]
         case ["POST", "payments"]:
@@ -133,8 +132,7 @@ struct WalletRole: PlasmaRole {
             steps = 0
             return ["coins": .array(paid.compactMap { wallet.book.coins[$0] }.map { reports.json($0, of: wallet) })]
         case ["POST", "exits"]:
-            // The KLAY for the bond may have arrived since the last step.
-            if wallet.book.ledger.balance <= PlasmaContract.bond { _ = try await step(on: chain) }
+            if wallet.book.ledger.balance <= PlasmaContract.bond { try await refreshBalance(on: chain) }
             try wallet.exit(coins(besides: "force"), force: body["force"].present?.bool() ?? false)
         case ["POST", "truncations"]: try wallet.truncate(coins())
         case ["POST", "offers"]:
@@ -147,6 +145,12 @@ struct WalletRole: PlasmaRole {
         default: return try lookUp(route)
         }
         return [:]
+    }
+
+    /// The account may have been funded since the last step, and through another node.
+    private mutating func refreshBalance(on chain: ChainClient) async throws {
+        await chain.catchUp()
+        _ = try await step(on: chain)
     }
 
     private func lookUp(_ route: [String]) throws -> JSONTree? {
