@@ -181,6 +181,16 @@ class Faults(unittest.TestCase):
         self.assertEqual(self.heads("ws-repeat at=2", 4), [1, 2, 2, 3])
         self.assertRaises(ConnectionClosed, self.heads, "ws-drop at=2", 3)
 
+    def test_idle_chain_is_not_a_stalled_node(self):
+        with Network(PROGRAM, council=1, rangers=1, blockTime="0") as network, gateway(PROGRAM, directory=network.directory) as client:
+            client.ask("evm_setAutomine", True)
+            network.run("delay", "rn1", "400ms")
+            height = client.eth.block_number
+            # Longer than a node may stay behind.
+            time.sleep(2.5)
+            client.ask("evm_mine")
+            self.assertEqual(client.eth.block_number, height + 1)
+
     def test_silent_socket(self):
         async def listen():
             async with AsyncWeb3(WebSocketProvider(self.client.url.replace("http", "ws"))) as web3:
@@ -244,7 +254,10 @@ class Faults(unittest.TestCase):
     def test_random_reorganizations_spare_finalized_blocks(self):
         self.faults("reorg depth=5 rate=50%", "finality-lag blocks=2")
         final = {}
-        for _ in range(16):
+        for count in range(200):
+            # Transfers may share a block, and then there are fewer draws.
+            if count >= 16 and self.logged():
+                break
             self.transfer()
             block = self.eth.get_block("finalized")
             self.assertGreaterEqual(block["number"], max(final, default=0))

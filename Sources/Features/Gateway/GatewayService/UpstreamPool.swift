@@ -191,7 +191,10 @@ final class UpstreamPool {
         // A rollback lowers the height, but this probe may be older than what a client has seen.
         if observations == before || own.isAhead(of: last?.health ?? own) { last = (index, own) }
         let (others, isStalled) = (members.compactMap(\.health), detector.isStalled(own, at: .now - start))
-        guard let better = NodeHealth.best(of: others, toReplace: own).map({ others[$0] }) else { return }
+        guard let better = NodeHealth.best(of: others, toReplace: own).map({ others[$0] }) else {
+            // The time without blocks on an idle chain is no stall, even if another node gets the next block first.
+            return detector = StallDetector()
+        }
         if better.hasProvenFault {
             abandon(index, because: "another node has stopped at a proven fault")
         } else if isStalled {
