@@ -1,3 +1,4 @@
+import Chain
 import Configuration
 import Foundation
 import JSON
@@ -188,6 +189,39 @@ extension Processes {
                     let run = try await job.end(within: NodeProgram.runDeadline)
                     #expect(run.status == 2 && run.errors.contains("running"), "\(run.testDescription)")
                 }
+            }
+        }
+
+        @Test
+        func `has the fault occur although the links are too slow for the first round`() async throws {
+            try await TestNetwork.run(rangers: 1) { network in
+                try #require(try await run(network, "delay", "all", "400ms").succeeded)
+                let sealed = try await run(network, "inject", "wrong-state-root", "--wait", "20s", "--json")
+                let convicted = try sealed.json()["convicted"]?.items
+                #expect(sealed.status == 0 && convicted?.count == 3, "\(sealed.testDescription)")
+            }
+        }
+
+        @Test
+        func `stays true while a validator is down`() async throws {
+            try await TestNetwork.run(rangers: 1) { network in
+                let committee = try network.network.genesis().council.committee(at: 1, parent: .zero, sizeMax: 4)
+                let names = (0..<4).map {
+                    network.record.name(of: committee.proposer(height: $0, round: 0).address.hex)
+                }
+                try #require(try await run(network, "kill", names[1]).succeeded)
+
+                let head = try #require(try await network.call(network.node(names[0]), "eth_blockNumber").unsigned)
+                let itsTurn = head / 4 * 4 + 17
+                let vote = try await run(network, "inject", "double-commit", "--height", "\(itsTurn)", "--wait", "20s")
+                #expect(vote.status == 0, "\(vote.testDescription)")
+
+                // It is a member of the colluding quorum.
+                let block = try await run(
+                    network, "inject", "wrong-state-root", "--node", names[0], "--wait", "20s", "--json")
+                let answer = try block.json()
+                #expect(block.status == 1 && answer["didNotHappen"]?.text != nil, "\(block.testDescription)")
+                #expect(answer["wrongAccusations"]?.items == [], "\(block.testDescription)")
             }
         }
 

@@ -38,6 +38,7 @@ extension ByzantineNode {
 
     private mutating func noteSpoiled(_ vote: Vote) {
         guard let stage, stage.height == vote.height, stage.spoiled.contains(vote.block) else { return }
+        self.stage?.hasProposedSpoiled = true
         for part in stage.parts where part.order.level == .proposal && part.order.round == vote.round {
             settle(part.order, .applied(height: vote.height, round: vote.round))
         }
@@ -62,7 +63,7 @@ extension ByzantineNode {
     mutating func contradict(_ prepare: Vote) {
         for fault in [Injection.Fault.doubleCommit, .amnesia] {
             guard let order = part(in: fault), order.round == prepare.round else { continue }
-            contradict(prepare.block, for: order)
+            contradict(prepare.block, in: prepare.round, for: order)
             settle(order, .applied(height: prepare.height, round: prepare.round))
         }
         if let order = part(in: .tooFewSeals), order.round == prepare.round,
@@ -75,8 +76,8 @@ extension ByzantineNode {
     }
 
     /// Commits to `block`, and in the same breath to another one, or asks for the next round as if it never had.
-    mutating func contradict(_ block: Hash32, for order: Injection) {
-        let (height, round) = (order.height, order.round)
+    mutating func contradict(_ block: Hash32, in round: UInt64, for order: Injection) {
+        let height: Height = order.height
         guard order.fault == .doubleCommit || order.fault == .amnesia else { return }
         vote(.commit(height: height, round: round, block: block), to: nil)
         if order.fault == .doubleCommit {

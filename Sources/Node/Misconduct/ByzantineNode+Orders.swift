@@ -14,6 +14,8 @@ struct Stage: Sendable {
 
     /// Spoiled blocks of one height that are remembered; there is one a round.
     static let spoiledMax = 16
+    static let ignoredTimeoutsMax: Int = 3
+    static let roundExtension: Duration = .seconds(1)
 
     let height: Height
     let committee: Committee
@@ -24,6 +26,9 @@ struct Stage: Sendable {
     private(set) var spoiled: [Hash32] = []
     /// Whether a block was asked for beside what consensus asks for: one a height.
     var hasExtraBlock = false
+    /// Whether this node has sent a proposal for one of `spoiled`.
+    var hasProposedSpoiled: Bool = false
+    var ignoredTimeouts: Int = 0
 
     mutating func remember(spoiled block: Hash32) {
         if !spoiled.contains(block), spoiled.count < Self.spoiledMax { spoiled.append(block) }
@@ -103,6 +108,19 @@ extension ByzantineNode {
         stage?.parts.first { $0.order.fault == fault && $0.cast?.liars.contains(address) == true }?.order
     }
 
+    /// Whether to ignore the round's timeout. A colluding quorum needs all of its members, so it waits for a slow one.
+    mutating func extendsRound() -> Bool {
+        guard let stage, stage.height == node.consensus.height, stage.ignoredTimeouts < Stage.ignoredTimeoutsMax,
+            stage.parts.contains(where: {
+                $0.order.level == .sealed && $0.order.round == node.consensus.round && orders.isWaiting($0.order)
+                    && $0.cast?.liars.contains(address) == true
+            })
+        else { return false }
+        self.stage?.ignoredTimeouts += 1
+        perform(.setTimer(.round, after: Stage.roundExtension))
+        return true
+    }
+
     // MARK: What becomes of them
 
     /// Whether an order can still be withdrawn: at the height that is being decided it may have begun.
@@ -118,7 +136,8 @@ extension ByzantineNode {
     }
 
     mutating func settle(_ order: Injection, _ status: InjectionReport.Status) {
-        guard orders.settle(order, status) else { return }
+        let hasProposed: Bool = stage?.height == order.height && stage?.hasProposedSpoiled == true
+        guard orders.settle(order, status, hasProposed: hasProposed) else { return }
         let fault = order.fault.rawValue
         switch status {
         case .applied(let height, let round): remark("fault injected: \(fault) at height \(height), round \(round)")
@@ -131,7 +150,7 @@ extension ByzantineNode {
     mutating func headMoved(to block: SealedBlock) {
         for part in stage?.parts ?? [] where orders.isWaiting(part.order) && fork?.order != part.order {
             let outcome = outcome(of: part, sealed: block)
-            if case .applied = outcome { contradict(block.hash, for: part.order) }
+            if case .applied(_, let round) = outcome { contradict(block.hash, in: round, for: part.order) }
             settle(part.order, outcome)
         }
         for order in orders.ahead where order.height > block.number && order.height <= block.block.lastHeight {
@@ -153,7 +172,7 @@ extension ByzantineNode {
             switch order.fault {
             case .silentValidator: true
             // Others were faster than this validator's own votes; what it signs now contradicts itself all the same.
-            case .doubleCommit, .amnesia: round == order.round
+            case .doubleCommit, .amnesia: round >= order.round
             default: order.level == .sealed && stage?.spoiled.contains(block.hash) == true
             }
         guard isDone else {

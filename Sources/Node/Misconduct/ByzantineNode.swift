@@ -112,6 +112,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
             return isForMisconduct(block, height: height, round: round) ? nil : event
         case .verified(_, _, .proven(let fault)):
             return isTooEarly(fault) && postpone(event) ? nil : event
+        case .timer(.round): return extendsRound() ? nil : event
         default: return event
         }
     }

@@ -91,6 +91,8 @@ public struct InjectionReport: Sendable, Hashable {
 
     public let injection: Injection
     public internal(set) var status: Status = .waiting
+    /// Whether this node has proposed the faulty block of an injection that was missed. That can be proven against it.
+    public internal(set) var hasProposed: Bool = false
 
     public init(_ injection: Injection, _ status: Status = .waiting) {
         self.injection = injection

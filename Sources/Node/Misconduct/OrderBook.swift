@@ -36,9 +36,10 @@ struct OrderBook: Sendable {
     mutating func withdraw(_ order: Injection) { ahead.removeAll { $0 == order } }
 
     /// Notes what became of an order; the first outcome stands. Returns whether this is it.
-    mutating func settle(_ order: Injection, _ status: InjectionReport.Status) -> Bool {
+    mutating func settle(_ order: Injection, _ status: InjectionReport.Status, hasProposed: Bool = false) -> Bool {
         guard let index = reports.firstIndex(of: InjectionReport(order)) else { return false }
         reports[index].status = status
+        if case .missed = status { reports[index].hasProposed = hasProposed }
         let settled = reports.indices.filter { reports[$0].status != .waiting }
         if settled.count > Self.settledMax { reports.remove(at: settled[0]) }
         return true

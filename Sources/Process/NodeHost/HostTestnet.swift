@@ -46,7 +46,7 @@ struct HostTestnet: TestnetService {
                 case .applied(let height, let round): .applied(height: height, round: round)
                 case .missed(let why): .missed(why)
                 }
-            return FaultStatus(FaultRequest(report.injection), outcome)
+            return FaultStatus(FaultRequest(report.injection), outcome, hasProposed: report.hasProposed)
         }
     }
 

@@ -86,6 +86,7 @@ struct Comparison {
     private func isCulprit(_ address: Address, at height: Height) -> Bool {
         guard let name = seen.name(of: address) else { return false }
         return culprits.contains(name)
+            || seen.parts.contains { $0.node == name && $0.height == height && $0.hasProposed }
             || othersParts.contains { $0.node == name && $0.height == height && $0.outcome == .applied }
     }
 

@@ -73,6 +73,8 @@ public struct Observations: Sendable, Hashable {
         /// Whom the order names; nil where it is whose turn it is.
         public let actor: Address?
         public let outcome: Outcome
+        /// Whether the node has proposed a faulty block that its quorum then failed to seal.
+        public var hasProposed: Bool = false
 
         public init(node: String, fault: String, height: Height, actor: Address? = nil, outcome: Outcome) {
             (self.node, self.fault, self.height, self.actor, self.outcome) = (node, fault, height, actor, outcome)

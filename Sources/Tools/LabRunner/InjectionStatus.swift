@@ -17,7 +17,10 @@ extension Observations.Part {
             case "bystander": outcome = .bystander
             default: return nil
             }
-            return Self(node: node, fault: fault, height: height, actor: order["node"]?.address, outcome: outcome)
+            var part: Self = Self(
+                node: node, fault: fault, height: height, actor: order["node"]?.address, outcome: outcome)
+            part.hasProposed = order["proposed"] == true
+            return part
         }
     }
 }

@@ -205,6 +205,10 @@ extension JSONWriter {
             string("missed")
             name("reason")
             string(why)
+            if status.hasProposed {
+                name("proposed")
+                bool(true)
+            }
         }
     }
 }

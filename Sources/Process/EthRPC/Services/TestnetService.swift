@@ -79,9 +79,11 @@ public struct FaultStatus: Sendable, Hashable {
 
     public let request: FaultRequest
     public let outcome: Outcome
+    /// Whether the node has proposed the faulty block of an injection that was missed.
+    public let hasProposed: Bool
 
-    public init(_ request: FaultRequest, _ outcome: Outcome) {
-        (self.request, self.outcome) = (request, outcome)
+    public init(_ request: FaultRequest, _ outcome: Outcome, hasProposed: Bool = false) {
+        (self.request, self.outcome, self.hasProposed) = (request, outcome, hasProposed)
     }
 }
 
