@@ -93,7 +93,7 @@ extension Processes {
                 let status = try await run(["status"] + place)
                 #expect(status.output.contains("STAKED") && status.output.contains("cn5"), "\(status.output)")
                 // Two whole epochs after the rangers have registered.
-                try await network.advance(60)
+                for _ in 0..<6 { try await network.advance(10) }
                 _ = try await network.network.down()
                 let paid = try await run(["contributions", "--epoch", "2"] + place)
                 #expect(paid.succeeded && paid.output.contains("matches the contract"), "\(paid.testDescription)")

@@ -153,14 +153,14 @@ extension Processes {
         @Test
         func `of too few seals convicts nobody, and is refused with the count in the log`() async throws {
             try await TestNetwork.run { network in
-                let height = try await network.inject("too-few-seals", level: "G")
-                for ranger in network.rangers {
-                    try await until("\(ranger.name) logs the refusal") {
-                        try network.log(ranger).contains("1 of 3 seals")
-                    }
+                // A ranger checks only the block after its head, so one that lags needs another attempt.
+                var height: Height = 0
+                try await until("every ranger logs a refusal") {
+                    height = try await network.inject("too-few-seals", level: "G")
+                    // The same block arrives with its quorum and is taken.
+                    try await network.reach(height + 2)
+                    return try network.rangers.allSatisfy { try network.log($0).contains("1 of 3 seals") }
                 }
-                // The same block arrives with its quorum and is taken.
-                try await network.reach(height + 2)
                 for ranger in network.rangers {
                     #expect(try await network.flags(ranger, at: height).isEmpty)
                     #expect(try await network.validatedHead(ranger) > height)
