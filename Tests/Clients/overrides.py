@@ -260,6 +260,16 @@ class Automine(unittest.TestCase):
 
 
 class Together(unittest.TestCase):
+    def test_a_slow_revert_restores_automine_before_a_timed_block(self):
+        network = Network(self.addCleanup, "--council", "1", "--rangers", "1", "--block-time", "100ms")
+        rpc = network.nodes[0]
+        network.succeed("delay", "rn1", "200ms")
+        rpc("evm_setAutomine", True)
+        snapshot, height = rpc("evm_snapshot"), rpc("eth_blockNumber")
+        rpc("evm_mine")
+        self.assertTrue(rpc("evm_revert", snapshot))
+        self.assertEqual((rpc("eth_blockNumber"), rpc("anvil_getAutomine")), (height, True))
+
     def test_overrides_and_runs_survive_crashes_snapshots_and_a_resync(self):
         network = Network(self.addCleanup, "--like", "anvil", "--rangers", "1")
         rpc = network.nodes[0]

@@ -134,6 +134,15 @@ extension Node {
     /// The time that a revert has to restore the pending overrides of its snapshot, such as a mining mode.
     private static var pauseAfterRollback: Duration { .seconds(1) }
 
+    /// A revert has discarded the override that turned timed blocks off, and its snapshot probably restores that. A short
+    /// block time would end first.
+    mutating func awaitMiningMode() {
+        guard freshRollback?.keepsTransactions == false, !clock.rhythm.waits else { return }
+        time.restartPeriod(Self.miningModeTimeout)
+    }
+
+    private static var miningModeTimeout: Duration { .seconds(2) }
+
     private var hasNextTimestamp: Bool { clock.nextTimestamp > 0 || overrides.settings.timestamp != nil }
 
     /// After a start, and after catching up, only the head's own time tells when it came.

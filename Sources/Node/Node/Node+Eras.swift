@@ -137,7 +137,9 @@ extension Node {
         memory.councils = councils
         // Whoever has lost its votes may have been in this era before.
         memory.lacksVotes = recollection != nil
+        let wasOnDemand: Bool = clock.rhythm.waits
         reset(to: memory, in: eras)
+        if wasOnDemand { awaitMiningMode() }
         note(.continued(height: tail.height, era: eras.latest?.era ?? 0))
         for message in greeting(isFirst: false) { send(message, to: table.numbers) }
         start()
