@@ -270,6 +270,11 @@ class Together(unittest.TestCase):
         self.assertTrue(rpc("evm_revert", snapshot))
         self.assertEqual((rpc("eth_blockNumber"), rpc("anvil_getAutomine")), (height, True))
 
+    def test_load_waits_for_a_validator_that_lags(self):
+        network = Network(self.addCleanup, "--rangers", "0", "--block-time", "250ms")
+        network.succeed("delay", "cn4", "400ms")
+        self.assertRegex(network.command("load", "--tps", "40", "--duration", "1s").stdout, r"included +40\b")
+
     def test_overrides_and_runs_survive_crashes_snapshots_and_a_resync(self):
         network = Network(self.addCleanup, "--like", "anvil", "--rangers", "1")
         rpc = network.nodes[0]

@@ -51,6 +51,7 @@ public struct LoadGenerator: Sendable {
             each: each, feeCap: feeCap, gas: gas, strangers: options.strangers)
         let lists = try await signed(senders, plan)
         let head = try await onChain { () throws(ChainError) in try await chain.height() }
+        await waitForFunding(in: head, at: targets)
         var outcome = await chain.reportingStalls { await measure(lists, targets, after: head, report) }
         try await onChain { () throws(ChainError) in
             if let token {
@@ -62,6 +63,21 @@ public struct LoadGenerator: Sendable {
             outcome.shortfall = try goal(total, gas).shortfall(of: outcome, command: network.command)
         }
         return outcome
+    }
+
+    private static let fundingTimeout: Duration = .seconds(3)
+    private static let fundingInterval: Duration = .milliseconds(20)
+
+    /// A node that lacks this block may reject the senders as unfunded. The load reports one that stays behind.
+    private func waitForFunding(in block: Height, at nodes: [NodeRecord]) async {
+        let end: ContinuousClock.Instant = .now + Self.fundingTimeout
+        for node in nodes {
+            let client: RPCClient = network.client(node, timeout: Self.fundingTimeout)
+            defer { client.close() }
+            while .now < end, !Task.isCancelled, let height = try? await client.height(), height < block {
+                await pause(Self.fundingInterval)
+            }
+        }
     }
 
     /// What one transaction may take.
