@@ -53,7 +53,9 @@ public struct ProcessIdentity: Hashable, Sendable {
         private static func look(_ id: Int32) -> Look? {
             guard let fields = ProcessTable.statistics(of: id) else { return nil }
             // A child that ended stays a zombie until it is waited for; in a long-lived launcher it may be ours.
-            if fields[0] == "Z" || fields[0] == "X" {
+            // The state is that of the first thread. Locks and sockets are released only when the last one exits.
+            let threads: Int = Int(fields[17]) ?? 0
+            if fields[0] == "Z" || fields[0] == "X", threads <= 1 {
                 _ = waitpid(id, nil, WNOHANG)
                 return nil
             }
