@@ -5,7 +5,7 @@
 FEATURES = {
     "basics": ["PrimitivesTests", "CryptoTests", "TrieTests", "CurvesTests", "ChainTests", "TidyTests"],
     "bridge": ["bridge-contracts", "bridge-transfers", "bridge-deployment", "bridge-rollbacks"],
-    "channels": ["ChannelTests", "channel-nodes", "channel-contracts"],
+    "channels": ["ChannelTests", "ProcessTests.Processes/ChannelFaultTests", "channel-nodes", "channel-contracts"],
     "child-chains": [
         "ChildChainTests", "ProcessTests.Processes/`A chain below another one`", "child-chain-clients",
     ],

@@ -90,6 +90,14 @@ public struct NodeProcess: Sendable {
         return try await Self.stop(identity, name: name, within: deadline)
     }
 
+    /// Waits for a node that stops by itself. Until it has exited, `start` takes it for a running one.
+    ///
+    /// - Returns: False if it is still running after `stopDeadline`.
+    package func waitForExit() async -> Bool {
+        guard let identity else { return true }
+        return await Self.ended(identity, within: Self.stopDeadline)
+    }
+
     /// Ends the node at once, as a crash would.
     package func kill() async throws(TestnetError) -> End {
         defer { forgetEnded() }

@@ -107,13 +107,12 @@ struct ChannelFaultRun {
         case .withholdSecret, .disappear:
             _ = try await arm(hub, ["fault": .string(fault.rawValue)])
             let payment = try await pay(target)
-            guard
-                payment.strings("route").contains(hub)
-                    || payment["failures"]?.items?.contains(where: { $0["hop"]?.text == hub }) == true
-            else {
+            guard try await hasOccurred(in: payment) else {
                 _ = try await arm(hub, ["fault": "none"])
                 throw TestnetError.operation(
-                    "cannot inject \(fault.rawValue)", reason: "the cheapest route does not use \(hub)")
+                    "cannot inject \(fault.rawValue)",
+                    reason:
+                        "the payment did not go through \(hub): \(payer) \(ChannelOverview.text(ofPayment: payment))")
             }
             let deed =
                 fault == .disappear
@@ -123,8 +122,22 @@ struct ChannelFaultRun {
             let count =
                 try await arm(payer, ["fault": "jam", "hub": .string(hub), "target": .string(target)])["locks"]?
                 .unsigned ?? 0
+            guard count > 0 else {
+                throw TestnetError.operation(
+                    "cannot inject jam", reason: "\(payer) cannot send \(hub) a lock for \(target)")
+            }
             return "\(payer) sent \(hub) \(count.counted("lock")) for \(target), whose secrets it will never reveal"
         }
+    }
+
+    /// A hub that is not on the route, or refuses the payment, has had no chance to misbehave.
+    private func hasOccurred(in payment: JSONTree) async throws -> Bool {
+        guard fault == .disappear else { return payment.strings("route").contains(hub) }
+        let silences: [JSONTree?] = [FailureReason.unreachable, .timedOut].map { .string("\($0)") }
+        let failures: [JSONTree] = payment["failures"]?.items ?? []
+        let process: NodeProcess = try fleet.process(fleet.node(hub))
+        guard failures.contains(where: { silences.contains($0["reason"]) }) else { return process.state == .stopped }
+        return await process.waitForExit()
     }
 
     @discardableResult
