@@ -90,6 +90,19 @@ def start_ends_a_fault(channels):
     expect(channels.run("pay", "bob", "alice", "0.1")["route"] == ["hub1", "alice"], "hub1 has disappeared")
 
 
+def started_hub_is_usable_at_once(channels):
+    urls = [channels.nodes()[name]["url"] for name in ("alice", "bob")]
+
+    def are_synced_and_usable():
+        return [one[key] for url in urls for one in request(f"{url}/v1/status")[1]["channels"]
+                if one["partner"] == "hub1" for key in ("synced", "usable")]
+
+    channels.run("kill", "hub1")
+    channels.chain.wait("the links are lost", lambda: not any(are_synced_and_usable()))
+    channels.run("start", "hub1")
+    expect(are_synced_and_usable() == [True] * 4, "start has returned too early")
+
+
 def stopped_tower_protects_nothing(channels):
     channels.run("kill", "tower")
     channels.chain.wait("no protection", lambda: not any(one["protected"] for one in channels.channels().values()))
@@ -384,7 +397,7 @@ def main():
         channels.run("up")
         network.check_services("channel", channels, [
             commands_pay, api_is_described_and_guarded, start_ends_a_fault, stopped_tower_protects_nothing,
-            sample_sells_a_quote, rollback_needs_the_depositors, rollback_costs_nothing,
+            started_hub_is_usable_at_once, sample_sells_a_quote, rollback_needs_the_depositors, rollback_costs_nothing,
             kept_deposits_wait_for_the_contracts, snapshot_includes_the_nodes, kills_lose_nothing,
             snapshot_during_payments_is_consistent, dashboard_shows_them, child_reset_waits_for_its_channels,
             rollback_does_not_count_on_withdrawals, unfunded_deposit_is_reported, deposit_sees_the_latest_balance,

@@ -17,7 +17,7 @@ package protocol ServiceFleet: Sendable {
     init(network: LocalNetwork, executable: String)
 
     /// Whether a service with this status has completed its start.
-    func isReady(_ node: ServiceFolder, status: JSONTree) throws -> Bool
+    func isReady(_ node: ServiceFolder, status: JSONTree) async throws -> Bool
 }
 
 extension ServiceFleet {
@@ -177,7 +177,9 @@ extension ServiceFleet {
 
     private func waitUntilReady(_ nodes: [ServiceFolder], within timeout: Duration) async throws {
         for node in nodes {
-            try await wait(for: "\(node.name) to start", at: node, within: timeout) { try isReady(node, status: $0) }
+            try await wait(for: "\(node.name) to start", at: node, within: timeout) {
+                try await isReady(node, status: $0)
+            }
         }
     }
 
@@ -188,7 +190,7 @@ extension ServiceFleet {
     @discardableResult
     package func wait(
         for what: String, at node: ServiceFolder, path: String? = nil, within timeout: Duration = Self.timeout,
-        until condition: (JSONTree) throws -> Bool
+        until condition: (JSONTree) async throws -> Bool
     ) async throws -> JSONTree {
         let (end, client) = (ContinuousClock.now + timeout, ServiceClient(node, timeout: .seconds(5)))
         var notice = WaitNotice(network.chainClient())
@@ -198,7 +200,7 @@ extension ServiceFleet {
             }
             do {
                 let response = if let path { try await client.request(path) } else { try await client.status() }
-                if try condition(response) { return response }
+                if try await condition(response) { return response }
             } catch let error as ChainError where error.isUnavailable {
                 // It may still be starting. The timeout reports a service that stays silent.
             }

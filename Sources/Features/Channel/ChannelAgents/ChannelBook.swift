@@ -145,6 +145,9 @@ extension ChannelBook {
         channels[index].closure == .none && obstacleToSigning(in: index) == nil
     }
 
+    /// Whether the node has compared balance proofs with the partner since they connected.
+    package func isSynced(_ index: Int) -> Bool { channels[index].session.isSynced }
+
     /// Whether the chain shows every deposit that it has ever shown, which after a rollback it may not.
     package func hasAllDeposits(_ index: Int) -> Bool {
         guard let chain = onChain(index) else { return false }

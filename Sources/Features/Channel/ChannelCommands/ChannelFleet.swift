@@ -77,10 +77,20 @@ struct ChannelFleet: ServiceFleet {
 
     // MARK: Waiting
 
-    /// It has read the chain, and is connected to all other nodes that are running.
-    func isReady(_ node: ServiceFolder, status: JSONTree) throws -> Bool {
+    /// It has read the chain, is connected to all running nodes, and has compared balance proofs with those that are its
+    /// partners. Until both ends of a channel have done that, payments avoid it.
+    func isReady(_ node: ServiceFolder, status: JSONTree) async throws -> Bool {
         let running = try nodes.filter { $0.name != node.name && process($0).state == .running }
-        return status["ready"] == true && running.allSatisfy { status.strings("peers").contains($0.name) }
+        guard status["ready"] == true, running.allSatisfy({ status.strings("peers").contains($0.name) }) else {
+            return false
+        }
+        for partner in running {
+            guard let own = status.channel(with: partner.name), own["state"] == "open",
+                let other = try await ServiceClient(partner).status().channel(with: node.name), other["state"] == "open"
+            else { continue }
+            if own["synced"] == false || other["synced"] == false { return false }
+        }
+        return true
     }
 
     @discardableResult

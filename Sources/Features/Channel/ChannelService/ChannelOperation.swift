@@ -152,6 +152,7 @@ enum ChannelOperation: String, CaseIterable {
                 "id": text, "partner": party, "state": choice(ChannelReports.states), "usable": flag, "deposit": peb,
                 "partnerDeposit": peb, "withdrawn": peb, "spendable": peb, "receivable": peb, "locked": peb, "net": peb,
                 "locks": number, "nonce": number, "partnerNonce": number, "pending": flag, "logLost": flag,
+                "synced": flag,
                 "shortfall": peb, "protected": ["type": ["boolean", "null"]],
             ]),
             "Event": object(

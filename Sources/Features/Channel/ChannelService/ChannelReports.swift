@@ -138,7 +138,7 @@ struct ChannelReports {
                 chain?.isFinished == true ? 0 : Int64(channel.sent.locks.count + channel.received.locks.count)),
             "nonce": .count(channel.sent.proof.nonce), "partnerNonce": .count(channel.received.proof.nonce),
             "pending": .bool(isPending && (chain?.state ?? .open) == .open), "logLost": .bool(channel.hasLostLog),
-            "shortfall": .peb(book.shortfall(of: index)),
+            "shortfall": .peb(book.shortfall(of: index)), "synced": .bool(book.isSynced(index)),
             "protected": node.isProtected(channel).map { .bool($0 || chain?.state == .settled) } ?? .null,
         ]
     }
