@@ -105,6 +105,7 @@ extension Processes.`A fault` {
 
             // The honest one has shown them the proposal too: that convicts its proposer once more.
             let flags = try await network.flagged(at: height) { ($0["guilty"]?.items?.count ?? 0) >= 3 }
+            try await network.rangersHalt(below: height)
             let certificate = try await network.call(council, "council_certificate", .string(height.quantity))
             let sealers = try #require(certificate["seals"]?.items).compactMap { $0["validator"]?.text }
             for flag in flags {

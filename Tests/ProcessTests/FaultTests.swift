@@ -22,6 +22,7 @@ extension Processes {
                     try #require(network.record.council.first { $0.address == address })
                 }
                 let flags = try await network.flagged(at: height) { $0["guilty"]?.items?.count == lax.count }
+                try await network.rangersHalt(below: height)
                 let sealers = try #require(
                     try await network.call(
                         lax[0], "council_certificate", .string(height.quantity))["seals"]?.items)

@@ -180,6 +180,18 @@ struct TestNetwork: Sendable {
         return found
     }
 
+    /// Waits until every ranger has halted below the invalid sealed block at `height`, and serves its parent.
+    ///
+    /// A flag does not show that: the proposal raises one too, and a ranger that lags gets proofs from its peers.
+    func rangersHalt(below height: Height) async throws {
+        for ranger in rangers {
+            try await until("\(ranger.name) halts below block \(height)", within: Self.blockDeadline) {
+                try await call(ranger, "council_status")["stopped"]?["height"]?.unsigned == height
+            }
+        }
+        try await reach(height - 1, rangers)
+    }
+
     func validatedHead(_ ranger: NodeRecord) async throws -> Height {
         try #require(try await call(ranger, "ranger_status")["validatedHeight"]?.unsigned)
     }

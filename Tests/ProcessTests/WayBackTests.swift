@@ -119,6 +119,7 @@ extension Processes {
             let height = try await network.inject("wrong-state-root", level: "S")
             let flags = try await network.flagged(at: height) { $0["kind"]?.text == "EXEC" }
             let id = try #require(flags.first?["id"]?.text)
+            try await network.rangersHalt(below: height)
             let (folder, file) = (network.folder.path, "\(network.folder.path)/evidence")
             for _ in 1...2 {
                 let saved = try await NodeProgram.run("faults", "save", id, file, "--dir", folder)
@@ -147,6 +148,7 @@ extension Processes {
                     let height = try await network.inject("wrong-state-root", level: "S")
                     let flags = try await network.flagged(at: height) { $0["kind"]?.text == "EXEC" }
                     #expect(flags.count == network.rangers.count, "turn \(turn)")
+                    try await network.rangersHalt(below: height)
                     let recovery = try await run("recover", "--keep")
                     #expect(recovery.succeeded, "\(recovery.testDescription)")
                     try await network.advance(2, network.record.nodes)
