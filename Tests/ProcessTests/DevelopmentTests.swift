@@ -119,6 +119,7 @@ extension Processes {
                 _ = try await network.call(cn1, "evm_setIntervalMining", 100)
                 try await network.advance(5, network.record.nodes)
                 let height = try await network.head(of: cn1) - 1
+                try await network.reach(height)
                 var hashes: Set<String> = []
                 for node in network.record.nodes {
                     hashes.insert(try await network.hash(ofBlock: height, at: node))

@@ -23,6 +23,7 @@ extension Processes {
                 }
                 let flags = try await network.flagged(at: height) { $0["guilty"]?.items?.count == lax.count }
                 try await network.rangersHalt(below: height)
+                try await network.reach(height, lax)
                 let sealers = try #require(
                     try await network.call(
                         lax[0], "council_certificate", .string(height.quantity))["seals"]?.items)
@@ -37,6 +38,7 @@ extension Processes {
 
                 // The quorum goes on without the honest one, and the rangers follow its headers without believing them.
                 let honest = try #require(network.record.council.first { node in !lax.contains(node) })
+                try await network.reach(height - 1, [honest])
                 for _ in 0..<2 {
                     try await network.advance(3, lax)
                     try await staysFrozen(below: height, flags, network)
@@ -133,6 +135,7 @@ extension Processes {
                 let verified = try await network.verifyFault(proof.evidence)
                 #expect(verified.succeeded, "\(verified.testDescription)")
 
+                try await network.reach(height + 1)
                 // The proposer says that it was its deed, and everybody else that it was not.
                 for node in network.record.nodes {
                     let orders = try #require(try await network.call(node, "testnet_injections").items)
@@ -142,7 +145,6 @@ extension Processes {
                 }
 
                 // A later round sealed a correct block, which the rangers have executed.
-                try await network.reach(height + 1)
                 let certificate = try await network.call(
                     network.node("cn1"), "council_certificate", .string(height.quantity))
                 #expect(try #require(certificate["round"]?.unsigned) >= 1)

@@ -97,6 +97,7 @@ extension Processes {
                 _ = try await network.up()
                 try await network.advance(3, network.record.nodes)
                 let last = try await network.head(of: cn4)
+                try await network.reach(last - 1)
                 let ends = try await network.record.nodes.asyncMap { try await network.hash(ofBlock: last - 1, at: $0) }
                 #expect(Set(ends).count == 1)
                 try await network.nobodyIsPenalised()
