@@ -195,6 +195,13 @@ extension Processes {
                 try await network.advance(2)
                 let height = try await network.inject("wrong-state-root", level: "S")
                 try await network.reach(height + 2, network.record.nodes)
+                // A validator that sealed the bad block may have reached that height before its rollback.
+                let recovered: String = try await network.hash(ofBlock: height + 2, at: network.node("rn1"))
+                for node in network.record.council {
+                    try await until("\(node.name) follows the recovered chain", within: TestNetwork.blockDeadline) {
+                        try await network.block(height + 2, of: node)["hash"]?.text == recovered
+                    }
+                }
                 let members = try await network.call(network.node("rn1"), "istanbul_getValidators").items ?? []
                 #expect((1...3).contains(members.count), "who signed it has no seat any more")
                 let hashes = try await network.record.nodes.asyncMap { try await network.hash(ofBlock: height, at: $0) }
