@@ -105,8 +105,11 @@ extension Processes {
                 _ = try await network.call(
                     network.node("cn1"), "istanbul_propose", .string(watcher.address.hex), true,
                     .string(Address(Bytes(repeating: 0x77, count: 20)).hex))
-                try await until("the motion is open", within: TestNetwork.blockDeadline) {
-                    try await network.call(watcher, "governance_votes").items?.count == 1
+                for name in [watcher.name, "cn2", "cn3"] {
+                    try await until("the motion is open on \(name)", within: TestNetwork.blockDeadline) {
+                        let motions = try await network.call(network.node(name), "governance_votes").items ?? []
+                        return motions.count == 1 && motions[0]["value"]?.address == watcher.address
+                    }
                 }
                 for name in ["cn2", "cn3"] {
                     _ = try await network.call(
