@@ -17,8 +17,7 @@ extension Processes {
         @Test
         func `takes in a node that has watched so far, and lets another go`() async throws {
             try await TestNetwork.run { network in
-                // Each member has earned something by then, which pays for its votes.
-                try await network.advance(6)
+                try await waitForRewards(in: network)
                 let load = try NodeProgram.Job(
                     ["testnet", "load", "--tps", "50", "--duration", "8s", "--dir", network.folder.path])
                 let (joining, leaving) = (try network.node("rn1"), try network.node("cn4"))
@@ -38,6 +37,9 @@ extension Processes {
                 }
                 try await network.advance(6, network.record.nodes)
                 #expect(try await !sealers(network).contains(leaving.address))
+                try await until("a block by \(joining.name) is sealed", within: TestNetwork.blockDeadline) {
+                    try await network.block(network.head(of: joining), of: joining)["miner"]?.address == reward
+                }
                 #expect(try await network.balance(reward, at: try await network.head(of: joining), of: joining) > 0)
                 let loaded = try await load.end(within: NodeProgram.runDeadline)
                 #expect(loaded.succeeded, "\(loaded.testDescription)")
@@ -87,7 +89,7 @@ extension Processes {
         @Test
         func `votes on parameters too, and faults are proven under them`() async throws {
             try await TestNetwork.run { network in
-                try await network.advance(6)
+                try await waitForRewards(in: network)
                 let place = ["--dir", network.folder.path]
                 for words in [
                     ["block.gaslimit", "60000000", "--height", "+20"], ["kip71.lowerboundbasefee", "25000000000"],
@@ -131,6 +133,18 @@ extension Processes {
 
         private func run(_ words: [String]) async throws -> NodeProgram.Run {
             try await NodeProgram.Job(words).end(within: NodeProgram.runDeadline)
+        }
+
+        /// Waits until every validator has a block reward, which pays for its votes. A failed round pays none.
+        private func waitForRewards(in network: TestNetwork) async throws {
+            try await network.advance(6)
+            let cn1 = try network.node("cn1")
+            for node in network.record.council {
+                let account: Address = try #require(node.rewardAddress)
+                try await until("\(node.name) has a block reward", within: TestNetwork.blockDeadline) {
+                    try await network.balance(account, at: network.head(of: cn1), of: cn1) > 0
+                }
+            }
         }
 
         /// Three of the first four members vote for it.
