@@ -84,15 +84,17 @@ extension Processes.`A fault` {
     func `inside a contract call is flagged by every ranger, with a proof that names the sealers`() async throws {
         try await TestNetwork.run { network in
             var token = try await TestToken.deployed(network, through: network.node("cn1"))
+            // Blocks are mined on request, so that the faulty one cannot be sealed before the transfer is sent.
+            _ = try await network.call(network.node("cn1"), "evm_setAutomine", false)
             let height = try await network.inject("wrong-storage-write", level: "S")
             // The one validator that does not look away has no such block.
             let proposer = try network.proposer(at: height, round: 0)
             let council = try #require(network.record.council.first { $0.address == proposer })
-            // Transfers until the block is there, so that some of them are in it.
-            try await until("block \(height) is sealed", within: TestNetwork.blockDeadline) {
-                _ = try await token.transfer(through: council)
-                return try await network.head(of: council) >= height
+            while try await network.head(of: council) < height - 1 {
+                _ = try await network.call(council, "evm_mine")
             }
+            _ = try await token.transfer(through: council)
+            _ = try await network.call(council, "evm_mine")
             try #require(try await token.calls(at: height, of: council) > 0)
 
             // Nothing else in the world can change the sum of what owner and receiver have.
