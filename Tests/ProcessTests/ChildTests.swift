@@ -33,6 +33,7 @@ extension Processes {
             _ family: [TestNetwork], _ generations: Int, _ council: Int, _ body: ([TestNetwork]) async throws -> Void
         ) async throws {
             guard let parent = family.last, family.count < generations else { return try await body(family) }
+            if family.count > 1 { try await waitForDeposits(on: parent) }
             var manifest = TestnetManifest()
             manifest.stand(below: try await parent.network.chainClient().placement())
             (manifest.parentNode, manifest.children) = (parent.record.nodes[0].url, true)
@@ -51,6 +52,15 @@ extension Processes {
         private func wait(for peb: UInt256, of account: Address, on network: TestNetwork) async throws {
             try await until("\(account) has \(peb.inKLAY)", within: .seconds(40)) {
                 try await balance(network, account) == peb
+            }
+        }
+
+        /// The first deposits are sent concurrently, so the arrival of one says nothing about the others.
+        private func waitForDeposits(on child: TestNetwork) async throws {
+            for account in child.record.accounts.map(\.address) {
+                try await until("\(account) has its deposit", within: .seconds(40)) {
+                    try await balance(child, account) > 0
+                }
             }
         }
 
@@ -85,6 +95,7 @@ extension Processes {
                 let before = try await balance(parent, account)
                 try await send(400 * Self.klay, of: 3, from: child, to: parent)
                 try await wait(for: before + 400 * Self.klay, of: account, on: parent)
+                try await waitForDeposits(on: child)
                 _ = try await sum(child, below: parent)
             }
         }
@@ -94,6 +105,7 @@ extension Processes {
             try await family { chains in
                 let (parent, child) = (chains[0], chains[1])
                 try await wait(for: 1_000 * Self.klay, of: child.record.accounts[9].address, on: child)
+                try await waitForDeposits(on: child)
                 let before = try await sum(child, below: parent)
                 let height = try await child.inject("wrong-state-root", level: "S")
                 try await child.reach(height + 2, child.record.nodes)
@@ -304,6 +316,7 @@ extension Processes {
                 let (middle, last) = (chains[1], chains[2])
                 let account = last.record.accounts[9].address
                 try await wait(for: 100 * Self.klay, of: account, on: last)
+                try await waitForDeposits(on: last)
                 let height = try await middle.inject("wrong-state-root", level: "S")
                 try await middle.reach(height + 2, middle.record.nodes)
                 _ = try await sum(last, below: middle)
