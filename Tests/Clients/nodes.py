@@ -63,6 +63,13 @@ def same(nodes, what, question):
     return first
 
 
+def catch_up(nodes):
+    """Waits until every node has the blocks that any of them has now."""
+    height = max(node.eth.block_number for node in nodes)
+    for node in nodes:
+        node.reach(height)
+
+
 def fees(node):
     """The fees that the node advises, with room for a base fee twice as high."""
     tip = node.eth.max_priority_fee

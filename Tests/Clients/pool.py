@@ -16,7 +16,7 @@ from eth_account import Account
 from eth_utils import keccak
 from web3.exceptions import Web3RPCError
 
-from nodes import expect, fees, main, rangers, same, validated
+from nodes import catch_up, expect, fees, main, rangers, same, validated
 
 KLAY = 10**18
 # As ethers and viem look for them.
@@ -184,8 +184,10 @@ def run(nodes, network, options):
     chain_id = nodes[0].eth.chain_id
     chosen = nodes[::4]
     for node in chosen:
+        catch_up(nodes)
         for case in (gap, replacement, refusals, pending_block, seamless):
             case(Wallet(node, rich, case.__name__, chain_id))
+    catch_up(nodes)
     presigned(nodes, network, rich)
     print(f"pool: gaps, replacement, {len(TEXTS)} refusals, the pending block, and no gap when blocks are sealed at "
           f"{len(chosen)} nodes, a presigned deployment at {len(nodes)}")

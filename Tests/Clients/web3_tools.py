@@ -15,7 +15,7 @@ from eth_utils import keccak
 from vyper import compile_code
 from web3.exceptions import ContractLogicError
 
-from nodes import expect, fees, main, same
+from nodes import catch_up, expect, fees, main, same
 from vyper_erc20 import SOURCE
 from web3_websocket import deploy, transfer
 
@@ -185,6 +185,7 @@ def run(nodes, network, options):
     same(nodes, "the genesis block", lambda node: node.eth.get_block(0)["hash"])
     chosen = nodes[::4]
     for node in chosen:
+        catch_up(nodes)
         token = deploy(node, account)
         filters(node, token, account, other)
         overrides(node, token, other)

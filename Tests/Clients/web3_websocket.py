@@ -14,7 +14,7 @@ from eth_account import Account
 from vyper import compile_code
 from web3 import AsyncWeb3, WebSocketProvider
 
-from nodes import DEADLINE, Difference, expect, fees, main
+from nodes import DEADLINE, Difference, catch_up, expect, fees, main
 from vyper_erc20 import SOURCE
 
 
@@ -118,6 +118,7 @@ def run(nodes, network, options):
     for node, entry in list(zip(nodes, network["nodes"]))[::3]:
         url = entry.get("wsUrl")
         expect(url, f"network.json names no wsUrl of {entry['name']}")
+        catch_up(nodes)
         heard = asyncio.run(hear(node, url, network, options.transfers))
         counts = ", ".join(f"{len(found)} {name}" for name, found in heard.items())
         print(f"{url}: {counts}, as HTTP has them")
