@@ -25,7 +25,7 @@ from eth_utils import keccak
 from dashboard import PICTURES, Dashboard
 from demos import interrupt_demos, step_through_truebit
 from market import command_line, compiled
-from nodes import Difference, Node, expect
+from nodes import Difference, Node, catch_up, expect
 from page import send
 from programs import ECHO, ENDLESS, TRAP
 
@@ -44,7 +44,8 @@ class Place:
 
     def connect(self):
         network = json.loads((self.folder / "network.json").read_text(encoding="utf-8"))
-        self.node = Node(network["nodes"][-1]["rpcUrl"])
+        self.nodes = [Node(node["rpcUrl"]) for node in network["nodes"]]
+        self.node = self.nodes[-1]
         self.accounts = [Account.from_key(account["privateKey"]) for account in network["accounts"]]
         return self
 
@@ -171,8 +172,9 @@ def see_through_decoys(place):
         calls, owner = decoyed.court().functions, decoyed.accounts[5].address
         program = calls.deploy(1, ENDLESS).call()
         decoyed.node.receipt(calls.deploy(1, ENDLESS).transact({"from": owner}))
-        for _ in range(12):
-            calls.claim(program, b"", 2**40, 0, b"", [], 100, owner).transact({"from": owner, "value": 10**18})
+        decoy = calls.claim(program, b"", 2**40, 0, b"", [], 100, owner)
+        sent = [decoy.transact({"from": owner, "value": 10**18}) for _ in range(12)]
+        decoyed.node.receipt(sent[-1])
         with decoyed.party("solver", "--lie") as liar:
             decoyed.post(window=200)
             liar("submitted a false result for task 1")
@@ -247,6 +249,7 @@ def defend_the_truth(place):
     deposit, before = int(place.task(1)["deposit"]), place.node.eth.get_balance(place.accounts[1].address)
 
     def slander(move):
+        catch_up(place.nodes)
         *_, program, _, steps, _, states = court.functions.move(move).call()[0]
         statement = keccak(program + (steps // (len(states) - 1)).to_bytes(32, "big") + states[0] + states[1])
         call = {"to": court.address, "value": deposit, "data": court.encode_abi("challenge", [move, 0, statement, 64])}
@@ -254,7 +257,7 @@ def defend_the_truth(place):
 
     with place.party("solver") as solver:
         solver("submitted a result for task 1")
-        claim = court.functions.count().call()
+        claim = place.task(1)["claim"]
         slander(claim)
         solver(f"answered challenge {claim + 1} ")
     for number, role in enumerate(("solver", "challenger"), claim + 3):
@@ -263,6 +266,7 @@ def defend_the_truth(place):
             defender(f"defeated challenge {number} ")
     with place.party("solver") as solver:
         solver("collected the reward of 1 KLAY for task 1")
+    catch_up(place.nodes)
     won = place.node.eth.get_balance(place.accounts[1].address) - before
     expect(deposit < won < deposit + 10**18, f"expected the reward and two half deposits less gas, found {won}")
 
