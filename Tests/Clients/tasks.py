@@ -68,6 +68,13 @@ class Place:
     def task(self, number):
         return next(task for task in json.loads(self.run("task", "list", "--json")) if task["task"] == number)
 
+    def stop_clock(self):
+        """Blocks continue, but no challenge period ends, because a period also counts seconds."""
+        self.node.ask("anvil_setBlockTimestampInterval", 0)
+
+    def resume_clock(self):
+        self.node.ask("anvil_removeBlockTimestampInterval")
+
     def hear(self, log, pattern):
         try:
             return self.node.wait(pattern, lambda: re.search(pattern, log.read_text(encoding="utf-8")))
@@ -123,8 +130,14 @@ def rangers_challenge(place):
             second = watched.post("--wait", "60s")
             solver("collected the reward of 1 KLAY for task 1")
             expect(watched.task(1)["output"] == second["output"] == truth, f"expected {truth}, found {second}")
-            watched.run("task", "post", *place.header, "--window", 2, "--deadline", 12, "--wait", "60s", code=1, says="1 KLAY was refunded")
-            solver("skipped task 3: defending a claim needs a challenge period of")
+            # The solver ignores an expired task, so the deadline must not pass before it has run the program.
+            watched.node.ask("evm_setAutomine", True)
+            post = ("task", "post", *place.header, "--window", 2, "--deadline", 12, "--wait", "60s")
+            with ThreadPoolExecutor() as pool:
+                refund = pool.submit(watched.run, *post, code=1, says="1 KLAY was refunded")
+                solver("skipped task 3: defending a claim needs a challenge period of")
+                watched.node.ask("anvil_mine", 12)
+                refund.result()
         watched.run("task", "post", *place.header, "--deposit", "0.5", code=2, says="expected at least 1 KLAY")
         watched.run("task", "post", *place.header, "--account", 50, code=2, says="cannot offer a reward of 1 KLAY")
         watched.run("task", "close", 9, code=1, says="there is no task 9")
@@ -139,13 +152,18 @@ def rangers_step_in(place):
         def has_fallen():
             return unwatched.court().functions.verdict(1).call() == FALLEN
 
+        unwatched.stop_clock()
         with unwatched.party("solver", "--lie") as liar:
             unwatched.run(*post)
             liar("submitted a false result for task 1")
         snapshot = node.ask("evm_snapshot")
+        # A ranger leaves the first half of the challenge period to other challengers.
+        halfway = node.eth.get_block("latest")["timestamp"] + WINDOW // 2
+        node.ask("evm_mine", halfway)
         node.wait("the refutation", has_fallen)
         unwatched.hear(unwatched.folder / "rn1/log", "refuted claim 1 ")
         node.ask("evm_revert", snapshot)
+        node.ask("evm_mine", halfway)
         node.wait("the refutation after the rollback", has_fallen)
 
 
@@ -209,6 +227,7 @@ def solve_with_one_command(place):
         alone.run(*post, "--solve", "--deposit", "9,000", code=2, says="cannot start a solver and a challenger")
         alone.run(*post, "--solve", "--max-steps", 1, code=1, says="the solver skipped the task")
         command = [str(word) for word in (place.program, *post, "--solve", "--dir", alone.folder)]
+        alone.stop_clock()
         with tempfile.NamedTemporaryFile() as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
             try:
                 alone.hear(Path(log.name), "submitted a result for task 5")
@@ -216,6 +235,7 @@ def solve_with_one_command(place):
                 process.send_signal(signal.SIGINT)
             alone.hear(Path(log.name), "task close 5")
         expect(process.returncode == 130, f"Ctrl-C: expected exit code 130, found {process.returncode}")
+        alone.resume_clock()
         alone.node.wait("the end of the challenge period", lambda: alone.task(5)["state"] == "upheld")
         alone.run("task", "close", 5, says="is finished: 0x686907")
         expect(alone.node.eth.get_balance(court.address) == 0, "a deposit remains after `task close`")
@@ -230,9 +250,13 @@ def watch_a_game(place):
         address = place.run("task", "market").strip().lower()
         expect(address in page.source("task-market.js"), f"task-market.js must name the market, which is at {address} now")
         place.post(*WITHOUT_CHECKPOINTS)
-        for last in ("challenged report", "finalized challenge "):
-            with place.party("solver", "--lie", 777), place.party("challenger", "--game", 16) as challenger:
-                challenger(last)
+        place.stop_clock()
+        with place.party("solver", "--lie", 777), place.party("challenger", "--game", 16) as challenger:
+            challenger("challenged report")
+        with place.party("solver", "--lie", 777), place.party("challenger", "--game", 16) as challenger:
+            page.find(".dispute .replayed")
+            place.resume_clock()
+            challenger("finalized challenge ")
         page.find(".dispute[data-verdict=refuted]")
         page.find(".dispute .replayed[data-first='777'][data-steps='1']")
         widths = [float(width) for width in page.attributes(".dispute rect", "width")]
@@ -255,6 +279,7 @@ def defend_the_truth(place):
         call = {"to": court.address, "value": deposit, "data": court.encode_abi("challenge", [move, 0, statement, 64])}
         expect(send(place.node, place.accounts[5], call)["status"] == 1, f"move {move} cannot be challenged")
 
+    place.stop_clock()
     with place.party("solver") as solver:
         solver("submitted a result for task 1")
         claim = place.task(1)["claim"]
@@ -264,6 +289,7 @@ def defend_the_truth(place):
         slander(claim + 2)
         with place.party(role) as defender:
             defender(f"defeated challenge {number} ")
+    place.resume_clock()
     with place.party("solver") as solver:
         solver("collected the reward of 1 KLAY for task 1")
     catch_up(place.nodes)
