@@ -120,10 +120,10 @@ class Economy:
             f"gas{'' if gas else ', as much as was estimated'}")
         return receipt
 
-    def refuse(self, words, call, account, value=0):
+    def refuse(self, words, call, account, value=0, block="latest"):
         """Whoever tries a call that must fail is told why."""
         try:
-            found = call.call({"from": getattr(account, "address", account), "value": value})
+            found = call.call({"from": getattr(account, "address", account), "value": value}, block_identifier=block)
         except ContractLogicError as error:
             expect(words in str(error.message), f"{call} says {error.message!r}, and nothing of {words!r}")
         else:
@@ -311,7 +311,7 @@ def watch(chain):
     chain.told(committed, "Rangers", "Committed", ranger=ranger.address, hash=hash)
     chain.refuse("has committed to that already", calls.commit(hash), ranger)
     first = committed["blockNumber"] + chain.rules["claimDelay"]
-    chain.refuse(f"can be claimed from block {first} on", calls.claim(proof, b""), ranger)
+    chain.refuse(f"can be claimed from block {first} on", calls.claim(proof, b""), ranger, block=committed["blockNumber"])
     equal("the block of the commitment", calls.commitment(ranger.address, hash).call(), committed["blockNumber"])
     chain.refuse("is no member", calls.announceDrill(ranger.address, hash, b""), ranger)
     member = chain.council.nodes().call()[0]
@@ -335,7 +335,8 @@ def answer(chain, since):
     drawn = int.from_bytes(keccak(chain.eth.get_block(first)["hash"] + bytes.fromhex(ranger[2:])), "big")
     rest, place = divmod(drawn, chain.length)
     equal("the question", [epoch, height, draw], [(first - 2) // chain.length, first - 1 - place, rest])
-    chain.refuse(f"this is not the header of block {height}", chain.rangers.watch(b"", b"", 1, []), chain.ranger)
+    chain.refuse(
+        f"this is not the header of block {height}", chain.rangers.watch(b"", b"", 1, []), chain.ranger, block=first + 1)
 
 
 def resign(chain):
