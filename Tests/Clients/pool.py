@@ -96,9 +96,9 @@ def replacement(wallet):
     """A better price takes the place of what waits."""
     price = fees(wallet.node)
     nonce = wallet.node.eth.get_transaction_count(wallet.account.address) + 1
-    old = wallet.send(nonce)
-    wallet.refused("replacement", nonce, value=2)
-    wallet.refused("known", nonce)
+    old = wallet.send(nonce, **price)
+    wallet.refused("replacement", nonce, value=2, **price)
+    wallet.refused("known", nonce, **price)
     new = wallet.send(
         nonce, value=3, maxFeePerGas=2 * price["maxFeePerGas"],
         maxPriorityFeePerGas=2 * price["maxPriorityFeePerGas"] + 1)
