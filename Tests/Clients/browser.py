@@ -34,8 +34,7 @@ class Browser:
         self.complaints, self.last = [], 0
         try:
             port = self.wait("the browser listens", self.port)
-            with urllib.request.urlopen(f"http://127.0.0.1:{port}/json", timeout=DEADLINE) as answer:
-                page = next(target for target in json.load(answer) if target["type"] == "page")
+            page = self.wait("the first tab", lambda: self.first_tab(port))
             self.socket = connect(page["webSocketDebuggerUrl"], max_size=None)
             for domain in ["Runtime", "Log", "Page"]:
                 self.command(f"{domain}.enable")
@@ -53,6 +52,10 @@ class Browser:
     def port(self):
         file = Path(self.profile, "DevToolsActivePort")
         return file.exists() and file.read_text().partition("\n")[0]
+
+    def first_tab(self, port):
+        with urllib.request.urlopen(f"http://127.0.0.1:{port}/json", timeout=DEADLINE) as answer:
+            return next((target for target in json.load(answer) if target["type"] == "page"), None)
 
     def end(self):
         self.process.terminate()
