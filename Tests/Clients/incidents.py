@@ -70,7 +70,8 @@ def double_vote(page, network):
     expect_incident(page, network, "double-vote", "vote", "harmless", ["cn2"], "healthy")
     page.go(f"consensus/{int(fault['height'], 16)}")
     page.find(".phase.commit .vote.proven")
-    expect(page.attribute(".phase.proposal", "data-senders") == "1", "one validator has proposed")
+    proposal = f".phase.proposal[data-round='{int(fault['round'], 16)}']"
+    expect(page.attribute(proposal, "data-senders") == "1", "one validator has proposed")
     votes = page.find(".comparison > :first-child"), page.find(".comparison > :last-child")
     expect(sum(fault["block"] in vote for vote in votes) == 1, f"one of the votes is for {fault['block']}: {votes}")
     page.picture(PICTURES / "consensus.png")
@@ -100,7 +101,7 @@ def sealed_fault(page, network):
     network.run("inject", "wrong-reward")
     guilty, fault = wait_for_fault(network, "EXEC", quorum)
     expect_incident(page, network, "sealed-fault", "invalid-block", "active", guilty, "failing", faulty=guilty)
-    expect(page.nodes_in("halted") == set(network.nodes) - set(guilty), "all honest nodes must be shown as halted")
+    page.wait("all honest nodes are shown as halted", lambda: page.nodes_in("halted") == set(network.nodes) - set(guilty))
     last_good = str(int(fault["height"], 16) - 1)
     heights = page.attribute("#health", "data-height"), page.text(".hub .height")
     expect(heights == (last_good, last_good), f"expected the last valid block {last_good}, found {heights}")
