@@ -45,6 +45,9 @@ def faults(page, network):
     page.find("#health[data-findings*='chain.stalled']")
     steps.next("heal")
     page.find("#health[data-status=healthy]")
+    # A node whose links are still down would miss its part in the fault.
+    for node in network.nodes.values():
+        node.wait("its links", lambda: node.web3.net.peer_count == len(network.nodes) - 1)
     steps.next("inject wrong-reward")
     page.find("#health[data-findings*='chain.fault']")
     steps.next("recover")
@@ -115,6 +118,8 @@ def child_chains(page, network):
     steps.next("deposit")
     steps.next("forge")
     page.find("#headline[data-kind=forgery]")
+    # The headline reports the parent's decision, which the child follows later.
+    child.wait("the rollback", lambda: child.ask("council_status")["clock"]["wentBackAt"])
     steps.show()
     page.wait("a healthy network", lambda: network.health()[0] != "failing")
     before = parent.eth.get_balance(account)
