@@ -42,7 +42,8 @@ def post(url, body):
 class Faults(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.network = cls.enterClassContext(Network(PROGRAM, council=1, rangers=1, blockTime="0"))
+        # The tests count blocks, so the chain must not add empty ones.
+        cls.network = cls.enterClassContext(Network(PROGRAM, council=1, rangers=1, blockTime="0", idlePeriod="60m"))
         cls.node = cls.network.nodes["rn1"]
         cls.client = cls.enterClassContext(gateway(PROGRAM, directory=cls.network.directory))
         cls.eth, cls.accounts = cls.client.eth, cls.client.eth.accounts
@@ -206,7 +207,7 @@ class Faults(unittest.TestCase):
 
     def test_reorganizations(self):
         self.faults("finality-lag blocks=3")
-        # Without it, the chain may add empty blocks of its own.
+        # With automine, each transaction that the gateway sends again gets its own block.
         self.client.ask("evm_setAutomine", True)
         for handling in ("keep", "reorder", "delay", "drop"):
             receipts = [self.client.receipt(self.transfer(0, sender)) for sender in range(3)]
@@ -267,12 +268,14 @@ class Faults(unittest.TestCase):
 
     def test_fee_spike_strands_transactions(self):
         price = 2 * self.eth.gas_price
-        self.faults("fee-spike factor=1000 delay=2s at=1")
+        self.faults("fee-spike factor=1000 delay=10m at=1")
         self.transfer()
         self.client.wait("the spike", self.logged)
         self.assertGreater(self.eth.get_block("latest")["baseFeePerGas"], price)
         sent = self.eth.send_transaction({"from": self.accounts[2], "to": self.accounts[2], "gas": 21_000, "gasPrice": price})
         self.assertRaises(TransactionNotFound, self.eth.get_transaction_receipt, sent)
+        # A second spike replaces the end time of the first.
+        self.client.ask("gateway_feeSpike", 1000, "2s")
         self.assertEqual(self.client.receipt(sent)["status"], 1)
 
     def test_reorganization_does_not_bring_a_fee_spike_back(self):
