@@ -73,8 +73,8 @@ class Networks(unittest.TestCase):
         return json.loads(cls.firetower("bridge", *arguments, "--json", code=code)[0])
 
     @classmethod
-    def node(cls, path):
-        return Node(json.loads((cls.directory / ".testnet" / path / "network.json").read_text())["nodes"][0]["rpcUrl"])
+    def node(cls, path, index=0):
+        return Node(json.loads((cls.directory / ".testnet" / path / "network.json").read_text())["nodes"][index]["rpcUrl"])
 
     @classmethod
     def add_child(cls, name="game"):
@@ -243,7 +243,9 @@ class Transfers(Networks):
     def test_a_transfer_survives_a_killed_relayer(self):
         token = self.token()
         wrapped = self.bridge("send", token.address, 10, "--to", "child")["destinationToken"]
-        # This direction waits for a challenge period, so the relayer dies before it can deliver.
+        self.parent.wait("earlier messages have arrived", lambda: not self.bridge("status")["parent"]["incomingMessages"])
+        # The relayer must not deliver this transfer before it is killed.
+        self.firetower("pause", "rn1", "--child", "game")
         sending = self.start("bridge", "send", wrapped, 3, "--to", "parent")
         self.assertIn("Sent 3 GOLD", sending.stdout.readline())
         self.firetower("kill", "rn1", "--child", "game")
@@ -286,10 +288,17 @@ class Deployment(Networks):
         self.refused("no bridge on the parent chain", *order)
         self.refused("cannot pay for gas", "deploy", "--account", 50)
 
+        # Without the child's validator, the deployment cannot finish before it is killed.
+        ranger = self.node("children/game", 1)
+        ranger.wait("account 0 has KLAY", lambda: ranger.eth.get_balance(self.owner))
+        self.firetower("stop", "cn1", "--child", "game")
         deploying = self.start("bridge", "deploy")
         self.assertIn("child chain", [deploying.stdout.readline() for _ in range(2)][1])
         deploying.kill()
         deploying.communicate()
+        self.firetower("start", "cn1", "--child", "game")
+        sent = ranger.eth.get_transaction_count(self.owner, "pending")
+        child.wait("the killed command's transaction", lambda: child.eth.get_transaction_count(self.owner) >= sent)
         self.assertEqual(self.bridge("status")["state"], "incomplete")
         self.refused("no bridge on the child chain", *order)
 
