@@ -263,8 +263,8 @@ def move_klay(family):
         functions = chain.bridge.functions
         chain.refuse("not what is to be", functions.requestKLAYTransfer(other.stranger.address, 5, b""), chain.owner, 4)
         chain.send(chain.owner, functions.requestKLAYTransfer(other.stranger.address, KLAY, b""), KLAY)
-        chain.send(chain.friend, functions.requestKLAYTransfer(other.token.address, 2 * KLAY, b""), 2 * KLAY)
-        before[chain, "friend"] = chain.eth.get_balance(chain.friend.address)
+        receipt = chain.send(chain.friend, functions.requestKLAYTransfer(other.token.address, 2 * KLAY, b""), 2 * KLAY)
+        before[chain, "friend"] = chain.eth.get_balance(chain.friend.address, receipt["blockNumber"])
     family.settle()
     for chain, _ in chains:
         expect(chain.eth.get_balance(chain.stranger.address) == before[chain] + KLAY, "1 KLAY has not come")
@@ -371,8 +371,12 @@ def resist_a_false_partner(family):
     expect(event["isGivenBack"] and b"I take nothing" in event["reason"], f"the event says {event}")
     expect(odd.functions.balanceOf(bridge.address).call() == 0, "the refused tokens are not back")
     # The token does not move when the letter comes back. Anybody can have it done later, once.
+    # `shut` waits in the pool for the request's nonce, so it runs before the refund.
+    nonce = above.eth.get_transaction_count(above.deployer.address)
+    shut = odd.functions.shut(True).build_transaction({"gas": CALL_GAS, "nonce": nonce + 1} | fees(above.node))
+    queued = above.eth.send_raw_transaction(above.deployer.sign_transaction(shut).raw_transaction)
     above.send(above.deployer, request)
-    above.send(above.deployer, odd.functions.shut(True))
+    expect(above.node.receipt(queued)["status"] == 1, "the token is not shut")
     family.settle()
     event = above.told("ReturnValueTransfer", bridge)[-1]
     expect(not event["isGivenBack"], f"the event says {event}")
