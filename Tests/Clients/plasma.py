@@ -99,6 +99,7 @@ def bad_offers_are_refused(plasma):
         return request(f"{nodes[name]['url']}/v1/offers", body)[1].get("reason")
 
     later = block + 1
+    plasma.chain.wait("carol has both roots", lambda: request(f"{nodes['carol']['url']}/v1/status")[1]["blocks"] >= later)
     reasons = [offer("carol", entry), offer("carol", entry + "00"), offer("carol", entry[:-2]), offer("carol", entry, later),
                offer("carol", "0x02" + entry[4:]), offer("carol", entry, 10**6)]
     expect(reasons == ["otherOwner", "bytesLeftOver", "cutShort", "wrongRoot", "unknownKind", "rootMissing"], reasons)
