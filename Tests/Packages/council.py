@@ -98,11 +98,14 @@ class Council(unittest.TestCase):
             start(name)
             if name == "prepare":
                 self.assertEqual(self.machine.finish(name), 0, self.machine.log(name))
-        self.until_block("rn2", nodes["rn2"], height + 2)
+        # Process 1 ignores SIGTERM until it has a handler, so every node must be up before tearDown.
+        for name, port in nodes.items():
+            self.until_block(name, port, height + 2)
 
     def test_a_whole_network_in_one_container(self):
         self.machine.start("all", ["up", "--block-time", "250ms"], [(self.volume("all"), "/var/lib/firetower")])
-        self.until_block("all", 8550, 3)
+        for port in range(8545, 8551):
+            self.until_block("all", port, 3)
         shell = Shell(self, lambda line: self.machine.begin("all", ["sh", "-c", line]))
         take_first_steps(self, self.url("all", 8545), shell)
         self.assertEqual(self.machine.stop("all"), 0, self.machine.log("all"))
