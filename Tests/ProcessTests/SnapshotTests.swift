@@ -44,6 +44,38 @@ extension Processes {
             }
         }
 
+        @Test
+        func `keeps the blocks that stopped nodes have missed`() async throws {
+            try await TestNetwork.run { network in
+                for name in ["cn4", "rn2"] { _ = try await network.network.stop(network.node(name)) }
+                _ = try await network.network.fund(Address(hex: account.text ?? ""), with: 5)
+                try await network.advance(3, [network.node("cn1")])
+                let head = try await network.head(of: network.node("cn1"))
+                #expect(try await saveAndRestore(network) >= head)
+                for node in network.record.nodes { #expect(try await balance(network.network, of: node.name) == 5) }
+            }
+        }
+
+        @Test
+        func `ends before an invalid block`() async throws {
+            try await TestNetwork.run { network in
+                let height = try await network.inject("wrong-state-root", level: "S")
+                try await network.rangersHalt(below: height)
+                #expect(try await saveAndRestore(network) == height - 1)
+                try await network.reach(height + 1)
+            }
+        }
+
+        /// - Returns: The height that the snapshot names.
+        private func saveAndRestore(_ network: TestNetwork) async throws -> Height {
+            for verb in ["save", "restore"] {
+                let run = try await NodeProgram.run("snapshot", verb, "one", "--dir", network.folder.path)
+                try #require(run.succeeded, "\(run.testDescription)")
+            }
+            let note = try JSONTree(file: "\(network.folder.path)/snapshots/one/snapshot.json")
+            return try #require(note["height"]?.unsigned)
+        }
+
         private func check(_ network: TestNetwork, _ copy: String) async throws {
             let (folder, local) = (network.network.folder.path, network.network)
             let address = try Address(hex: account.text ?? "")

@@ -17,12 +17,11 @@ import Validation
 struct NewEra {
     private let configurations: [NodeConfiguration]
 
-    init(of folder: NetworkFolder) throws {
-        configurations = try folder.record().nodes.map { try NodeConfiguration(file: folder.configPath(of: $0.name)) }
+    init(of nodes: [NodeRecord], in folder: NetworkFolder) throws {
+        configurations = try nodes.map { try NodeConfiguration(file: folder.configPath(of: $0.name)) }
     }
 
-    /// - Returns: The last block that is kept.
-    func begin() throws -> Height {
+    private func openDisks() throws -> [(disk: NodeDisk, key: NodeKey)] {
         let log = Logger(label: "snapshot") { _ in SwiftLogNoOpLogHandler() }
         var disks: [(disk: NodeDisk, key: NodeKey)] = []
         for settings in configurations {
@@ -30,14 +29,30 @@ struct NewEra {
             let key = try NodeKeyFile.read(settings.keyPath)
             disks.append((try NodeDisk.open(settings, chain: genesis, key: key, log: log), key))
         }
+        return disks
+    }
+
+    /// The disk whose head is the last block to keep.
+    private func source(among disks: [NodeDisk]) -> NodeDisk? {
         // A node that has missed a rollback may have discarded blocks.
-        let era = disks.map { $0.disk.chain.eras.latest?.era ?? 0 }.max()
-        let current = disks.map(\.disk).filter { $0.chain.eras.latest?.era ?? 0 == era }
+        let era = disks.map { $0.chain.eras.latest?.era ?? 0 }.max()
+        let current = disks.filter { $0.chain.eras.latest?.era ?? 0 == era }
         let heads = current.map { (height: $0.store.head.height, isHalted: $0.memory.frozen != nil) }
-        guard let index = RestorePoint.node(among: heads, isChild: current.first?.chain.rules.parent != nil) else {
-            return 0
-        }
-        let last = current[index]
+        return RestorePoint.node(among: heads).map { current[$0] }
+    }
+
+    /// What `begin` would return.
+    func lastBlock() throws -> Height {
+        let disks: [NodeDisk] = try openDisks().map(\.disk)
+        let height: Height = source(among: disks)?.store.head.height ?? 0
+        for disk in disks { try disk.store.close() }
+        return height
+    }
+
+    /// - Returns: The last block that is kept.
+    func begin() throws -> Height {
+        let disks: [(disk: NodeDisk, key: NodeKey)] = try openDisks()
+        guard let last = source(among: disks.map(\.disk)) else { return 0 }
         let (chain, head) = (last.chain, last.store.head)
         let council = last.memory.councils?.council(at: head.height + 1) ?? chain.genesis.council
         let continuation = chain.eras.next(

@@ -25,7 +25,7 @@ struct Snapshots {
     /// One of them, as `snapshot list` shows it.
     struct Entry {
         let name: String
-        /// The last block that all its nodes have.
+        /// The last block that a restore keeps.
         let height: Height
         /// Seconds since 1970.
         let savedAt: UInt64
@@ -71,7 +71,12 @@ struct Snapshots {
     }
 
     private func write(named name: String, to part: String) throws -> Entry {
-        let entry = Entry(name: name, height: try copyTree(folder, to: part), savedAt: WallClock.milliseconds / 1_000)
+        let heads: [Height] = try copyTree(folder, to: part)
+        // Opening the copies takes time, and is needed only to choose among different heads.
+        let height: Height =
+            Set(heads).count == 1
+            ? heads[0] : try NewEra(of: folder.record().nodes, in: NetworkFolder(part)).lastBlock()
+        let entry = Entry(name: name, height: height, savedAt: WallClock.milliseconds / 1_000)
         let note: JSONTree = [
             "height": .integer(Int64(clamping: entry.height)), "savedAt": .integer(Int64(clamping: entry.savedAt)),
         ]
@@ -82,8 +87,8 @@ struct Snapshots {
     /// A chain is copied before its children, so that it has no message from a block that they lack. They discard what
     /// they have received from later blocks when they start.
     ///
-    /// - Returns: The height of the last block that all nodes of the chain have.
-    private func copyTree(_ folder: NetworkFolder, to target: String) throws -> Height {
+    /// - Returns: The height of each node's copy.
+    private func copyTree(_ folder: NetworkFolder, to target: String) throws -> [Height] {
         try files.createDirectory(atPath: target, withIntermediateDirectories: true)
         let heights = try folder.record().nodes.map { try copy($0.name, of: folder, to: "\(target)/\($0.name)") }
         for file in ["genesis.json", "manifest.json", ".env", NetworkFolder.deletedChainsName]
@@ -95,7 +100,7 @@ struct Snapshots {
         for (name, child) in folder.children where try Self.canRollBack(child) {
             _ = try copyTree(child, to: "\(target)/\(NetworkFolder.childrenName)/\(name)")
         }
-        return heights.min() ?? 0
+        return heights
     }
 
     /// Services store before they send, so files that are copied while all are paused agree with each other. They are
@@ -219,7 +224,7 @@ struct Snapshots {
                 _ = try prepare(draft.child(name), from: "\(children)/\(name)")
             }
         }
-        return try NewEra(of: draft).begin()
+        return try NewEra(of: draft.record().nodes, in: draft).begin()
     }
 
     /// Only names change: whoever interrupts the long work before this finds the old network.

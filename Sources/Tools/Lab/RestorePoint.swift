@@ -4,12 +4,11 @@ public import Primitives
 public enum RestorePoint {
     /// The position of the node whose head is the last block to keep. Nil if there are no nodes.
     ///
-    /// A root keeps what all its nodes have. A child keeps everything, because its parent may have a checkpoint of it,
-    /// but never a block that one of its nodes has proven invalid.
+    /// A block that any node has is final, and is kept unless a node has proven it invalid.
     ///
     /// - Parameter heads: Of the nodes in the latest era, and whether each has stopped at an invalid block.
-    public static func node(among heads: [(height: Height, isHalted: Bool)], isChild: Bool) -> Int? {
+    public static func node(among heads: [(height: Height, isHalted: Bool)]) -> Int? {
         let ascending = heads.indices.sorted { heads[$0].height < heads[$1].height }
-        return isChild ? ascending.first { heads[$0].isHalted } ?? ascending.last : ascending.first
+        return ascending.first { heads[$0].isHalted } ?? ascending.last
     }
 }

@@ -68,7 +68,7 @@ extension World {
         let heads = current.map {
             (height: machines[$0].disk.store.tail.height, isHalted: machines[$0].disk.frozen != nil)
         }
-        let source = current[RestorePoint.node(among: heads, isChild: genesis.rules.parent != nil) ?? 0]
+        let source = current[RestorePoint.node(among: heads) ?? 0]
         var eras = machines[source].disk.eras
         let height = Height(machines[source].disk.blocks.count)
         eras.begin(
