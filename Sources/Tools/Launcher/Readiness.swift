@@ -129,6 +129,7 @@ extension RPCClient {
         guard let height = answer["followedHeight"]?.unsigned else {
             throw .malformed(endpoint, reason: "ranger_status returned \(answer.summary)")
         }
-        return height
+        // A node executes a block before it has stored it, and serves it only then.
+        return answer["validatedHeight"]?.unsigned == height ? try await self.height() : height
     }
 }
