@@ -28,6 +28,23 @@ extension Processes {
         }
 
         @Test
+        func `return from a send with automine only when a slow validator has mined it`() async throws {
+            try await TestNetwork.run(council: 1, rangers: 1) { network in
+                let (rn1, validator) = (try network.node("rn1"), network.network.process(try network.node("cn1")))
+                let account = JSONTree.string(network.record.accounts[0].address.hex)
+                _ = try await network.call(rn1, "evm_setAutomine", true)
+                try validator.setPaused(true)
+                let stall = Task {
+                    try await Task.sleep(for: .milliseconds(1_800))
+                    try validator.setPaused(false)
+                }
+                let hash = try await network.call(rn1, "eth_sendTransaction", ["from": account, "to": account])
+                #expect(try await network.call(rn1, "eth_getTransactionReceipt", hash)["status"] == "0x1")
+                try await stall.value
+            }
+        }
+
+        @Test
         func `leave transactions waiting until a block is ordered, through orders, a way back and a stop`() async throws
         {
             try await TestNetwork.run { network in

@@ -9,6 +9,9 @@ import Synchronization
 final class BlocksOnDemand: Sendable {
     /// One that waits for an earlier nonce gets no block.
     private static let patience = Duration.seconds(1)
+    /// For one that can be mined: a failed round or a slow validator delays its block. Clients time out after 5 s.
+    private static let miningTimeout: Duration = .seconds(4)
+    private static let candidatesMax: Int = 3_000
 
     /// What was found last, at which height, and how often the chain had gone back and the overrides had changed.
     private let known = Mutex<(moment: (Height, Int, Int), isOnDemand: Bool)?>(nil)
@@ -16,8 +19,17 @@ final class BlocksOnDemand: Sendable {
     /// Returns once `transactions` are in blocks, at once where blocks come by another rule.
     func settle(_ transactions: [Hash32], in context: RPCContext) async {
         guard isOnDemand(context) else { return }
+        let start: ContinuousClock.Instant = .now
+        await wait(for: transactions, until: start + Self.patience, in: context)
+        guard .now >= start + Self.patience,
+            case .changed(let next) = await context.node.nextBlock(unlessAt: nil, candidatesMax: Self.candidatesMax)
+        else { return }
+        let minable: Set<Hash32> = Set(next.candidates.map(\.transaction.hash))
+        await wait(for: transactions.filter(minable.contains), until: start + Self.miningTimeout, in: context)
+    }
+
+    private func wait(for transactions: [Hash32], until end: ContinuousClock.Instant, in context: RPCContext) async {
         let chain = context.chain
-        let end = ContinuousClock.now + Self.patience
         for hash in transactions {
             while ContinuousClock.now < end, !Task.isCancelled {
                 let moves = context.events.heads.moves
