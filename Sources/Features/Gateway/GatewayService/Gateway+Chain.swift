@@ -14,8 +14,8 @@ struct ChainFaultState {
     var isReorganizing: Bool = false
     /// Requests that a node is working on.
     var requestCount: Int = 0
-    /// The base fee before the spike, and when it returns.
-    fileprivate var spike: (baseFee: JSONValue, end: ContinuousClock.Instant)?
+    /// The base fee before the spike, and when it returns. That is not known until the spike's block is mined.
+    fileprivate var spike: (baseFee: JSONValue, end: ContinuousClock.Instant?)?
     /// The base fee with which the last spike has ended, and a block that has it.
     fileprivate var restored: (baseFee: JSONValue, height: Height)?
 }
@@ -63,7 +63,7 @@ extension Gateway {
 
     /// Decides on each new block, and carries out the faults that strike. A failure is logged.
     func disturbChain() async {
-        if let spike = chain.spike, .now >= spike.end { await endFeeSpike() }
+        if let end = chain.spike?.end, .now >= end { await endFeeSpike() }
         guard schedule.has(.reorg) || schedule.has(.feeSpike) else { return chain.decidedAt = nil }
         guard !chain.isDeciding else { return }
         chain.isDeciding = true
@@ -221,7 +221,8 @@ extension Gateway {
         guard let usual = chain.spike?.baseFee ?? block["baseFeePerGas"], let fee = try? wideQuantityArgument(usual)
         else { throw .server("the chain has no base fee") }
         let raised: UInt256 = max(fee, Self.spikeBaseFeeMin) &* UInt256(factor)
-        chain.spike = (usual, .now + duration)
+        chain.spike = (usual, nil)
+        defer { chain.spike?.end = .now + duration }
         _ = try await setBaseFee(.string(raised.quantity))
         return "raised the base fee from \(fee) to \(raised) peb for \(duration.text)"
     }
