@@ -20,10 +20,10 @@ extension Feature {
 
 private func reserveChecks(of network: LocalNetwork) async -> [HealthCheck] {
     // The checks of the chain report a network that cannot be read, or has no development account.
-    guard !network.runningNodes.isEmpty, let reserve = try? ReserveClient(network, timeout: .seconds(1)),
-        (try? await reserve.isDeployed) == true
+    guard !network.runningNodes.isEmpty, let reserve = try? ReserveClient(network, timeout: .seconds(1))
     else { return [] }
     do throws(ChainError) {
+        guard try await reserve.isDeployed else { return [] }
         let findings: [HealthFinding] = try await reserve.backing().shortfalls.map {
             HealthFinding(
                 HealthFinding.Code("reserve.short"), .warning, subject: $0.symbol,
