@@ -116,6 +116,27 @@ private let (alice, bob, hub1, hub2, hub3, tower) = (0, 1, 2, 3, 4, 5)
         #expect(book.shortfall(of: index) == (hasTower ? 0 : 10))
     }
 
+    @Test(arguments: [true, false])
+    func `a payee reports a withheld payment as a loss only if it could not register the secret`(isOnline: Bool)
+        async throws
+    {
+        var bench = try await ChannelBench(channels: [(alice, hub1), (hub1, bob)])
+        let (target, hub) = (bench.account(bob), bench.account(hub1))
+        try bench.ask(hub1) { $0.misbehave(.withholdSecret) }
+        if !isOnline { bench.network.stop(tower, for: 60_000) }
+        try bench.ask(alice) { try $0.pay(target, amount: 10, id: 1) }
+        bench.network.exchange()
+        #expect(try bench.net(of: bob, with: hub1) == 10)
+        if !isOnline { bench.network.stop(bob, for: 60_000) }
+        await bench.run(seconds: 62)
+        try bench.ask(bob) { try $0.close(with: hub, force: true) }
+        await bench.run(seconds: 47)
+        let (book, index) = try bench.channel(of: bob, with: hub1)
+        #expect(try bench.isPaidOut(bob, hub1))
+        #expect(try bench.net(of: bob, with: hub1) == (isOnline ? 10 : 0))
+        #expect(book.shortfall(of: index) == (isOnline ? 0 : 10))
+    }
+
     @Test(arguments: [(3, 900), (25, 0)] as [(Int, UInt256)])
     func `a discarded withdrawal is repeated unless it had expired`(seconds: Int, withdrawn: UInt256) async throws {
         var bench = try await ChannelBench(channels: [(alice, bob)])

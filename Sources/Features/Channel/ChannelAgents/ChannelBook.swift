@@ -128,16 +128,15 @@ extension ChannelBook {
     package func result(of index: Int) -> (gained: UInt256, lost: UInt256) {
         let channel = channels[index]
         if let chain = onChain(index), chain.isFinished { return (chain[account].payout, chain[account].deposit) }
-        func paid(_ side: ChannelSide) -> UInt256 {
-            side.locks.filter(\.hasSecret).reduce(side.proof.balance.transferred) { $0 + $1.lock.amount }
-        }
-        return (paid(channel.received), paid(channel.sent))
+        return (channel.received.paid, channel.sent.paid)
     }
 
     /// What the payout of a settled channel lacks of the payments in the node's log.
     package func shortfall(of index: Int) -> UInt256 {
         guard let chain = onChain(index), chain.isFinished, !channels[index].hasLostLog else { return 0 }
-        return entitlement(in: index, ofPartner: false).reduced(by: chain[account].payout)
+        // A lock whose secret the node has counts as received, although it expires unless the secret is registered.
+        let owed: UInt256 = chain[account].deposit + channels[index].received.paid
+        return owed.reduced(by: channels[index].sent.proof.balance.total).reduced(by: chain[account].payout)
     }
 
     /// Whether the node could sign a payment in this channel now, given enough balance.
@@ -176,5 +175,12 @@ extension ChannelBook {
         if let obstacle = obstacleToSigning(in: index) { return obstacle }
         if amount > spendable(in: index) { return .insufficientBalance }
         return needsLock && channels[index].sent.locks.count >= ChannelLimits.locksMax ? .tooManyLocks : nil
+    }
+}
+
+extension ChannelSide {
+    /// What it has transferred, and its locks whose secrets the node has.
+    fileprivate var paid: UInt256 {
+        locks.filter(\.hasSecret).reduce(proof.balance.transferred) { $0 + $1.lock.amount }
     }
 }

@@ -196,8 +196,8 @@ struct ChannelReports {
                 return .finding(
                     "channel.underpaid",
                     "the channel with \(partner) has paid out \(shortfall.formattedKLAY) too little",
-                    "A balance proof or a deposit was not on chain in time. To settle again, roll back to before the close, "
-                        + "with both nodes running.")
+                    "A balance proof, a secret or a deposit was not on chain in time. To settle again, roll back to before "
+                        + "the close, with both nodes running.")
             }
             guard book.channels[index].hasLostLog, state != "settled" else { return nil }
             return .finding(
