@@ -21,6 +21,17 @@ extension Processes {
                 }
                 try await channel("pay alice hub1 100", in: network)
                 try await channel("inject jam", in: network, status: 2)
+                try await channel("pay hub1 bob 0.5", in: network)
+                try await channel("pay hub1 alice 1", in: network)
+                try await channel("inject jam", in: network, status: 2)
+            }
+        }
+
+        @Test
+        func `a jam is noticed right after another`() async throws {
+            try await TestNetwork.run(council: 1, rangers: 0) { network in
+                try await channel("up", in: network)
+                for _ in 0..<2 { try await channel("inject jam --wait", in: network) }
             }
         }
 

@@ -119,6 +119,9 @@ struct ChannelFaultRun {
                 ? "has stopped in the middle of a payment" : "is paid, and keeps the secret from the next hop"
             return "\(hub) \(deed): \(payer) \(ChannelOverview.text(ofPayment: payment))"
         case .jam:
+            guard before[hub]?.channel(with: target)?.amount("spendable").isZero == false else {
+                throw TestnetError.operation("cannot inject jam", reason: "\(hub) has nothing left to pay \(target)")
+            }
             let count =
                 try await arm(payer, ["fault": "jam", "hub": .string(hub), "target": .string(target)])["locks"]?
                 .unsigned ?? 0
@@ -166,9 +169,12 @@ struct ChannelFaultRun {
             case .jam: (hub, .quotaReached)
             }
         let known: UInt64 = before[witness]?["events"]?.items?.last?["id"]?.unsigned ?? 0
+        func count(in status: JSONTree?) -> UInt64 { status?["counts"]?[kind.rawValue]?.unsigned ?? 0 }
         func notice(in status: JSONTree) -> String? {
-            status["events"]?.items?.last { $0["kind"]?.text == kind.rawValue && $0["id"]?.unsigned ?? 0 > known }?[
-                "message"]?.text
+            let event: JSONTree? = status["events"]?.items?.last { $0["kind"]?.text == kind.rawValue }
+            // A node only counts an event that repeats a recent one.
+            let isNew: Bool = event?["id"]?.unsigned ?? 0 > known || count(in: status) > count(in: before[witness])
+            return isNew ? event?["message"]?.text : nil
         }
         let status = try await fleet.wait(
             for: "\(witness) to notice", at: fleet.node(witness), within: fleet.settlementTime()
