@@ -1,5 +1,6 @@
 import Chain
 import Crypto
+import EVM
 import Primitives
 import SampleChain
 import Testing
@@ -16,6 +17,16 @@ struct `A member that holds a drill` {
         func sealedHeader(at height: Height) -> (CertifiedHeader, BlockExtension)? { nil }
         func accessList(ofBlockAt height: Height) -> BlockAccessList? { nil }
         func council(sealing height: Height) -> Council? { council }
+    }
+
+    @Test(arguments: 0...3)
+    func `credits a ranger whose commitment is delayed until the reveal at most`(delay: Int) throws {
+        var network = try StakingNetwork(.rangerOnNewChain)
+        try network.growUntilDrillIsSent()
+        try network.grow(delayingTransactionsBy: delay)
+        try network.grow(20)
+        let flagged = keccak256(Bytes("DrillFlagged(address,bytes32)".utf8))
+        #expect(network.logs.count { $0.topics.first == flagged } == 1)
     }
 
     @Test

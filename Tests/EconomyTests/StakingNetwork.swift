@@ -47,6 +47,8 @@ struct StakingNetwork {
     private var reports: [Report] = []
     /// Every drill block that was sent.
     private(set) var drills: [Header] = []
+    /// Including those of discarded blocks.
+    private(set) var logs: [Log] = []
 
     init(_ claimant: Claimant, members: Int = 4) throws {
         self.claimant = claimant
@@ -174,9 +176,20 @@ struct StakingNetwork {
         }
     }
 
+    /// The agents' next transactions miss `count` blocks.
+    mutating func grow(delayingTransactionsBy count: Int) throws {
+        var transactions = try runAgents()
+        for _ in 0..<count {
+            append(try build([]))
+            transactions += try runAgents()
+        }
+        append(try build(transactions))
+    }
+
     private mutating func append(_ block: ValidatedBlock) {
         var next = ledger
         next.apply(block)
+        logs += block.receipts.flatMap(\.logs)
         history.append((block.block, next, block.block.extension.nextCouncil ?? council))
     }
 

@@ -53,6 +53,8 @@ extension StakingAgent {
                 (finds[index].claimableFrom, finds[index].attempts) = (nil, find.patience)
                 continue
             }
+            // The commitment may have missed a block. A claim that fails only because it is early is not over.
+            if let committed, head + 1 < committed + economy.claimDelay { continue }
             for record in recoveries {
                 if let order = try ifPossible(.recordRecovery(record), in: sandbox) { return order }
             }
