@@ -1,6 +1,7 @@
 import Chain
 import Consensus
 import Crypto
+import FaultProofs
 import Node
 import Primitives
 import Testing
@@ -54,6 +55,27 @@ import Validation
         var late = decidedWithoutBody()
         late.hear(.proposal(proposal), from: proposer)
         #expect(late.chain.map(\.hash) == [block.hash])
+    }
+
+    @Test func `a ranger that is behind checks a drill block before the sealed block of its height`() throws {
+        let first = CertifiedBlock(block: block, certificate: Loner.certificate(block, by: others))
+        var author = Loner(Loner.proposer(0, height: 2))
+        author.meet(proposer, head: 1)
+        author.hear(.blocks([first]), from: proposer)
+        author.wait(.milliseconds(400), for: .blockDue)
+        guard case .proposal(let real) = try #require(author.said(.proposal).first) else { throw Loner.Missing() }
+        let second = CertifiedBlock(block: real.block, certificate: Loner.certificate(real.block, by: others))
+        var header = real.block.header
+        header.stateRoot = keccak256([1])
+        let wrong = Block(header: header, transactions: [], extension: real.block.extension)
+        let vote = Loner.sign(.drill(of: wrong), by: author.index)
+
+        var ranger = Loner(Loner.council)
+        ranger.meet(author.index, head: 2)
+        ranger.hear(.proposal(Proposal(vote: vote, block: wrong, roundChanges: [], prepares: [])), from: author.index)
+        ranger.hear(.blocks([first, second]), from: author.index)
+        #expect(ranger.chain.count == 2)
+        #expect(ranger.recorded.map(\.fault.block) == [wrong.hash])
     }
 
     /// A prepare inside a round change is known to the archive only.

@@ -233,9 +233,10 @@ extension Node {
     mutating func advance() {
         stopIfFrozen()
         placeEarlyComers()
+        // They need the state of this head, which the next sealed block replaces.
+        executeSuspects()
         guard !validateNextSealed() else { return }
         beginHeight()
-        executeSuspects()
     }
 
     // MARK: Messages
