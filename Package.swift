@@ -14,6 +14,8 @@ let basics: [Target] = [
     library("CSQLite", "sqlite3", apt: "libsqlite3-dev", brew: "sqlite"),
     library("CZlib", "zlib", apt: "zlib1g-dev", brew: "zlib"),
     .systemLibrary(name: "CMachine"),
+    // Everything that differs between Linux and macOS. It exports the C library and Foundation.
+    shell("Platform", uses: []),
     pure("Primitives"),
     // Health findings and reports, and the checks that every node runs.
     pure("Health", uses: ["Primitives"]),
@@ -26,7 +28,7 @@ let basics: [Target] = [
     pure("Trie", uses: ["Primitives", "Crypto"]),
     pure("Curves", uses: ["Primitives"]),
     // The JSON parser and writer, shared by servers, clients and settings files.
-    shell("JSON", uses: ["Primitives", .nio]),
+    shell("JSON", uses: ["Platform", "Primitives", .nio]),
     // Solidity's ABI, and typed declarations of contract functions and events.
     pure("ABI", uses: ["Primitives", "Crypto"]),
 ]
@@ -122,8 +124,10 @@ let node: [Target] = [
 
 // Where a node meets the world: sockets, disk, clients.
 let process: [Target] = [
-    shell("Network", uses: ["COpenSSL", "Primitives", "Crypto", .nio, .nioPosix]),
-    shell("Storage", uses: ["CSQLite", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation"]),
+    shell("Network", uses: ["COpenSSL", "Platform", "Primitives", "Crypto", .nio, .nioPosix]),
+    shell(
+        "Storage",
+        uses: ["CSQLite", "Platform", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation"]),
     // What people see who open a node's address in a browser: the files as they are.
     shell("Page", uses: [], plugins: ["EmbedFiles"], excluding: ["Files"]),
     // Recognizes and writes HTTP heads that repeat on a connection, for servers and clients.
@@ -168,19 +172,22 @@ let process: [Target] = [
             "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
             "FaultProofs", "Storage", "EthJSON",
         ]),
-    shell("Configuration", uses: ["Primitives", "Crypto", "JSON", "Chain", "NativeCalls"], plugins: ["EmbedFiles"]),
+    shell(
+        "Configuration", uses: ["Platform", "Primitives", "Crypto", "JSON", "Chain", "NativeCalls"],
+        plugins: ["EmbedFiles"]),
     // Asks nodes by JSON-RPC: one call, or thousands a second.
     shell(
         "ChainClient",
         uses: [
-            "Primitives", "Compression", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess", "Network",
+            "Platform", "Primitives", "Compression", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess", "Network",
             "HTTPHeads", "Configuration", .nio, .nioPosix, .nioHTTP1,
         ]),
     // A running node: performs the decisions of `Node` on sockets, disk and clock.
     shell(
         "NodeHost",
         uses: [
-            "CMachine", "Primitives", "Health", "Journals", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation",
+            "CMachine", "Platform", "Primitives", "Health", "Journals", "Crypto", "Trie", "JSON", "EVM", "Chain",
+            "Validation",
             "EthereumChain", "Calls", "FaultProofs", "NativeCalls", "EconomyAgents", "SystemContracts", "Consensus",
             "Ranger", "Node", "Misconduct", "Network", "Storage", "RPCServer", "CallDecoding", "EthRPC", "ChainRPC",
             "Configuration", "ChainClient", .nio, .nioPosix, .logging,
@@ -189,7 +196,8 @@ let process: [Target] = [
     shell(
         "ServiceHost",
         uses: [
-            "Primitives", "Health", "Crypto", "JSON", "Chain", "Validation", "ChainAccess", "OffChain", "Storage",
+            "Platform", "Primitives", "Health", "Crypto", "JSON", "Chain", "Validation", "ChainAccess", "OffChain",
+            "Storage",
             "RPCServer", "EthRPC", "Configuration", "ChainClient", "NodeHost", .nio, .nioPosix, .nioHTTP1, .logging,
         ]),
 ]
@@ -211,14 +219,15 @@ let featureServices: [Target] = [
     shell(
         "ChildChainService",
         uses: [
-            "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "Calls", "ChainAccess",
+            "Platform", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "Calls", "ChainAccess",
             "ChildChainContracts", "ChildChainAgents", "RPCServer", "EthRPC", "ChainRPC",
             "Configuration", "ChainClient", "NodeHost", .logging,
         ]),
     shell(
         "ChannelService",
         uses: [
-            "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "OffChain", "ChannelAgents", "Network",
+            "Platform", "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "OffChain", "ChannelAgents",
+            "Network",
             "Configuration", "ChainClient", "NodeHost", "ServiceHost", .nio, .nioPosix, .nioHTTP1,
         ]),
     shell(
@@ -255,7 +264,7 @@ let tools: [Target] = [
             "ShardContracts", "ShardAgents", "SystemContracts", "Consensus", "Ranger", "Node", "Misconduct", "Lab",
         ]),
     // Reads the scenario files of the lab.
-    shell("Scenarios", uses: ["Primitives", "JSON", "FaultProofs", "Configuration", "Lab"]),
+    shell("Scenarios", uses: ["Platform", "Primitives", "JSON", "FaultProofs", "Configuration", "Lab"]),
     // What Besu, GoQuorum and geth each mean by a genesis file, and the state dumps that they write.
     shell(
         "ClientProfiles",
@@ -266,7 +275,8 @@ let tools: [Target] = [
     shell(
         "Launcher",
         uses: [
-            "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "NativeCalls", "Governance",
+            "Platform", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "NativeCalls",
+            "Governance",
             "CourtAgents", "Configuration", "ChainClient",
         ]),
     // The load generator: signs and sends thousands of transactions a second, and measures their inclusion.
@@ -279,15 +289,17 @@ let tools: [Target] = [
     shell(
         "LabRunner",
         uses: [
-            "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "Network", "Configuration", "ChainClient", "Lab",
+            "Platform", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "Network", "Configuration",
+            "ChainClient", "Lab",
             "Scenarios", "Launcher", "Load", .nioPosix,
         ]),
     // The sample programs and contracts that `firetower example` gives.
-    shell("Examples", uses: [], plugins: ["EmbedFiles"]),
+    shell("Examples", uses: ["Platform"], plugins: ["EmbedFiles"]),
     shell(
         "Commands",
         uses: [
-            "Primitives", "Health", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals",
+            "Platform", "Primitives", "Health", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain",
+            "Seals",
             "Calls", "FaultProofs", "ChainAccess", "NativeCalls", "SystemContracts", "Node", "Misconduct", "Storage",
             "Page", "RPCServer", "CallDecoding", "EthRPC", "ChainRPC", "Follower", "Configuration", "ChainClient",
             "NodeHost", "ServiceHost", "Lab", "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Load",
@@ -300,7 +312,8 @@ let featureCommands: [Target] = [
     shell(
         "EconomyCommands",
         uses: [
-            "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "Calls", "ChainAccess", "NativeCalls",
+            "Platform", "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "Calls", "ChainAccess",
+            "NativeCalls",
             "EconomyContracts", "SystemContracts", "Storage", "Configuration", "ChainClient", "NodeHost",
             "EconomyService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
         ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
@@ -358,7 +371,8 @@ let featureCommands: [Target] = [
     shell(
         "ShardCommands",
         uses: [
-            "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess", "NativeCalls", "ChildChainContracts",
+            "Platform", "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess", "NativeCalls",
+            "ChildChainContracts",
             "ChildChainAgents", "ShardContracts", "ShardAgents", "Configuration", "ChainClient", "NodeHost",
             "ServiceHost", "ShardService", "Launcher", "Load", "Commands", .arguments,
         ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
@@ -429,7 +443,7 @@ let trials: [Target] = [
         uses: ["Primitives", "JSON", "Configuration", "ChainClient", "Launcher", "Fixtures", .arguments]),
     program(
         "fuzz", in: "Tests/Fuzz",
-        uses: ["Primitives", "EVM", "FuzzCases", "CourtCases", "ProofCases", "RPCCases", .arguments],
+        uses: ["Platform", "Primitives", "EVM", "FuzzCases", "CourtCases", "ProofCases", "RPCCases", .arguments],
         exclude: ["compare.py", "specs_oracle.py", "requirements.txt"]),
     program(
         "wasm-trial", in: "Tests/WasmTrial", uses: ["Primitives", "Crypto", "Wasm", "WasmCases"],
@@ -520,7 +534,10 @@ let tests: [Target] = [
     tests("NetworkTests", uses: ["Primitives", "Crypto", "Network", .nio, .nioPosix, .nioEmbedded]),
     tests(
         "StorageTests",
-        uses: ["Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation", "SystemContracts", "Storage"]),
+        uses: [
+            "Platform", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation", "SystemContracts",
+            "Storage",
+        ]),
     tests(
         "RPCTests",
         uses: [
@@ -557,7 +574,8 @@ let tests: [Target] = [
     tests(
         "LauncherTests",
         uses: [
-            "COpenSSL", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "ChainAccess", "NativeCalls", "Node",
+            "COpenSSL", "Platform", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "ChainAccess",
+            "NativeCalls", "Node",
             "Network", "RPCServer", "Configuration", "ChainClient", "Lab", "Launcher", "Load", "LabRunner", .nio,
             .nioPosix, .nioHTTP1,
         ]),

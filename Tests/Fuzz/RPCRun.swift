@@ -1,5 +1,6 @@
 import ArgumentParser
 import Foundation
+import Platform
 import Primitives
 import RPCCases
 
@@ -60,7 +61,5 @@ final class RPCRun {
 
 /// The memory of this process that is in use, in bytes; 0 where the system does not tell.
 private func residentBytes() -> Int {
-    guard let text = try? String(contentsOfFile: "/proc/self/statm", encoding: .utf8) else { return 0 }
-    let fields = text.split(separator: " ")
-    return fields.count > 1 ? (Int(fields[1]) ?? 0) * sysconf(Int32(_SC_PAGESIZE)) : 0
+    Int((try? ThisMachine.processes.memory(of: getpid()))?.resident ?? 0)
 }

@@ -6,10 +6,7 @@ import Primitives
 import Testing
 
 @testable import Launcher
-
-#if canImport(Glibc)
-    import Glibc
-#endif
+@testable import Platform
 
 /// Ports that others have, and what a user is told of them.
 @Suite(.serialized)
@@ -93,7 +90,7 @@ struct `A network's ports` {
         @Test(arguments: [[10_002, 9_998], [9_998, 10_002], [3, 9_998, 10_002]] as [[Int32]])
         func `are those of a server, not of the processes that it started`(holders: [Int32]) {
             let parents: [Int32: Int32] = [9_998: 1, 10_002: 9_998, 3: 10_002]
-            #expect(ProcessTable.eldest(of: holders) { parents[$0] } == 9_998)
+            #expect(PortHolder.eldest(of: holders) { parents[$0] } == 9_998)
         }
 
         /// Whoever connects from a port and closes first leaves it to the system for a minute.
@@ -152,15 +149,17 @@ struct `A network's ports` {
                1: 0100007F:2161 0100007F:8B4F 06 00000000:00000000 03:0000174D 00000000     0        0 0 3 0
                2: 0100007F:2162 0100007F:8B4F 01 00000000:00000000 03:0000174D 00000000     0        0 4712 3 0
             """
-        let sockets = PortHolder.sockets(port: 8545, in: table)
-        #expect(sockets.map(\.isListening) == [true, false] && sockets.map(\.isClosing) == [false, true])
-        #expect(PortHolder.sockets(port: 8546, in: table).map(\.inode) == ["4712"])
-        #expect(PortHolder.sockets(port: 8547, in: table).isEmpty)
+        func sockets(_ port: Int) -> [ListedSocket] {
+            ProcFileSystem.sockets(port: port, in: table.split(separator: "\n")) { $0 == "4712" ? [7] : [] }
+        }
+        #expect(sockets(8545).map(\.isListening) == [true, false] && sockets(8545).map(\.isClosing) == [false, true])
+        #expect(sockets(8546).map(\.holders) == [[7]])
+        #expect(sockets(8547).isEmpty)
     }
 
     @Test
     func `are warned of where the system may give them to anybody`() throws {
-        let outgoing = System.outgoingPorts
+        let outgoing = ThisMachine.outgoingPorts
         try #require(outgoing.lowerBound > 4_000)
         let highest = outgoing.lowerBound - 2_000 - 6
         #expect(Ports(base: highest).warning(nodes: 6) == nil)

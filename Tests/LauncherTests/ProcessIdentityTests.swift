@@ -4,6 +4,7 @@
     import Testing
 
     @testable import Launcher
+    @testable import Platform
 
     @Suite(.timeLimit(.minutes(1)))
     struct ProcessIdentityTests {
@@ -18,12 +19,12 @@
                 """
             let id = try Spawn.detached(
                 executable: "/usr/bin/env", arguments: ["python3", "-c", script], log: "\(folder.path)/log")
-            while ProcessTable.statistics(of: id)?.first != "Z" { try await Task.sleep(for: .milliseconds(5)) }
+            while ProcFileSystem.statistics(of: id)?.first != "Z" { try await Task.sleep(for: .milliseconds(5)) }
 
             let identity = try #require(ProcessIdentity(running: id))
             #expect(identity.send(SIGKILL))
             while identity.state != .stopped { try await Task.sleep(for: .milliseconds(5)) }
-            #expect(ProcessTable.statistics(of: id) == nil)
+            #expect(ProcFileSystem.statistics(of: id) == nil)
         }
     }
 #endif

@@ -1,12 +1,6 @@
-import FoundationEssentials
+import Platform
 import Primitives
 import Synchronization
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Darwin)
-    import Darwin
-#endif
 
 /// A directory of one test's own, removed when the test lets go of it.
 final class Scratch: Sendable {

@@ -20,6 +20,24 @@ enum PlatformRules {
         }
     }
 
+    private static let systemModules: Set = [
+        "Glibc", "Musl", "Darwin", "Foundation", "FoundationEssentials", "FoundationNetworking",
+    ]
+
+    /// Outside the module Platform: imports of the system's modules, conditions on the system, and paths into /proc.
+    static func differences(_ file: SourceFile) -> [Violation] {
+        guard file.module != "Platform" else { return [] }
+        let imports = ModuleRules.imports(of: file).filter { systemModules.contains($0.module) }.map(\.line)
+        let conditions = file.text.words.filter { word in
+            ["canImport", "os"].contains(word.text) && file.text.lines[word.line - 1].contains("#")
+        }
+        let paths = file.source.split(separator: "\n", omittingEmptySubsequences: false).enumerated()
+            .filter { $0.element.contains("\"/proc") }.map { $0.offset + 1 }
+        return (imports + conditions.map(\.line) + paths).map {
+            file.violation($0, "what differs between systems belongs in the module Platform")
+        }
+    }
+
     /// Whether the word at `position` is the `of` in `[N of T]`.
     private static func isShorthand(at position: Int, in text: SwiftText) -> Bool {
         guard position > 0, text.words[position].text == "of" else { return false }

@@ -38,6 +38,17 @@ struct `The rules` {
         #expect(PlatformRules.inlineArrays([file(source)], manifest: "platforms: [.macOS(.v15)]") == [])
     }
 
+    @Test(arguments: [
+        "import FoundationEssentials", "internal import Glibc", "#if os(Linux)", "#elseif canImport(Darwin)",
+        #"read("/proc/self/stat")"#,
+    ])
+    func `a difference between systems is allowed only in Platform`(source: String) {
+        let counts = ["Basics/Platform", "Tools/Launcher"].map {
+            PlatformRules.differences(SourceFile(path: "Sources/\($0)/Sample.swift", source: source)).count
+        }
+        #expect(counts == [0, 1])
+    }
+
     @Test
     func `a package's modules are read in order with what they use`() {
         let modules = Self.package.modules

@@ -104,6 +104,11 @@ struct `The repository` {
     }
 
     @Test
+    func `only one module depends on the operating system`() throws {
+        expectNone(try Self.files(in: "Sources").flatMap(PlatformRules.differences))
+    }
+
+    @Test
     func `the scripts require the declared macOS version`() throws {
         let manifest = try String(contentsOf: Self.root.appending(path: "Package.swift"), encoding: .utf8)
         let script = try String(contentsOf: Self.root.appending(path: "scripts/lib.sh"), encoding: .utf8)

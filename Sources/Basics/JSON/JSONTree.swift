@@ -1,10 +1,5 @@
+import Platform
 public import Primitives
-
-#if canImport(FoundationEssentials)
-    internal import FoundationEssentials
-#else
-    internal import Foundation
-#endif
 
 /// A JSON document as a tree, for small documents whose shape is checked key by key.
 public enum JSONTree: Hashable, Sendable {

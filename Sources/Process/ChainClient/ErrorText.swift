@@ -1,16 +1,6 @@
 internal import NIOCore
 internal import NIOPosix
-
-#if canImport(Glibc)
-    internal import Glibc
-#else
-    internal import Darwin
-#endif
-#if canImport(FoundationEssentials)
-    internal import FoundationEssentials
-#else
-    internal import Foundation
-#endif
+internal import Platform
 
 extension Error {
     /// The error as text for people: its cause, and the file if there is one.
@@ -28,8 +18,8 @@ private enum ErrorText {
         guard depth < depthMax else { return "..." }
         switch value {
         case let error as CocoaError: return text(of: error, depth: depth)
-        case let error as POSIXError: return systemMessage(error.code.rawValue)
-        case let error as IOError: return systemMessage(error.errnoCode)
+        case let error as POSIXError: return systemReason(error.code.rawValue)
+        case let error as IOError: return systemReason(error.errnoCode)
         case let error as NIOConnectionError:
             return error.connectionErrors.first.map { text(of: $0.error, depth: depth + 1) }
                 ?? "cannot resolve the host name \(error.host)"
@@ -44,15 +34,9 @@ private enum ErrorText {
         }
     }
 
-    private static func systemMessage(_ code: Int32) -> String { unsafe String(cString: strerror(code)) }
-
     private static func text(of error: CocoaError, depth: Int) -> String {
         let cause = error.underlying.map { text(of: $0, depth: depth + 1) } ?? cause(of: error.code)
-        #if canImport(FoundationEssentials)
-            let details: [String: Any] = unsafe error.userInfo
-        #else
-            let details = error.userInfo
-        #endif
+        let details: [String: Any] = error.details
         let (source, destination) = (details["NSSourceFilePathErrorKey"], details["NSDestinationFilePath"])
         if let source = source as? String, let destination = destination as? String {
             let isMove = (details["NSUserStringVariant"] as? [String])?.first == "Move"
@@ -63,12 +47,12 @@ private enum ErrorText {
 
     private static func cause(of code: CocoaError.Code) -> String {
         switch code {
-        case .fileNoSuchFile, .fileReadNoSuchFile: systemMessage(ENOENT)
-        case .fileReadNoPermission, .fileWriteNoPermission: systemMessage(EACCES)
-        case .fileWriteFileExists: systemMessage(EEXIST)
-        case .fileWriteOutOfSpace: systemMessage(ENOSPC)
-        case .fileWriteVolumeReadOnly: systemMessage(EROFS)
-        case .fileReadTooLarge: systemMessage(EFBIG)
+        case .fileNoSuchFile, .fileReadNoSuchFile: systemReason(ENOENT)
+        case .fileReadNoPermission, .fileWriteNoPermission: systemReason(EACCES)
+        case .fileWriteFileExists: systemReason(EEXIST)
+        case .fileWriteOutOfSpace: systemReason(ENOSPC)
+        case .fileWriteVolumeReadOnly: systemReason(EROFS)
+        case .fileReadTooLarge: systemReason(EFBIG)
         case .fileReadInvalidFileName, .fileWriteInvalidFileName: "invalid file name"
         case .fileReadCorruptFile, .fileReadInapplicableStringEncoding: "the file is not in the expected format"
         default: "the operation failed (Foundation error \(code.rawValue))"

@@ -1,10 +1,5 @@
+import Platform
 public import Primitives
-
-#if canImport(FoundationEssentials)
-    internal import FoundationEssentials
-#else
-    internal import Foundation
-#endif
 
 /// Where JSON-RPC is served, and what proves that we may ask: a URL such as `https://user:password@host/v3/key`.
 ///

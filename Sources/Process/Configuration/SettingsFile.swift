@@ -1,10 +1,5 @@
+import Platform
 public import Primitives
-
-#if canImport(Glibc)
-    internal import Glibc
-#else
-    internal import Darwin
-#endif
 
 /// Reads and writes small files, with the operating system's reason in the error.
 public enum SettingsFile {
@@ -18,29 +13,9 @@ public enum SettingsFile {
         let file = unsafe open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { throw refusal(path) }
         defer { close(file) }
-        var bytes = Bytes()
-        var chunk = Bytes(repeating: 0, count: 64 << 10)
-        while true {
-            let count = unsafe chunk.withUnsafeMutableBytes { unsafe Self.readSome(file, $0) }
-            guard count >= 0 else { throw refusal(path) }
-            guard count > 0 else { return bytes }
-            guard bytes.count + count <= bytesMax else {
-                throw .inaccessible(file: path, reason: "larger than \(bytesMax.grouped) bytes")
-            }
-            bytes += chunk[..<count]
-        }
-    }
-
-    private static func readSome(_ file: Int32, _ buffer: UnsafeMutableRawBufferPointer) -> Int {
-        while true {
-            #if canImport(Glibc)
-                let count = unsafe Glibc.read(file, buffer.baseAddress, buffer.count)
-            #else
-                let count = unsafe Darwin.read(file, buffer.baseAddress, buffer.count)
-            #endif
-            if count < 0, errno == EINTR { continue }
-            return count
-        }
+        if let bytes = Syscall.readAll(file, bytesMax: bytesMax) { return bytes }
+        guard errno == EFBIG else { throw refusal(path) }
+        throw .inaccessible(file: path, reason: "larger than \(bytesMax.grouped) bytes")
     }
 
     /// Writes `bytes` to a new file beside `path` and renames it: readers see the old content or the new, also after
@@ -52,7 +27,7 @@ public enum SettingsFile {
         _ = unsafe unlink(draft)
         let file = unsafe open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode_t(mode))
         guard file >= 0 else { throw refusal(path) }
-        guard writeAll(bytes, to: file), sync(file), unsafe rename(draft, path) == 0 else {
+        guard Syscall.writeAll(bytes, to: file), Syscall.sync(file), unsafe rename(draft, path) == 0 else {
             let error = refusal(path)
             close(file)
             _ = unsafe unlink(draft)
@@ -70,35 +45,6 @@ public enum SettingsFile {
         defer { close(folder) }
         // Some file systems keep names without being asked, and refuse the question.
         guard fsync(folder) == 0 || errno == EINVAL || errno == ENOTSUP else { throw refusal(parent) }
-    }
-
-    private static func writeAll(_ bytes: Bytes, to file: Int32) -> Bool {
-        var offset = 0
-        while offset < bytes.count {
-            let count = unsafe bytes.withUnsafeBytes { buffer in
-                unsafe systemWrite(file, buffer.baseAddress.map { unsafe $0 + offset }, buffer.count - offset)
-            }
-            if count < 0, errno == EINTR { continue }
-            guard count > 0 else { return false }
-            offset += count
-        }
-        return true
-    }
-
-    private static func sync(_ file: Int32) -> Bool {
-        #if canImport(Darwin)
-            // There fsync leaves the bytes in the drive's cache.
-            if fcntl(file, F_FULLFSYNC) == 0 { return true }
-        #endif
-        return fsync(file) == 0
-    }
-
-    private static func systemWrite(_ file: Int32, _ bytes: UnsafeRawPointer?, _ count: Int) -> Int {
-        #if canImport(Glibc)
-            unsafe Glibc.write(file, bytes, count)
-        #else
-            unsafe Darwin.write(file, bytes, count)
-        #endif
     }
 
     /// The permission bits of the file at `path`, or nil if there is none.
@@ -131,7 +77,7 @@ public enum SettingsFile {
     /// Why the system has just refused `path`. A container's volume often belongs to somebody else.
     public static func reason(_ path: String) -> String {
         let code = errno
-        let words = unsafe String(cString: strerror(code))
+        let words = systemReason(code)
         guard code == EACCES else { return words }
         var (place, status) = (path, stat())
         while unsafe stat(place, &status) != 0 {

@@ -1,13 +1,6 @@
 import NIOCore
 import NIOPosix
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#elseif canImport(Darwin)
-    import Darwin
-#endif
+import Platform
 
 /// An error of NIO in a few words for an operator.
 func describe(_ error: any Error) -> String {
@@ -18,7 +11,7 @@ func describe(_ error: any Error) -> String {
         return "cannot connect to \(error.host)"
     case let error as IOError:
         // NIO's own description starts with the Swift signature of the system call.
-        return unsafe strerror(error.errnoCode).map { unsafe String(cString: $0) } ?? "error \(error.errnoCode)"
+        return systemReason(error.errnoCode)
     case ChannelError.connectTimeout:
         return "the connection timed out"
     default:

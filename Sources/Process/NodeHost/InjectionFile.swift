@@ -1,6 +1,6 @@
 import Configuration
-import FoundationEssentials
 import Misconduct
+import Platform
 import Primitives
 
 /// The injections that must survive a restart: an RLP list of the era's hash, followed by each injection.

@@ -4,10 +4,10 @@ package import Configuration
 import Consensus
 package import Crypto
 import FaultProofs
-import FoundationEssentials
 import Journals
 package import Logging
 package import Node
+import Platform
 import Primitives
 import Ranger
 package import Storage

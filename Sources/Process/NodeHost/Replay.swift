@@ -1,8 +1,8 @@
 import Chain
 import ChainClient
 import Configuration
-import FoundationEssentials
 import Logging
+import Platform
 import Primitives
 import Storage
 import Validation

@@ -7,7 +7,6 @@ package import Crypto
 import EconomyAgents
 import EthRPC
 import FaultProofs
-import FoundationEssentials
 package import Logging
 import Misconduct
 import NIOCore
@@ -15,6 +14,7 @@ import NIOPosix
 import NativeCalls
 import Network
 import Node
+import Platform
 import Primitives
 import RPCServer
 import Storage

@@ -1,7 +1,7 @@
 package import Configuration
 package import Crypto
-import FoundationEssentials
 package import JSON
+import Platform
 package import Primitives
 
 /// A kind of process that a feature runs beside a chain's nodes.

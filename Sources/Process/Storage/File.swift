@@ -1,12 +1,5 @@
+internal import Platform
 internal import Primitives
-
-#if canImport(Glibc)
-    internal import Glibc
-#elseif canImport(Musl)
-    internal import Musl
-#elseif canImport(Darwin)
-    internal import Darwin
-#endif
 
 /// A file operation that the system refused.
 public struct FileError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -20,7 +13,7 @@ public struct FileError: Error, Hashable, Sendable, CustomStringConvertible {
     public var isDiskFull: Bool { errno == ENOSPC || errno == EDQUOT }
 
     public var description: String {
-        let reason = unsafe strerror(errno).map { unsafe String(cString: $0) } ?? "error \(errno)"
+        let reason = systemReason(errno)
         return "\(path): \(operation) failed: \(reason)"
     }
 }
@@ -110,19 +103,11 @@ final class File {
 
     /// Returns when the bytes are on the medium.
     func sync() throws(FileError) {
-        #if canImport(Darwin)
-            try syncAll()
-        #else
-            guard fdatasync(descriptor) == 0 else { throw failure("fdatasync") }
-        #endif
+        guard Syscall.syncData(descriptor) else { throw failure("fdatasync") }
     }
 
     private func syncAll() throws(FileError) {
-        #if canImport(Darwin)
-            // There fsync leaves the bytes in the drive's cache; not every file system knows better.
-            if fcntl(descriptor, F_FULLFSYNC) == 0 { return }
-        #endif
-        guard fsync(descriptor) == 0 else { throw failure("fsync") }
+        guard Syscall.sync(descriptor) else { throw failure("fsync") }
     }
 
     /// Makes the names in the directory of `path` durable: a file renamed without this may come back old.

@@ -1,6 +1,6 @@
 import ArgumentParser
 import Configuration
-import FoundationEssentials
+import Platform
 
 /// Which node a command is about, by its configuration.
 struct ConfigurationOption: ParsableArguments {

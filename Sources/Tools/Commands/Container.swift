@@ -1,5 +1,5 @@
-import FoundationEssentials
 import Launcher
+import Platform
 
 /// This program as the first process of a container.
 enum Container {

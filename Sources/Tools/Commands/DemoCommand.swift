@@ -1,7 +1,7 @@
 import ArgumentParser
 import Configuration
-import FoundationEssentials
 import Launcher
+import Platform
 
 struct DemoCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

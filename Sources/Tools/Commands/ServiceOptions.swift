@@ -2,9 +2,9 @@ package import ArgumentParser
 import ChainAccess
 package import ChainClient
 import Configuration
-import FoundationEssentials
 package import JSON
 package import Launcher
+import Platform
 package import ServiceHost
 
 /// The options of every command about a feature's services, and the commands that are the same for all features.

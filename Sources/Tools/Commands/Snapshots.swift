@@ -1,17 +1,11 @@
 import Chain
 import Configuration
-import FoundationEssentials
 import JSON
 import Launcher
 import NodeHost
+import Platform
 import Primitives
 import Storage
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
 
 /// Whole networks at a moment of their past, each a folder like the network's own in `.testnet/snapshots`.
 struct Snapshots {

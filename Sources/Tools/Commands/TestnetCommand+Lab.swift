@@ -4,10 +4,10 @@ import ChainClient
 import Configuration
 import Crypto
 import FaultProofs
-import FoundationEssentials
 import Lab
 import LabRunner
 import Launcher
+import Platform
 import Primitives
 import Scenarios
 import SystemContracts

@@ -5,8 +5,8 @@ import Configuration
 import Crypto
 import FaultProofs
 import Follower
-import FoundationEssentials
 import Launcher
+import Platform
 import Primitives
 import SystemContracts
 

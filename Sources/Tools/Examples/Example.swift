@@ -1,8 +1,4 @@
-#if canImport(FoundationEssentials)
-    internal import FoundationEssentials
-#else
-    internal import Foundation
-#endif
+import Platform
 
 /// A sample that is embedded in the program: one file, or several that belong together.
 package struct Example: Sendable {

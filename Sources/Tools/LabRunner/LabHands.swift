@@ -4,13 +4,8 @@ internal import ChainClient
 internal import Configuration
 internal import Lab
 internal import Launcher
+internal import Platform
 internal import Primitives
-
-#if canImport(Glibc)
-    internal import Glibc
-#else
-    internal import Darwin
-#endif
 
 /// Does to a network of processes what a scenario says.
 struct LabHands: Sendable {

@@ -1,14 +1,9 @@
 internal import Configuration
 public import Lab
 internal import Launcher
+internal import Platform
 internal import Primitives
 internal import Synchronization
-
-#if canImport(FoundationEssentials)
-    internal import FoundationEssentials
-#else
-    internal import Foundation
-#endif
 
 /// Runs scenarios one after the other, each on a network of its own, until all are assessed or Ctrl-C.
 public struct LabSession: Sendable {

@@ -3,6 +3,7 @@ internal import Configuration
 internal import JSON
 internal import Lab
 internal import Launcher
+internal import Platform
 internal import Primitives
 
 /// Asks the nodes of a network over and over what they see, and tells it to the notebook. What it means
@@ -263,7 +264,7 @@ struct LabWatch: Sendable {
             let last = LogTail(path: network.folder.logPath(of: node.name), lines: 1).lines.first ?? "no log"
             return notebook.tell { $0.trouble("\(node.name) exited unexpectedly: \(last)") }
         }
-        guard let memory = ProcessMemory(of: identity.id) else { return }
+        guard let memory = try? ThisMachine.processes.memory(of: identity.id) else { return }
         notebook.tell { seen in
             seen.tell(Observations.Memory(node: node.name, at: seen.now, bytes: memory.resident))
             seen.tellReading(of: .memory, at: node.name)

@@ -1,11 +1,6 @@
 internal import Configuration
+internal import Platform
 internal import Synchronization
-
-#if canImport(Glibc)
-    internal import Glibc
-#else
-    internal import Darwin
-#endif
 
 /// Runs commands of `testnet` for a node that was asked to: as processes of their own, which also outlive the node where
 /// it is the one that they end. One at a time, as each changes the network.

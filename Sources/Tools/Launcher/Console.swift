@@ -1,10 +1,5 @@
 internal import Crypto
-
-#if canImport(Glibc)
-    internal import Glibc
-#else
-    internal import Darwin
-#endif
+internal import Platform
 
 /// Both outputs without a buffer: a line is out when `print` returns, also into a pipe or a file.
 ///
@@ -20,23 +15,7 @@ public enum Console {
     }
 
     static func write(_ text: String, to file: Int32 = STDOUT_FILENO) {
-        var rest = Array(text.withChecksummedAddresses.utf8)[...]
-        while !rest.isEmpty {
-            #if canImport(Glibc)
-                let count = unsafe rest.withUnsafeBytes { unsafe Glibc.write(file, $0.baseAddress, $0.count) }
-            #else
-                let count = unsafe rest.withUnsafeBytes { unsafe Darwin.write(file, $0.baseAddress, $0.count) }
-            #endif
-            if count < 0, errno == EINTR { continue }
-            if count < 0, errno == EAGAIN {
-                // Somebody has made the file non-blocking, and reads more slowly than we write.
-                var wish = pollfd(fd: file, events: Int16(POLLOUT), revents: 0)
-                _ = unsafe poll(&wish, 1, -1)
-                continue
-            }
-            // The reader has gone; there is nobody left to tell.
-            guard count > 0 else { return }
-            rest = rest.dropFirst(count)
-        }
+        // If this fails, the reader has gone and nobody is left to tell.
+        _ = Syscall.writeAll(Array(text.withChecksummedAddresses.utf8), to: file)
     }
 }

@@ -1,11 +1,6 @@
 internal import ChainClient
+internal import Platform
 internal import Synchronization
-
-#if canImport(Glibc)
-    internal import Glibc
-#else
-    internal import Darwin
-#endif
 
 /// Prints what a demo does, and lets the user set its pace.
 ///

@@ -1,11 +1,6 @@
 @unsafe @preconcurrency internal import Dispatch
+internal import Platform
 internal import Synchronization
-
-#if canImport(Glibc)
-    internal import Glibc
-#else
-    internal import Darwin
-#endif
 
 /// Ctrl-C (SIGINT) and SIGTERM as something to wait for. While nobody listens, they end the process.
 ///
@@ -45,15 +40,10 @@ public final class StopSignals: Sendable {
     }
 
     private static let pipe: (input: Int32, reader: any DispatchSourceRead) = {
-        var ends: [Int32] = [0, 0]
-        #if canImport(Glibc)
-            let result = unsafe Glibc.pipe(&ends)
-        #else
-            let result = unsafe Darwin.pipe(&ends)
-        #endif
-        precondition(result == 0, "a process can open a pipe for its signals")
-        for file in ends { _ = (fcntl(file, F_SETFD, FD_CLOEXEC), fcntl(file, F_SETFL, O_NONBLOCK)) }
-        let output = ends[0]
+        guard let (output, input) = Syscall.makePipe() else {
+            preconditionFailure("a process can open a pipe for its signals")
+        }
+        for file in [output, input] { _ = fcntl(file, F_SETFL, O_NONBLOCK) }
         let reader = DispatchSource.makeReadSource(fileDescriptor: output, queue: .global())
         reader.setEventHandler {
             var number: UInt8 = 0
@@ -61,7 +51,7 @@ public final class StopSignals: Sendable {
             for listener in listeners.withLock({ $0 }) { listener.end.yield(name) }
         }
         reader.resume()
-        return (ends[1], reader)
+        return (input, reader)
     }()
 
     /// Runs in the signal handler. If the pipe is full, it already has a signal that was not read.

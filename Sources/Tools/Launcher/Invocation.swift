@@ -1,10 +1,5 @@
+internal import Platform
 internal import Synchronization
-
-#if canImport(FoundationEssentials)
-    internal import FoundationEssentials
-#else
-    internal import Foundation
-#endif
 
 /// This program's commands as users can paste them into their shell.
 ///

@@ -1,11 +1,6 @@
 public import Configuration
+import Platform
 public import Primitives
-
-#if canImport(Glibc)
-    internal import Glibc
-#else
-    internal import Darwin
-#endif
 
 /// A text that grows line by line.
 public struct LineFile: Sendable {

@@ -1,10 +1,5 @@
+import Platform
 package import Primitives
-
-#if canImport(Glibc)
-    internal import Glibc
-#else
-    internal import Darwin
-#endif
 
 /// The last lines of a node's log, for an error message.
 public struct LogTail: Sendable, CustomStringConvertible {

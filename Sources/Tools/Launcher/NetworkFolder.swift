@@ -1,12 +1,7 @@
 internal import ChainClient
 internal import Configuration
 internal import JSON
-
-#if canImport(Glibc)
-    internal import Glibc
-#else
-    internal import Darwin
-#endif
+internal import Platform
 
 /// Where a network keeps what. All of it below one folder that can be moved while the network is stopped.
 ///
@@ -73,7 +68,7 @@ public struct NetworkFolder: Hashable, Sendable {
     func make() throws(TestnetError) {
         try System.makeDirectories(path)
         guard System.exists(path) else {
-            let target = System.target(ofLink: path) ?? "nowhere"
+            let target = Syscall.target(ofLink: path) ?? "nowhere"
             throw .operation("cannot use \(path)", reason: "it is a symbolic link to \(target), which does not exist")
         }
     }

@@ -1,11 +1,6 @@
 internal import ChainClient
 internal import Configuration
-
-#if canImport(Glibc)
-    internal import Glibc
-#else
-    internal import Darwin
-#endif
+internal import Platform
 
 /// The process of one node, found again by its pid file.
 ///

@@ -1,12 +1,7 @@
 internal import ChainClient
 internal import Configuration
+internal import Platform
 import Primitives
-
-#if canImport(Glibc)
-    internal import Glibc
-#else
-    internal import Darwin
-#endif
 
 /// Why a server cannot have an endpoint of this machine, or not for itself.
 enum PortConflict: Equatable {
@@ -60,11 +55,12 @@ struct PortHolder: Equatable {
     let node: LaunchedNode?
 
     /// The process behind the first of `sockets` that has one, whoever listens before whoever is connected.
-    init?(_ sockets: [Socket]) {
+    init?(_ sockets: [ListedSocket]) {
+        func summary(of process: Int32) -> ProcessSummary? { try? ThisMachine.processes.summary(of: process) }
         let order = sockets.filter(\.isListening) + sockets.filter { !$0.isListening && !$0.isClosing }
         for socket in order {
-            guard let process = ProcessTable.owner(ofSocket: socket.inode) else { continue }
-            (self.process, name) = (process, ProcessTable.name(of: process))
+            guard let process = Self.eldest(of: socket.holders, parent: { summary(of: $0)?.parent }) else { continue }
+            (self.process, name) = (process, summary(of: process)?.name ?? "a program")
             node = LaunchedNode(process: process)
             return
         }
@@ -78,35 +74,13 @@ struct PortHolder: Equatable {
         return "\(name) (process \(holder.process))"
     }
 
-    /// A TCP socket as the kernel lists it.
-    struct Socket: Equatable {
-        let isListening: Bool
-        /// Whether it is a connection that was closed and that the system remembers for a while.
-        let isClosing: Bool
-        let inode: String
+    /// The first of `processes` whose parent is none of them. Children inherit their parent's sockets.
+    static func eldest(of processes: [Int32], parent: (Int32) -> Int32?) -> Int32? {
+        processes.first { process in parent(process).map { !processes.contains($0) } ?? false } ?? processes.first
     }
 
-    /// All sockets of this machine at `port`; none where the system does not list them.
-    static func sockets(port: Int) -> [Socket] {
-        ["/proc/net/tcp", "/proc/net/tcp6"].flatMap { path in
-            sockets(port: port, in: String(decoding: (try? SettingsFile.read(path)) ?? [], as: UTF8.self))
-        }
-    }
-
-    /// - Parameter table: One line a socket: number, local and remote address, state, …, the tenth field its inode
-    ///   (proc(5)).
-    static func sockets(port: Int, in table: String) -> [Socket] {
-        table.split(separator: "\n").dropFirst().compactMap { line in
-            let fields = line.split(separator: " ")
-            guard fields.count > 9, let colon = fields[1].lastIndex(of: ":"),
-                Int(fields[1][fields[1].index(after: colon)...], radix: 16) == port
-            else { return nil }
-            let isListening = fields[3] == "0A"
-            // A connection that its process has closed belongs to nobody.
-            return Socket(
-                isListening: isListening, isClosing: !isListening && fields[9] == "0", inode: String(fields[9]))
-        }
-    }
+    /// All sockets at `port`. If the system does not list them, the conflict is reported without its holder.
+    static func sockets(port: Int) -> [ListedSocket] { (try? ThisMachine.processes.sockets(port: port)) ?? [] }
 }
 
 /// An endpoint that a node will listen at.

@@ -1,4 +1,5 @@
 internal import Configuration
+internal import Platform
 package import Primitives
 
 /// The ports of the k-th node, k from 0, the council first (a contract with scripts).
@@ -31,7 +32,7 @@ package struct Ports {
     /// What to know of these ports where they are among those that the system gives to outgoing connections: a start
     /// may then fail by chance.
     func warning(nodes: Int) -> String? {
-        let outgoing = System.outgoingPorts
+        let outgoing = ThisMachine.outgoingPorts
         let ranges = [0, Self.webSocketOffset, Self.listenOffset].map { base + $0...base + $0 + max(nodes, 1) - 1 }
         guard let shared = ranges.first(where: { $0.overlaps(outgoing) }) else { return nil }
         let highest = outgoing.lowerBound - Self.listenOffset - nodes

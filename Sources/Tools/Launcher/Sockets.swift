@@ -1,17 +1,7 @@
-internal import Configuration
-
-#if canImport(Glibc)
-    internal import Glibc
-#else
-    internal import Darwin
-#endif
+internal import Platform
 
 extension System {
-    #if canImport(Glibc)
-        private static let (stream, datagram) = (Int32(SOCK_STREAM.rawValue), Int32(SOCK_DGRAM.rawValue))
-    #else
-        private static let (stream, datagram) = (SOCK_STREAM, SOCK_DGRAM)
-    #endif
+    private static let (stream, datagram): (Int32, Int32) = (Syscall.streamSocket, Syscall.datagramSocket)
 
     /// Why no TCP server could listen at `host`:`port` now, by the system's number; nil if one could, or if `host` is
     /// no address: whoever listens there will say so.
@@ -45,14 +35,5 @@ extension System {
         var reuse: Int32 = kind == stream ? 1 : 0
         unsafe setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &reuse, socklen_t(MemoryLayout<Int32>.size))
         return (socket, unsafe bind(socket, address, first.pointee.ai_addrlen) == 0 ? nil : errno)
-    }
-
-    /// The ports that the system gives to outgoing connections.
-    static var outgoingPorts: ClosedRange<Int> {
-        let text = (try? SettingsFile.read("/proc/sys/net/ipv4/ip_local_port_range")) ?? []
-        let ends = String(decoding: text, as: UTF8.self).split(whereSeparator: \.isWhitespace).compactMap { Int($0) }
-        // Elsewhere those which are reserved for it (RFC 6335).
-        guard ends.count == 2, ends[0] <= ends[1] else { return 49_152...65_535 }
-        return ends[0]...ends[1]
     }
 }

@@ -1,19 +1,9 @@
 internal import Configuration
+internal import Platform
 
-#if canImport(Glibc)
-    internal import Glibc
-#else
-    internal import Darwin
-#endif
-#if canImport(FoundationEssentials)
-    internal import FoundationEssentials
-#else
-    internal import Foundation
-#endif
-
-/// What the operating system says about its last refusal.
-package func systemReason(_ code: Int32 = errno) -> String {
-    unsafe String(cString: strerror(code))
+/// Runs `body`, and reports its failure as the launcher's.
+func askSystem<Value>(_ body: () throws(PlatformError) -> Value) throws(TestnetError) -> Value {
+    do { return try body() } catch { throw .operation(error.operation, reason: error.reason) }
 }
 
 /// Small wrappers of the system calls that a launcher needs.
@@ -48,16 +38,8 @@ package enum System {
 
     /// The names in a folder, sorted, without "." and "..".
     static func contents(of directory: String) throws(TestnetError) -> [String] {
-        guard let stream = unsafe opendir(directory) else {
+        guard let names = Syscall.names(in: directory) else {
             throw .operation("cannot read the directory \(directory)", reason: systemReason())
-        }
-        defer { unsafe closedir(stream) }
-        var names: [String] = []
-        while let entry = unsafe readdir(stream) {
-            let name = unsafe withUnsafePointer(to: &entry.pointee.d_name) { pointer in
-                unsafe pointer.withMemoryRebound(to: CChar.self, capacity: 256) { unsafe String(cString: $0) }
-            }
-            if name != "." && name != ".." { names.append(name) }
         }
         return names.sorted()
     }
@@ -66,7 +48,7 @@ package enum System {
     static func removeEmptyDirectory(_ path: String) -> Bool { unsafe rmdir(path) == 0 }
 
     /// Whether `path` is itself a symbolic link.
-    static func isLink(_ path: String) -> Bool { target(ofLink: path) != nil }
+    static func isLink(_ path: String) -> Bool { Syscall.target(ofLink: path) != nil }
 
     /// Removes a folder and everything below it; follows no symbolic link.
     package static func removeTree(_ path: String) throws(TestnetError) {
@@ -93,16 +75,8 @@ package enum System {
         if name == "." { return parent }
         if name == ".." { return "/" + parent.split(separator: "/").dropLast().joined(separator: "/") }
         let place = parent == "/" ? "/\(name)" : "\(parent)/\(name)"
-        guard linksMax > 0, let target = target(ofLink: place) else { return place }
+        guard linksMax > 0, let target = Syscall.target(ofLink: place) else { return place }
         return absolute(target.hasPrefix("/") ? target : "\(parent)/\(target)", linksMax: linksMax - 1)
-    }
-
-    /// What the symbolic link at `path` says; nil if there is none.
-    static func target(ofLink path: String) -> String? {
-        // No path is longer on Linux, nor on macOS.
-        var buffer = [CChar](repeating: 0, count: 4_096)
-        let count = unsafe readlink(path, &buffer, buffer.count)
-        return count > 0 ? String(decoding: buffer[..<count].map { UInt8(bitPattern: $0) }, as: UTF8.self) : nil
     }
 
     /// The number of this process.

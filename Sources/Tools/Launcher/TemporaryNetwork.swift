@@ -1,12 +1,7 @@
 internal import ChainClient
 package import Configuration
+internal import Platform
 internal import Primitives
-
-#if canImport(FoundationEssentials)
-    internal import FoundationEssentials
-#else
-    internal import Foundation
-#endif
 
 /// A network that lasts only as long as the process that started it.
 package struct TemporaryNetwork: Sendable {

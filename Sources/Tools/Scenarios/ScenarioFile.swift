@@ -1,13 +1,8 @@
 package import Configuration
 package import JSON
 package import Lab
+internal import Platform
 internal import Primitives
-
-#if canImport(FoundationEssentials)
-    internal import FoundationEssentials
-#else
-    internal import Foundation
-#endif
 
 // Scenarios of the lab as files: `configs/scenarios/*.json`.
 extension Scenario {

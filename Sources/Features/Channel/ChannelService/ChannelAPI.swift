@@ -1,9 +1,9 @@
 import ChainClient
 import ChannelAgents
 import Configuration
-import FoundationEssentials
 import JSON
 import NIOHTTP1
+import Platform
 import Primitives
 import ServiceHost
 

@@ -2,13 +2,8 @@ package import ChainAccess
 import ChainClient
 import Configuration
 import JSON
+import Platform
 package import Primitives
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
 
 /// A descendant that `reset --child` has emptied and deleted. The root's folder lists these, because only the
 /// descendant's parent knows about it, and that may be stopped when the root rolls back.

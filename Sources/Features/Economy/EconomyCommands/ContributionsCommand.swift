@@ -2,9 +2,9 @@ import ArgumentParser
 import Chain
 import Commands
 import Configuration
-import FoundationEssentials
 import Launcher
 import NativeCalls
+import Platform
 import Primitives
 import Storage
 import SystemContracts

@@ -5,14 +5,9 @@ import Crypto
 import JSON
 import Launcher
 import Load
+import Platform
 import Primitives
 import ShardService
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Darwin
-#endif
 
 /// The accounts of a load on shards: who sends next, and to whom.
 struct LoadSenders {

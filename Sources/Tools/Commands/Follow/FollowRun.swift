@@ -5,13 +5,13 @@ import Configuration
 import EthRPC
 import EthereumChain
 import Follower
-import FoundationEssentials
 import JSON
 import Launcher
 import Logging
 import NIOCore
 import NIOPosix
 import NodeHost
+import Platform
 import Primitives
 import RPCServer
 import Storage

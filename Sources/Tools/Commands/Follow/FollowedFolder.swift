@@ -1,8 +1,8 @@
 import ChainClient
 import Configuration
-import FoundationEssentials
 import JSON
 import Launcher
+import Platform
 import Primitives
 
 /// The folder of a network that is followed from outside: what whoever looks at it later needs to know.

@@ -1,8 +1,8 @@
 import CallDecoding
 import Configuration
-import FoundationEssentials
 import JSON
 import Launcher
+import Platform
 import Primitives
 
 /// Reads the files and directories that `--abi` names.

@@ -3,6 +3,7 @@ internal import Configuration
 internal import JSON
 public import Launcher
 internal import Load
+internal import Platform
 internal import Primitives
 
 /// Measures whole networks on this machine, one figure after another, from one run.
@@ -246,11 +247,11 @@ public struct Bench: Sendable {
         let processes = network.record.nodes.map { network.process($0).identity?.id }
         // Not while they are still finding each other.
         await pause(.seconds(2))
-        let before = processes.map { $0.flatMap(ProcessTable.processorTime) }
+        let before = processes.map { $0.flatMap(ThisMachine.processorTime) }
         await pause(rest)
         return processes.indices.map { index in
             var line = "memory of \(network.record.nodes[index].name) when idle: \(memory(of: processes[index]))"
-            if let start = before[index], let end = processes[index].flatMap(ProcessTable.processorTime) {
+            if let start = before[index], let end = processes[index].flatMap(ThisMachine.processorTime) {
                 line += "; \(Duration.decimal(100 * ((end - start) / rest), digits: 2)) % of a core"
             }
             return line
@@ -258,7 +259,7 @@ public struct Bench: Sendable {
     }
 
     private static func memory(of process: Int32?) -> String {
-        guard let memory = process.flatMap(ProcessMemory.init(of:)) else { return "not measured" }
+        guard let process, let memory = try? ThisMachine.processes.memory(of: process) else { return "not measured" }
         let proportional = memory.proportional.map { ", proportional \(megabytes($0))" } ?? ""
         return "resident \(megabytes(memory.resident))\(proportional), private \(megabytes(memory.own))"
     }

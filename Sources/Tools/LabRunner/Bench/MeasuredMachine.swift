@@ -3,18 +3,8 @@ internal import Configuration
 internal import Crypto
 internal import Launcher
 internal import Load
+internal import Platform
 internal import Primitives
-
-#if canImport(FoundationEssentials)
-    internal import FoundationEssentials
-#else
-    internal import Foundation
-#endif
-#if canImport(Glibc)
-    internal import Glibc
-#else
-    internal import Darwin
-#endif
 
 /// The conditions under which something was measured.
 struct MeasuredMachine {
@@ -30,11 +20,7 @@ struct MeasuredMachine {
 
     /// - Parameter directory: A folder on the disk in question.
     init(directory: String) {
-        let lines = (try? SettingsFile.read("/proc/cpuinfo")).map { String(decoding: $0, as: UTF8.self) } ?? ""
-        let model = lines.split(separator: "\n").first { $0.hasPrefix("model name") }
-        processor =
-            model?.split(separator: ":").dropFirst().first.map { $0.drop { $0 == " " } }.map(String.init)
-            ?? "unknown processor"
+        processor = ThisMachine.processorName ?? "unknown processor"
         cores = ProcessInfo.processInfo.activeProcessorCount
         memoryBytes = ProcessInfo.processInfo.physicalMemory
         sync = Self.measureSync("\(directory)/.sync")
