@@ -10,13 +10,14 @@ import os
 import pathlib
 import re
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 import time
 import unittest
 import urllib.request
+
+from ports import free_port
 
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/anvil.md"
 CHEAT_CODE = r"(?:anvil|hardhat|evm)_\w+"
@@ -96,9 +97,7 @@ def start_anvil(add_cleanup, *options):
 
 class Process(unittest.TestCase):
     def test_options_apply_and_nothing_remains_after_a_signal(self):
-        with socket.socket() as probe:
-            probe.bind(("127.0.0.1", 0))
-            port = probe.getsockname()[1]
+        port = free_port()
         options = [
             "-p", str(port), "--chain-id", "5", "-a", "3", "--balance", "7", "--gas-limit", "40000000", "--no-mining",
             "--auto-impersonate", "--validators", "1", "--rangers", "0"]

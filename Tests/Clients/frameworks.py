@@ -13,7 +13,6 @@ import json
 import os
 import pathlib
 import shutil
-import socket
 import sys
 import tempfile
 import time
@@ -23,14 +22,9 @@ import vyper
 from anvil import expect_no_remains
 from environments import environment, execute
 from nodes import Difference, expect
+from ports import free_port
 
 FOLDER = pathlib.Path(__file__).resolve().with_name("Frameworks")
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
 
 
 def write_bytecode(project):

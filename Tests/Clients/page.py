@@ -9,7 +9,6 @@ the first screen against `status`, and controls.py the other actions. Screenshot
 
 import json
 import os
-import socket
 import subprocess
 import tempfile
 from pathlib import Path
@@ -19,6 +18,7 @@ from vyper import compile_code
 
 from dashboard import PHONE, PICTURES, PROJECTOR, Dashboard
 from nodes import Node, expect, fees, main, rangers
+from ports import free_port
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 # $FIRETOWER_NODE names another build of the program.
@@ -279,10 +279,8 @@ def guilty_are_named(page, nodes, ranger, names):
 
 def follower_shows_the_fault(page, nodes, network_file):
     """The dashboard of a node that audits the network from outside reports the same block."""
-    with socket.socket() as probe, tempfile.TemporaryDirectory() as folder:
-        probe.bind(("127.0.0.1", 0))
-        port = probe.getsockname()[1]
-        probe.close()
+    with tempfile.TemporaryDirectory() as folder:
+        port = free_port()
         command = [PROGRAM, "follow", *(node.url for node in nodes), "--rpc", f"127.0.0.1:{port}", "--patience", "2s"]
         files = ["--genesis", Path(network_file).with_name("genesis.json"), "--dir", folder]
         follower = subprocess.Popen(command + files, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)

@@ -56,8 +56,36 @@ struct `A network's ports` {
 
     @Test
     func `of two networks never overlap, whichever bases they are given`() {
-        let ports = Ports.candidates(nodes: 20).flatMap { (0..<20).flatMap(Ports(base: $0).all) }
+        let ports = Ports.candidates(nodes: 20, in: Ports.rangeDefault).flatMap {
+            (0..<20).flatMap(Ports(base: $0).all)
+        }
         #expect(ports.count >= 200 * 60 && Set(ports.map(\.port)).count == ports.count)
+    }
+
+    @Test
+    func `stay within the range of the environment, with the router's`() throws {
+        let bases = Ports.candidates(nodes: 20, in: try Ports.range("5000-8500"))
+        let ports = bases.flatMap { [$0 - 1] + (0..<20).flatMap(Ports(base: $0).all).map(\.port) }
+        #expect(ports.min() == 5_019 && ports.max() == 7_999)
+    }
+
+    @Test(arguments: ["14000", "14000-16998", "17000-14000", "1-9000", "63000-70000", "-14000-17000", "a-b"])
+    func `are not chosen from a malformed range`(setting: String) {
+        #expect(throws: TestnetError.self) { try Ports.range(setting) }
+    }
+
+    @Test(.timeLimit(.minutes(1)))
+    func `are released when the network is deleted`() async throws {
+        let folder = try TemporaryFolder()
+        defer { withExtendedLifetime(folder) {} }
+        let place = NetworkFolder("\(folder.path)/net")
+        // No other test is given a port in the middle of a block.
+        let base = try Ports.freeBase(nodes: 20) + 10
+        try #require(System.claim(port: base))
+        _ = try Up(place, executable: "/bin/false").prepare(wishes(base)) { _ in }
+        try await place.reset()
+        // A process that another test is starting holds a copy of the socket until it executes its program.
+        while !System.claim(port: base) { try await Task.sleep(for: .milliseconds(5)) }
     }
 
     @Test

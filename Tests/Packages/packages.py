@@ -70,6 +70,7 @@ class UserSession(unittest.TestCase):
         """What a new user does first, with the commands as they are printed."""
         home = self.user_folder()
         environment = {"HOME": str(home), "PATH": f"{program.parent}:/usr/bin:/bin"}
+        environment["FIRETOWER_PORTS"] = os.environ.get("FIRETOWER_PORTS", "")
 
         def begin(line):
             return subprocess.Popen(

@@ -70,6 +70,8 @@ struct TestNetwork: Sendable {
                     for node in try LocalNetwork(folder).runningNodes {
                         _ = try await NodeProcess(node.name, in: folder).kill()
                     }
+                    let record = try folder.record()
+                    Ports.release(base: record.basePort, nodes: record.nodes.count)
                 }
             } catch {
                 Issue.record("a node was left behind in \(place.path): \(error)")

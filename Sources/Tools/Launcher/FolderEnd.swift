@@ -51,6 +51,8 @@ extension NetworkFolder {
         let running = System.names(in: path).map { NodeProcess($0, in: self) }.filter { $0.state != .stopped }
         _ = try await together(running) { process throws(TestnetError) in try await process.stop() }
         try await endStrays(report)
+        // Without a readable record, the ports stay claimed until this process exits.
+        if let record = try? record() { Ports.release(base: record.basePort, nodes: record.nodes.count) }
         report(try remove() ? "removed \(path)" : "emptied \(path)")
     }
 

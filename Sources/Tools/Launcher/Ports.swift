@@ -52,23 +52,48 @@ extension Endpoint {
 extension Ports {
     /// Ports are given out in blocks of this many, so that `add` finds the next ones free.
     private static let blockSize: Int = 20
-    /// The base ports that `freeBase` chooses from. The gaps between them are for the WebSocket and peer ports.
-    private static let bands: [Range<Int>] = stride(from: 14_000, to: 30_000, by: listenOffset + webSocketOffset).map {
-        $0..<$0 + webSocketOffset
+    /// A band has 1,000 base ports, followed by their WebSocket and peer ports.
+    private static let bandSize: Int = listenOffset + webSocketOffset
+    private static let rangeVariable: String = "FIRETOWER_PORTS"
+    static let rangeDefault: ClosedRange<Int> = 14_000...31_999
+
+    /// The ports that `freeBase` chooses from, given the value of the environment variable.
+    static func range(_ setting: String?) throws(TestnetError) -> ClosedRange<Int> {
+        guard let setting, !setting.isEmpty else { return rangeDefault }
+        let ends: [Int?] = setting.split(separator: "-", omittingEmptySubsequences: false)
+            .map { UInt16($0.filter { !$0.isWhitespace }).map(Int.init) }
+        guard ends.count == 2, let first = ends[0], let last = ends[1], first >= 1_024, last - first + 1 >= bandSize
+        else {
+            let expected: String = "at least \(bandSize.grouped) ports between 1024 and 65535, such as 14000-16999"
+            throw .operation(rangeVariable, reason: "expected \(expected), found \(setting.debugDescription)")
+        }
+        return first...last
     }
 
     /// A base port for `nodes` nodes at whose ports nobody listens, below those that the system gives to outgoing
-    /// connections. Nobody else is given any of these ports while this process runs.
+    /// connections. Nobody else is given any of these ports until this process exits or releases them.
     package static func freeBase(nodes: Int) throws(TestnetError) -> Int {
+        let allowed: ClosedRange<Int> = try range(ProcessInfo.processInfo.environment[rangeVariable])
         // In random order, so that launchers that start together do not compete for the same ports.
-        for base in candidates(nodes: nodes).shuffled() {
+        for base in candidates(nodes: nodes, in: allowed).shuffled() {
             let blocks: StrideTo<Int> = stride(from: base, to: base + max(1, nodes), by: blockSize)
             if Ports(base: base).areFree(nodes: nodes), blocks.allSatisfy(System.claim(port:)) { return base }
         }
-        throw .operation("cannot start a network", reason: "cannot find \((3 * nodes).counted("free port"))")
+        throw .operation(
+            "cannot start a network",
+            reason:
+                "cannot find \((3 * nodes).counted("free port")) from \(allowed.lowerBound) to \(allowed.upperBound)")
     }
 
-    static func candidates(nodes: Int) -> [Int] {
-        bands.flatMap { stride(from: $0.lowerBound, through: $0.upperBound - max(1, nodes), by: blockSize) }
+    /// The first block is left out, because a shard router listens one port below its network.
+    static func candidates(nodes: Int, in range: ClosedRange<Int>) -> [Int] {
+        stride(from: range.lowerBound, through: range.upperBound + 1 - bandSize, by: bandSize)
+            .flatMap { stride(from: $0, through: $0 + webSocketOffset - max(1, nodes), by: blockSize) }
+            .filter { $0 != range.lowerBound }
+    }
+
+    /// Lets `freeBase` give out the ports of a network again, once that is deleted.
+    package static func release(base: Int, nodes: Int) {
+        for block in stride(from: base, to: base + max(1, nodes), by: blockSize) { System.release(port: block) }
     }
 }

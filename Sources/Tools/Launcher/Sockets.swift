@@ -1,4 +1,5 @@
 internal import Platform
+internal import Synchronization
 
 extension System {
     private static let (stream, datagram): (Int32, Int32) = (Syscall.streamSocket, Syscall.datagramSocket)
@@ -16,7 +17,16 @@ extension System {
     static func claim(port: Int) -> Bool {
         guard let (socket, failure) = boundSocket(of: datagram, host: Ports.host, port: port) else { return false }
         if failure != nil, socket >= 0 { close(socket) }
+        if failure == nil { claims.withLock { $0[port] = socket } }
         return failure == nil
+    }
+
+    /// The socket of each claimed port.
+    private static let claims: Mutex<[Int: Int32]> = Mutex([:])
+
+    /// Ends this process's claim on `port`, if it has one.
+    static func release(port: Int) {
+        if let socket = claims.withLock({ $0.removeValue(forKey: port) }) { close(socket) }
     }
 
     /// A socket that has `host`:`port`, or the system's number for why not; nil if `host` is no address.
