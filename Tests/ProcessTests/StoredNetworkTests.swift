@@ -12,7 +12,7 @@ import Testing
 
 extension Processes {
     /// What users stored with an earlier release.
-    @Suite(.serialized, .timeLimit(.minutes(3)), .enabled(if: Fixtures.arePresent))
+    @Suite(.serialized, .timeLimit(.minutes(3)))
     struct `A stored network` {
         /// A release, the version of its stores, and where a network that it has made lies.
         struct Release: CustomTestStringConvertible {
@@ -34,6 +34,9 @@ extension Processes {
                 Release(commit: "7dafa8b", storeVersion: nil, isFixture: false, hasSampleFeature: true),
             ]
 
+            /// Those of `Tests/Stores` run without the fixtures too.
+            var isAvailable: Bool { !isFixture || Fixtures.arePresent }
+
             var testDescription: String { commit }
 
             func file(_ name: String) throws -> URL {
@@ -46,7 +49,7 @@ extension Processes {
             }
         }
 
-        @Test(arguments: Release.all)
+        @Test(arguments: Release.all.filter(\.isAvailable))
         func `opens whole, and goes on`(release: Release) async throws {
             let folder = try TemporaryFolder()
             let place = NetworkFolder("\(folder.path)/net")
@@ -77,10 +80,11 @@ extension Processes {
         /// The first network has an economy, a rollback with slashing, fee-delegated transfers, a task and a child chain.
         /// The second has the amendments, and a child that has followed a rollback. The answers are filed under the
         /// JSON-RPC port of the ranger that gave them.
-        @Test(arguments: [
-            (Release(commit: "1259834", storeVersion: nil, isFixture: true), ["28204", "28302"]),
-            (Release(commit: "a156e17", storeVersion: nil, isFixture: false), ["28401", "28421"]),
-        ])
+        @Test(
+            arguments: [
+                (Release(commit: "1259834", storeVersion: nil, isFixture: true), ["28204", "28302"]),
+                (Release(commit: "a156e17", storeVersion: nil, isFixture: false), ["28401", "28421"]),
+            ].filter(\.0.isAvailable))
         func `returns the recorded answers and resumes, with its child chain`(release: Release, ports: [String])
             async throws
         {
@@ -110,7 +114,7 @@ extension Processes {
 
         /// Its channel nodes have made a direct payment, one over a hub, a withdrawal and a settlement.
         @Test func `keeps its payment channels and their payments`() async throws {
-            try await Self.resume("66317a7") { expected, run in
+            try await Self.resume("66317a7") { expected, _, run in
                 Self.expect(try await run(["channel", "up"]), "the channel nodes", has: expected["status"])
                 let repeated = try await run(["channel", "pay", "alice", "bob", "1", "--id", "7"])
                 Self.expect(repeated, "the repeated payment", has: expected["payment"])
@@ -122,7 +126,7 @@ extension Processes {
 
         /// Its wallets have paid each other, and have truncated one coin and exited another.
         @Test func `keeps its Plasma coins and their histories`() async throws {
-            try await Self.resume("3258f32") { expected, run in
+            try await Self.resume("3258f32") { expected, _, run in
                 _ = try await run(["plasma", "up"])
                 Self.expect(try await run(["plasma", "coins"]), "the coins", has: expected["coins"])
                 _ = try await run(["plasma", "pay", "alice", "bob", "2"])
@@ -132,7 +136,7 @@ extension Processes {
 
         /// It has a transfer and a refund across two shards, and a token that has moved from shard 1 to shard 2.
         @Test func `keeps its shards, their receipts and their accounts`() async throws {
-            try await Self.resume("7908b38") { expected, run in
+            try await Self.resume("7908b38") { expected, _, run in
                 #expect(try await run(["shards", "locate", "0"])["shard"]?.unsigned == 2)
                 #expect(try await run(["shards", "move", "0", "--to", "1"])["shard"]?.unsigned == 1)
                 let url = try #require(try await run(["shards"])["url"]?.text)
@@ -140,11 +144,36 @@ extension Processes {
             }
         }
 
-        /// Starts a network of `Tests/Stores`. The body gets its expected values, and runs commands for their JSON.
+        /// It has the amendments of rules 11, a fault proof, payment channels and Plasma coins.
+        @Test(.enabled(if: Fixtures.arePresent))
+        func `keeps its blocks, its fault, its channels and its coins together`() async throws {
+            let file = try Release(commit: "575a88c", storeVersion: nil, isFixture: true).file("off-chain.json")
+            let offChain = try JSONDecoder().decode([String: Set<[String?]>].self, from: Data(contentsOf: file))
+            try await Self.resume("575a88c", isFixture: true) { expected, place, run in
+                let network = TestNetwork(network: try LocalNetwork(place), executable: try NodeProgram.path())
+                try await Self.replay(try #require(expected["27700"]), against: network)
+                let channels = try #require(try await run(["channel", "up"]).items).flatMap { node in
+                    (node["status"]?["channels"]?.items ?? []).map {
+                        [node["name"], $0["partner"], $0["net"], $0["deposit"]].map { $0?.text }
+                    }
+                }
+                #expect(Set(channels) == offChain["channels"])
+                _ = try await run(["plasma", "up"])
+                let coins = try #require(try await run(["plasma", "coins"]).items).map { coin in
+                    ["id", "wallet", "amount", "status"].map { coin[$0]?.text }
+                }
+                #expect(Set(coins) == offChain["coins"])
+                _ = try await run(["channel", "pay", "alice", "bob", "1"])
+                #expect(try await run(["plasma", "exit", "bob", "--all"])["amount"] == "4000000000000000000")
+            }
+        }
+
+        /// Starts a stored network. The body gets its expected values, and runs commands for their JSON.
         private static func resume(
-            _ commit: String, _ body: (JSONTree, _ run: ([String]) async throws -> JSONTree) async throws -> Void
+            _ commit: String, isFixture: Bool = false,
+            _ body: (JSONTree, NetworkFolder, _ run: ([String]) async throws -> JSONTree) async throws -> Void
         ) async throws {
-            let release = Release(commit: commit, storeVersion: nil, isFixture: false)
+            let release = Release(commit: commit, storeVersion: nil, isFixture: isFixture)
             let folder = try TemporaryFolder()
             let place = NetworkFolder("\(folder.path)/net")
             func run(_ words: [String]) async throws -> NodeProgram.Run {
@@ -155,7 +184,7 @@ extension Processes {
             do {
                 try unpack(release, to: folder, place)
                 _ = try await run(["up"])
-                try await body(expected(release)) { try await run($0 + ["--json"]).json() }
+                try await body(expected(release), place) { try await run($0 + ["--json"]).json() }
             } catch {
                 await TestNetwork.remove(place)
                 throw error
