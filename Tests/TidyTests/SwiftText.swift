@@ -12,6 +12,7 @@ struct SwiftText {
     /// The source in UTF-8 with every byte of a comment or literal replaced by a space.
     let code: [UInt8]
     let words: [Word]
+    let lines: [String]
     /// The text of each line's comment, without slashes, by line number from 1.
     let comments: [Int: String]
 
@@ -20,10 +21,7 @@ struct SwiftText {
         scanner.run()
         (code, comments) = (scanner.code, scanner.comments)
         words = Self.words(of: code)
-    }
-
-    var lines: [String] {
-        code.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).map {
+        lines = code.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).map {
             String(decoding: $0, as: UTF8.self)
         }
     }

@@ -63,3 +63,12 @@ public func hexValue(_ digit: UInt8) -> UInt8? {
     let (figure, letter) = (digit &- 48, (digit | 32) &- 97)
     return min(figure / 10, letter / 6) == 0 ? (digit & 15) &+ 9 &* (digit >> 6) : nil
 }
+
+extension Bytes {
+    /// The number of zero bytes. The loop is in this module because the quick build optimizes it.
+    public var zeroCount: Int {
+        var zeros: Int = 0
+        for byte in self where byte == 0 { zeros += 1 }
+        return zeros
+    }
+}

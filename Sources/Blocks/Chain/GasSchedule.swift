@@ -35,8 +35,7 @@ public enum GasSchedule {
 
 extension Transaction.Content {
     private var dataTokens: Gas {
-        var zeros = 0
-        for byte in data where byte == 0 { zeros += 1 }
+        let zeros: Int = data.zeroCount
         return Gas(zeros) + Gas(data.count - zeros) * GasSchedule.tokensPerNonZeroByte
     }
 
