@@ -678,11 +678,17 @@ extension [SwiftSetting] {
         var (always, debug, release): ([String], [String], [String]) = ([], [], [])
         always += ["-Xllvm", "-slp-schedule-budget=0", "-Xllvm", "-slp-threshold=9999"]
         // Tests spend most of their time in these few, which seldom change. Their assertions stay.
-        if ["Primitives", "Permutations", "Accelerated", "Crypto", "Trie", "Curves", "Wasm"].contains(module) {
-            debug += ["-O", "-assert-config", "Debug"]
-        }
+        let hot: [String] = [
+            "Primitives", "Journals", "Permutations", "Accelerated", "Crypto", "Trie", "Curves", "JSON", "ABI", "EVM",
+            "Wasm", "HTTPHeads",
+        ]
+        if hot.contains(module) { debug += ["-O", "-assert-config", "Debug"] }
         // Its interpreter is generic, and file by file nothing is specialized.
         if module == "Wasm" { debug += ["-whole-module-optimization", "-num-threads", "1", "-disable-batch-mode"] }
+        // These two passes over the interpreter would be half of the module's build.
+        if module == "Wasm" {
+            debug += ["-Xllvm", "-sil-disable-pass=early-redundant-load-elimination,redundant-load-elimination"]
+        }
         // Each function begins a line of the cache, so its loops lie the same way wherever the linker puts it.
         if ["Primitives", "Accelerated", "EVM"].contains(module) { release += ["-Xllvm", "-align-all-functions=6"] }
         if module == "EVM" { release += ["-Xllvm", "-combiner-store-merging=false"] }
@@ -707,8 +713,9 @@ extension [SwiftSetting] {
     }
 
     static var strict: Self {
-        [
-            .treatAllWarnings(as: .error),
+        // Another compiler may have new warnings. `CI` is not the switch, because users build in their own CI too.
+        let rejectsWarnings: Bool = Context.environment["FIRETOWER_WARNINGS_AS_ERRORS"] == "1"
+        return (rejectsWarnings ? [.treatAllWarnings(as: .error)] : []) + [
             .strictMemorySafety(),
             .enableUpcomingFeature("ExistentialAny"),
             .enableUpcomingFeature("InternalImportsByDefault"),

@@ -3,6 +3,8 @@
 
 # shellcheck source-path=SCRIPTDIR source=swift.sh
 . "$(dirname "${BASH_SOURCE[0]}")/swift.sh"
+# shellcheck source-path=SCRIPTDIR source=build.sh
+. "$(dirname "${BASH_SOURCE[0]}")/build.sh"
 
 say() { printf 'firetower: %s\n' "$*" >&2; }
 die() { say "$*"; exit 1; }
@@ -91,42 +93,6 @@ enter_repository() {
 prepare() {
     install_libraries
     require_swift
-}
-
-# Path of the release program, below the repository.
-node_program=.build/release/node
-
-# Builds a product in release, with Swift's runtime inside where the system has none. One set of options for all
-# products: another one would compile everything anew.
-build_product() {
-    # A plan that was kept would link with the libraries of the call before.
-    # Line numbers for a debugger would be a fifth of the build; backtraces and profiles name functions without them.
-    local options=(-c release --disable-build-manifest-caching -debug-info-format none)
-    # Nothing is loaded into the program later: what it would export keeps 2 MB of names and unused code in it.
-    [ "$(uname -s)" = Darwin ] || options+=(--static-swift-stdlib -Xlinker --no-export-dynamic)
-    # The search for vector instructions that Package.swift turns off for our modules is off for the libraries too.
-    options+=(-Xswiftc -Xllvm -Xswiftc -slp-schedule-budget=0 -Xswiftc -Xllvm -Xswiftc -slp-threshold=9999)
-    swift_build "${options[@]}" --product "$@"
-}
-
-swift_build() {
-    # The compiler spends an eighth of its time on getting memory from glibc in small pieces. Other systems ignore this.
-    local heap=glibc.malloc.tcache_count=4096:glibc.malloc.top_pad=67108864
-    heap+=:glibc.malloc.trim_threshold=268435456:glibc.malloc.hugetlb=1
-    GLIBC_TUNABLES=${GLIBC_TUNABLES:-$heap} swift build "$@" >&2 || die "the build failed"
-}
-
-# Builds the release program if it is absent or older than any source.
-build_release() {
-    if [ -x "$node_program" ] &&
-        [ -z "$(find Package.swift Plugins Sources configs contracts samples -newer "$node_program" -type f -print -quit)" ]; then
-        return
-    fi
-    require_swift
-    say "building the release program (the first time takes several minutes)"
-    build_product node
-    # Nothing to do leaves the program's date as it was, and the sources would look newer for ever.
-    touch "$node_program"
 }
 
 # Puts the packages of a requirements file into .venv, unless they are there. Fails with the reason on standard

@@ -21,9 +21,8 @@ link_program() {
         printf 'Name: %s\nDescription: as linked here\nVersion: %s\nLibs: -L%q %s\n' "$name" \
             "$(pkg-config --modversion "$name")" "$folder" "$libraries" >"$folder/$name.pc"
     done
-    say "building the program (the first time takes several minutes)"
     # Nobody shall look for libraries beside a program that stands in /usr/bin.
-    build_product node --pkg-config-path "$folder" --disable-local-rpath
+    record_build "$node_program" build_product node --pkg-config-path "$folder" --disable-local-rpath
 }
 
 # Lets the linker find the archive of a library before the shared one. The C library's own parts stay shared.

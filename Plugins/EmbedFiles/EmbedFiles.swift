@@ -6,7 +6,7 @@ import PackagePlugin
 struct EmbedFiles: BuildToolPlugin {
     /// What each module that uses this carries.
     private static let folders = ["Configuration": "configs", "Page": "Sources/Process/Page/Files", "Examples": "."]
-    /// The directories of the repository's root that `Examples` embeds. scripts/lib.sh and .dockerignore list them too.
+    /// The directories of the repository's root that `Examples` embeds. scripts/build.sh and .dockerignore list them too.
     private static let exampleDirectories = ["contracts", "samples"]
     /// Running a sample leaves other files beside its sources, such as bytecode caches and databases.
     private static let exampleExtensions: Set = ["c", "cpp", "h", "py", "rs", "swift", "vy"]

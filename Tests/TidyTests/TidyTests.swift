@@ -87,7 +87,8 @@ struct `The repository` {
     func `each module declares exactly what it imports`() throws {
         let files = try Self.files(in: "Sources") + Self.files(in: "Tests")
         let package = try Self.package()
-        #expect(files.filter { file in !package.modules.contains { $0.owns(file) } }.map(\.path) == [])
+        #expect(
+            files.filter { file in !package.modules.contains { $0.owns(file) } }.map(\.path) == ["Tests/XCTMain.swift"])
         expectNone(ModuleRules.declaredImports(files, in: package))
     }
 

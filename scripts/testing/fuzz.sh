@@ -27,7 +27,6 @@ run_fuzz() {
         shift 2
     done
     trap remove_fuzz_run EXIT
-    say "building the fuzzer (release)"
     build_product fuzz
     fuzz_directory=$(mktemp -d)
     if [ -n "$oracle" ]; then

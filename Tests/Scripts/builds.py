@@ -1,0 +1,95 @@
+#!/usr/bin/env python3
+"""Tests which program scripts/testnet builds and runs, and what it prints, with SwiftPM on a package of one C file."""
+
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
+MANIFEST = """// swift-tools-version: 6.3
+import PackageDescription
+let package = Package(name: "sample", targets: [.executableTarget(name: "node")])
+"""
+PROGRAM = """#include <stdio.h>
+int main(int count, char **words) {
+#ifdef __OPTIMIZE__
+    printf("optimized %s", words[1]);
+#else
+    printf("quick %s", words[1]);
+#endif
+}
+"""
+
+
+class BuildTests(unittest.TestCase):
+    def setUp(self):
+        temporary = tempfile.TemporaryDirectory(prefix="a checkout ")
+        self.addCleanup(temporary.cleanup)
+        self.root = pathlib.Path(temporary.name)
+        shutil.copytree(REPOSITORY / "scripts", self.root / "scripts")
+        for name in ("Plugins", "Sources/node", "configs", "contracts", "samples"):
+            (self.root / name).mkdir(parents=True)
+        (self.root / "Package.swift").write_text(MANIFEST)
+        self.source = self.root / "Sources/node/main.c"
+        self.source.write_text(PROGRAM)
+
+    def run_script(self, *words):
+        return subprocess.run([self.root / "scripts/testnet", *words], capture_output=True, text=True, check=False)
+
+    def expect(self, command, output, builds):
+        log = self.root / ".build/build.log"
+        log.unlink(missing_ok=True)
+        run = self.run_script(*command.split())
+        self.assertEqual((run.returncode, run.stdout, log.exists()), (0, output, builds), run.stderr)
+        return run.stderr
+
+    def test_the_optimized_program_runs_on_request_for_bench_and_while_it_is_current(self):
+        self.assertIn("--optimized", self.expect("up", "quick up", builds=True))
+        self.assertEqual(self.expect("status", "quick status", builds=False), "")
+        self.expect("bench", "optimized bench", builds=True)
+        self.assertEqual(self.expect("up", "optimized up", builds=False), "")
+        self.source.touch()
+        self.expect("up", "quick up", builds=True)
+        self.expect("--optimized up", "optimized up", builds=True)
+
+    def test_a_deleted_source_causes_a_build_and_an_editors_file_does_not(self):
+        (self.root / "configs/one.json").touch()
+        self.expect("up", "quick up", builds=True)
+        (self.root / "configs/.one.json.swp").touch()
+        self.expect("up", "quick up", builds=False)
+        (self.root / "configs/one.json").unlink()
+        self.expect("up", "quick up", builds=True)
+
+    def test_a_warning_is_counted_and_an_error_is_shown_and_runs_nothing(self):
+        self.source.write_text(f"#warning harmless\n{PROGRAM}")
+        output = self.expect("status", "quick status", builds=True)
+        self.assertIn("1 compiler warning", output)
+        self.assertEqual(len(output.splitlines()), 3, output)
+        self.source.write_text("#error planted\n")
+        for _ in range(2):
+            run = self.run_script("status")
+            self.assertEqual((run.returncode, run.stdout), (1, ""))
+            self.assertIn("error: planted", run.stderr)
+
+    def test_progress_counts_each_linked_module_once(self):
+        (self.root / "plan").write_text(
+            '  "C.node-debug.exe":\n    tool: shell\n'
+            '    inputs: ["/A.build/a.swift.o","/A.build/b.swift.o","/B.build/a.swift.o","/C.build/shim.c.o"]\n')
+        (self.root / "log").write_text(
+            "Building for debugging...\n[7/8] Compiling A a.swift\n[8/9] Compiling A b.swift\n[9/9] Compiling C shim.c\n")
+        stage = subprocess.check_output(["bash", "-c", ". scripts/lib.sh; build_stage plan node log"], cwd=self.root, text=True)
+        self.assertRegex(stage, r"^\D+1\D+2\D+$")
+
+    def test_warnings_are_errors_only_on_request(self):
+        shutil.copy(REPOSITORY / "Package.swift", self.root)
+        for value in ("", "1"):
+            environment = os.environ | {"CI": "true", "FIRETOWER_WARNINGS_AS_ERRORS": value}
+            manifest = subprocess.check_output(["swift", "package", "dump-package"], cwd=self.root, env=environment, text=True)
+            self.assertEqual("treatAllWarnings" in manifest, value == "1")
+
+
+if __name__ == "__main__":
+    unittest.main()

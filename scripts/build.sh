@@ -1,0 +1,126 @@
+# The two builds: a quick one for scripts/testnet and scripts/test, and an optimized one to install and to measure.
+# Sourced by lib.sh, not run. Paths are relative to the repository.
+# shellcheck shell=bash
+
+quick_program=.build/debug/node
+node_program=.build/release/node
+build_log=.build/build.log
+program_sources=(Package.swift Plugins Sources configs contracts samples scripts/build.sh)
+
+# Builds the quick program, unless it is current.
+build_quick() { is_current "$quick_program" || record_build "$quick_program" build_debug node; }
+
+# Builds the optimized program, unless it is current.
+build_release() { is_current "$node_program" || record_build "$node_program" build_product node; }
+
+# Builds the quick program, the Swift tests and the test tools.
+build_tests() { record_build "$quick_program" build_debug tests; }
+
+# build_debug PRODUCT|tests. All calls share their options, because other options would compile everything again.
+build_debug() {
+    # Compiling a module as a whole takes half as long as compiling it file by file. Emitting its interface in a
+    # separate job would check its declarations twice.
+    local flag options=(--disable-index-store)
+    local flags=(-whole-module-optimization -disable-batch-mode -num-threads 2 -no-emit-module-separately-wmo)
+    # Unoptimized, these two take over a third of a node's CPU time. `tuning` in Package.swift lists our own modules.
+    # On macOS, SwiftPM finds parts of the toolchain by the compiler's path, so the compiler stays as it is there.
+    if [ "$(uname -s)" = Linux ] && [ -z "${SWIFT_EXEC:-}" ]; then
+        local -x SWIFT_EXEC=$PWD/scripts/quick-swiftc
+        flags+=(-DOPTIMIZE_NIOCore -DOPTIMIZE_NIOPosix)
+    fi
+    for flag in "${flags[@]}"; do options+=(-Xswiftc "$flag"); done
+    swift_build debug "$1" "${options[@]}"
+}
+
+# build_product PRODUCT [OPTION...]: optimized, and with Swift's runtime inside if the system has none.
+build_product() {
+    # Nothing is loaded into the program later, and its exports would keep 2 MB of names and unused code in it.
+    [ "$(uname -s)" = Darwin ] || set -- "$@" --static-swift-stdlib -Xlinker --no-export-dynamic
+    # The search for vector instructions that Package.swift turns off for our modules is off for the libraries too.
+    swift_build release "$@" -Xswiftc -Xllvm -Xswiftc -slp-schedule-budget=0 -Xswiftc -Xllvm -Xswiftc -slp-threshold=9999
+}
+
+# find_sources [TEST...]: the program's source files, without what editors and Python leave beside them.
+find_sources() {
+    find "${program_sources[@]}" \( -name '.*' -o -name __pycache__ \) -prune -o -type f "$@" -print | LC_ALL=C sort
+}
+
+# is_current PROGRAM: no source was added, removed or changed since its last successful build began.
+is_current() {
+    [ -x "$1" ] && [ -f "$1.sources" ] && [ "$(find_sources)" = "$(<"$1.sources")" ] &&
+        [ -z "$(find_sources -newer "$1.sources")" ]
+}
+
+# record_build PROGRAM COMMAND...: runs the command that builds the program, and records its sources for is_current.
+record_build() {
+    local sources=.build/sources.$$
+    mkdir -p .build
+    find_sources >"$sources"
+    "${@:2}"
+    mv "$sources" "$1.sources"
+}
+
+# swift_build debug|release PRODUCT|tests [OPTION...]: shows the compiler's output only if the build fails.
+swift_build() {
+    local configuration=$1 product=$2 log=$build_log.$$ start=$SECONDS ticker='' status=0 title warnings
+    # A cached plan would link the libraries of the previous call, and miss new files to embed.
+    # Debug information would be a fifth of the build; backtraces and profiles name functions without it.
+    local options=(-c "$configuration" --disable-build-manifest-caching -debug-info-format none "${@:3}")
+    if [ "$product" = tests ]; then options+=(--build-tests); else options+=(--product "$product"); fi
+    if [ "$configuration" = debug ]; then title="quick build of $product"; else title="optimized build of $product"; fi
+    require_swift
+    mkdir -p .build
+    : >"$log"
+    if [ -t 2 ]; then
+        show_progress "$title" ".build/$configuration.yaml" "${product/#tests/firetowerPackageTests}" "$log" >&2 &
+        ticker=$!
+    else
+        say "$title: started (the first one takes several minutes)"
+    fi
+    run_swiftpm "${options[@]}" >>"$log" 2>&1 || status=$?
+    if [ -n "$ticker" ]; then
+        kill "$ticker"
+        wait "$ticker" 2>/dev/null || true
+        printf '\r\033[K' >&2
+    fi
+    [ "$status" -eq 0 ] || cat "$log" >&2
+    warnings=$(awk '/^\/.*: .*warning: / && !seen[$0]++ { count++ } END { print count + 0 }' "$log")
+    mv "$log" "$build_log"
+    [ "$status" -eq 0 ] || die "$title: failed with exit code $status; the output above is also in $PWD/$build_log"
+    say "$title: done in $(minutes_and_seconds $((SECONDS - start)))"
+    [ "$warnings" -eq 0 ] || say "*** $(counted "$warnings" "compiler warning"), see $PWD/$build_log ***"
+}
+
+run_swiftpm() {
+    # The compiler spends an eighth of its time on getting memory from glibc in small pieces. Other systems ignore this.
+    local heap=glibc.malloc.tcache_count=4096:glibc.malloc.top_pad=67108864
+    heap+=:glibc.malloc.trim_threshold=268435456:glibc.malloc.hugetlb=1
+    # The tests turn backtraces off, but a crash of the toolchain needs one.
+    env -u SWIFT_BACKTRACE GLIBC_TUNABLES="${GLIBC_TUNABLES:-$heap}" swift build "$@"
+}
+
+minutes_and_seconds() { printf '%d:%02d' $(($1 / 60)) $(($1 % 60)); }
+
+# show_progress TITLE PLAN PRODUCT LOG: rewrites one line of the terminal until it is killed or the script exits.
+show_progress() {
+    local start=$SECONDS
+    while kill -0 $$ 2>/dev/null; do
+        printf '\r\033[Kfiretower: %s, %s: %s' "$1" "$(minutes_and_seconds $((SECONDS - start)))" "$(build_stage "${@:2}")"
+        sleep 1
+    done
+}
+
+# build_stage PLAN PRODUCT LOG. SwiftPM's own total grows during a build, so its count always looks nearly complete.
+# This counts the modules that the product links. Those that are current are not compiled, hence "at most".
+build_stage() {
+    if grep -q '^Building for' "$3"; then
+        grep -A 2 "^  \"C\.$2-" "$1" | grep -o '[^/]*\.build/[^/]*\.swift\.o' | awk -F '[ .]' '
+            NR == FNR { if (!linked[$1]++) total++; next }
+            $2 == "Compiling" && ($3 in linked) && !compiled[$3]++ { count++ }
+            END { printf "compiled %d of at most %d modules", count, total }' - "$3"
+    elif tail -n 1 "$3" | grep -q 'Another instance of SwiftPM'; then
+        echo "waiting for another build"
+    else
+        echo "resolving packages"
+    fi
+}
