@@ -111,7 +111,7 @@ class Game:
 def reference_proofs_are_judged(game):
     file = FIXTURES / "plasma/smt.json.gz"
     if not file.exists() and os.environ.get("CI") != "true":
-        print(f"skipped: {file} is missing")
+        print(f"*** THE REFERENCE PROOFS WERE NOT CHECKED: {file} is missing. ***")
         return
     cases = json.loads(gzip.decompress(file.read_bytes()))
     for case in cases:

@@ -18,7 +18,7 @@ REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(REPOSITORY / "scripts/testing"))
 
 import plan  # noqa: E402
-from features import FEATURES, GROUPS  # noqa: E402
+from features import FEATURES, GROUPS, SECOND_TIER  # noqa: E402
 from scheduler import Lane, Part, Scheduler, causes  # noqa: E402
 
 DEADLINE_SECONDS = 60
@@ -85,6 +85,16 @@ class SchedulerTests(unittest.TestCase):
         self.assertTrue(self.run_parts(*builds)[0])
         self.assertTrue(self.run_parts(shell("a", alone, is_large=True), shell("b", alone, is_large=True))[0])
 
+    def test_parts_with_deadlines_wait_for_all_builds(self):
+        builds = [shell(name, f"sleep 0.2; touch {name}", Lane.SETUP, uses_swiftpm=True) for name in "ab"]
+        passed, output = self.run_parts(shell("timed", "test -e a -a -e b"), *builds)
+        self.assertTrue(passed, output)
+
+    def test_parts_that_run_together_have_separate_ports(self):
+        script = 'mkdir "$FIRETOWER_PORTS"; sleep 0.3; rmdir "$FIRETOWER_PORTS"'
+        passed, output = self.run_parts(*(shell(str(n), script) for n in range(10)), slots=10)
+        self.assertTrue(passed, output)
+
     def test_a_failure_fails_the_run_prints_its_log_and_stops_only_its_dependents(self):
         passed, output = self.run_parts(
             shell("build", "echo 'error: early'; seq 100; exit 3"), shell("use", "touch used", needs=["build"]),
@@ -138,7 +148,24 @@ class SchedulerTests(unittest.TestCase):
 
 
 class PlanTests(unittest.TestCase):
-    plan = plan.Plan(pathlib.Path("/run"))
+    quick = plan.Plan(pathlib.Path("/run"))
+    plan = plan.Plan(pathlib.Path("/run"), is_full=True)
+
+    def test_the_default_run_makes_no_optimized_build(self):
+        builds = [part.command[1] for part in self.quick.everything() if part.uses_swiftpm]
+        self.assertEqual(builds, ["build_tests", "provide_quick"])
+
+    def test_the_default_run_names_what_only_the_full_run_has(self):
+        quick, full = ({part.name for part in run.everything() if part.lane is not Lane.SETUP} for run in (self.quick, self.plan))
+        self.assertCountEqual(full - quick, SECOND_TIER)
+        self.assertCountEqual(self.quick.left_out([]), SECOND_TIER)
+
+    def test_a_part_of_the_second_tier_runs_if_it_or_its_group_is_named(self):
+        for name, runs in {"shards": False, "shard-demo": True, "demos": True}.items():
+            self.assertEqual("shard-demo" in [part.name for part in self.quick.selection([name])], runs, name)
+
+    def test_every_feature_has_tests_in_the_default_run(self):
+        self.assertEqual([name for name in FEATURES if not self.quick.selection([name])], [])
 
     def test_every_swift_entry_names_a_module_or_suite_that_exists(self):
         entries = [entry for entries in [*FEATURES.values(), *plan.PROCESS_SHARDS] for entry in entries]
@@ -157,7 +184,7 @@ class PlanTests(unittest.TestCase):
             self.assertLessEqual(wanted, {part.name for part in parts}, name)
 
     def test_a_feature_builds_only_what_it_needs(self):
-        self.assertEqual([part.name for part in self.plan.selection(["simulator"])], ["build-debug", "swift-cpu"])
+        self.assertEqual([part.name for part in self.plan.selection(["simulator"])], ["build-tests", "swift-cpu"])
 
     def test_the_help_names_every_feature(self):
         words = (REPOSITORY / "scripts/test").read_text(encoding="utf-8").partition("\nset ")[0].split()

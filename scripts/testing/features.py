@@ -25,7 +25,6 @@ FEATURES = {
     ],
     "court": ["CourtTests", "WasmTests", "court-tasks", "court-dogecoin", "court-market", "court-files"],
     "dashboard": ["RPCTests.PageTests", "dashboard-incidents", "dashboard-controls"],
-    "demos": ["dashboard-court", "dashboard-demos"],
     "economy": [
         "EconomyTests", "SimulatorTests.ClaimTests", "ProcessTests.Processes/`A network with an economy`",
         "economy-clients",
@@ -70,6 +69,13 @@ GROUPS = {
         "web3-clients", "economy-clients", "child-chain-clients", "klaytn-tools", "klaytn-rpc", "klaytn-signing",
         *FEATURES["bridge"], "forced-exits", "traces", "examples", "manual",
     ],
+    "demos": ["dashboard-court", "dashboard-demos", "plasma-demo", "shard-demo"],
     "frameworks": ["brownie", "ape", "wake"],
     "packages": ["wheel-and-deb", "install"],
 }
+
+# These parts run with `all`, and when they or their group are named.
+SECOND_TIER: list[str] = [
+    *GROUPS["packages"], "container-image", "container-manifests", *GROUPS["frameworks"], "klaytn-tools",
+    *GROUPS["demos"], "dashboard-incidents",
+]

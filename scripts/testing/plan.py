@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from features import FEATURES, GROUPS
+from features import FEATURES, GROUPS, SECOND_TIER
 from scheduler import Lane, Part
 
 STEPS = "scripts/testing/steps.sh"
@@ -31,9 +31,10 @@ PROCESS_SHARDS = [
 ]
 # With more tests in flight, each waits so long for a thread that its peers time out.
 SOCKET_TESTS_AT_ONCE_MAX = 8
-SIMULATIONS_SAMPLE, SIMULATIONS_FULL = 600, 3000
-# `wheel-and-deb` runs the tutorial too, with the real wheel. Brownie stands for the other test frameworks.
-NOT_IN_FULL_RUN = ["tutorial", "ape", "wake"]
+SIMULATIONS_SAMPLE, SIMULATIONS_FULL = 50, 3000
+WASM_PROGRAMS_SAMPLE, WASM_PROGRAMS_FULL = 400, 2000
+# `wheel-and-deb` runs the tutorial too, with the real wheel.
+ONLY_BY_NAME: list[str] = ["tutorial"]
 
 
 class UnknownNameError(Exception):
@@ -43,14 +44,17 @@ class UnknownNameError(Exception):
 class Plan:
     """Lists parts in the order in which they should start: builds first, then long parts before short ones."""
 
-    def __init__(self, directory: Path, is_full_search: bool = False) -> None:
-        """`directory` is for the run's temporary files. Every user must be able to read it."""
+    def __init__(self, directory: Path, is_full: bool = False) -> None:
+        """`directory` is for the run's temporary files. Every user must be able to read it.
+
+        A full run adds the second tier, searches all seeds, and tests the optimized program instead of the quick one.
+        """
         self._program = str(directory / "node")
         self._dist = str(directory / "dist")
-        self._simulations = SIMULATIONS_FULL if is_full_search else SIMULATIONS_SAMPLE
+        self._is_full = is_full
         # Builds do not get these variables: SwiftPM's caches depend on the environment.
         self._environment = {"FIRETOWER_NODE": self._program, "TMPDIR": str(directory)}
-        if is_full_search:
+        if is_full:
             self._environment["FIRETOWER_FULL_SEARCH"] = "1"
 
     def everything(self) -> list[Part]:
@@ -61,14 +65,29 @@ class Plan:
             *(self._swift_processes(str(n), options("--filter", shard)) for n, shard in enumerate(PROCESS_SHARDS, 1)),
             self._swift_sockets(options("--filter", SOCKET_MODULES)),
         ]
-        return self._with_needs(swift, [name for name in self.script_names() if name not in NOT_IN_FULL_RUN])
+        return self._with_needs(swift, self._entries([]))
 
-    def selection(self, names: Sequence[str]) -> list[Part]:
+    def left_out(self, names: Sequence[str]) -> list[str]:
+        """The parts that `all` would add to these names, or to the default run."""
+        if self._is_full:
+            return []
+        named = {entry for name in names for entry in GROUPS.get(name, [name])}
+        return [entry for entry in self._expanded(names) if entry in SECOND_TIER and entry not in named]
+
+    def _expanded(self, names: Sequence[str]) -> list[str]:
         table = FEATURES | GROUPS
         for name in names:
             if name not in table and name not in self.script_names():
                 raise UnknownNameError(name)
         entries = list(dict.fromkeys(entry for name in names for entry in table.get(name, [name])))
+        return entries or [name for name in self.script_names() if name not in ONLY_BY_NAME]
+
+    def _entries(self, names: Sequence[str]) -> list[str]:
+        left_out = self.left_out(names)
+        return [entry for entry in self._expanded(names) if entry not in left_out]
+
+    def selection(self, names: Sequence[str]) -> list[Part]:
+        entries = self._entries(names)
         suites = [entry for entry in entries if is_swift(entry)]
         processes = [suite for suite in suites if module_of(suite) in PROCESS_MODULES]
         sockets = [suite for suite in suites if module_of(suite) in SOCKET_MODULES]
@@ -76,7 +95,7 @@ class Plan:
         swift = [self._swift_cpu(options("--filter", cpu))] if cpu else []
         swift += [self._swift_sockets(options("--filter", sockets))] if sockets else []
         swift += [self._swift_processes(short_name(suite), options("--filter", [suite])) for suite in processes]
-        return builds_first(self._with_needs(swift, [entry for entry in entries if not is_swift(entry)]))
+        return self._with_needs(swift, [entry for entry in entries if not is_swift(entry)])
 
     def script_names(self) -> list[str]:
         return [part.name for part in self._scripts()]
@@ -95,29 +114,33 @@ class Plan:
         return [installation, *parts]
 
     def _builds(self) -> list[Part]:
-        """The release program comes first, so that the scripts that drive it run beside the debug build."""
+        provide = "provide_release" if self._is_full else "provide_quick"
         builds = [
-            Part("build-release", Lane.SETUP, [STEPS, "provide_program", self._program]),
+            # It includes the quick program.
+            Part("build-tests", Lane.SETUP, [STEPS, "build_tests"]),
+            Part("build-program", Lane.SETUP, [STEPS, provide, self._program]),
             Part(
-                "build-packages", Lane.SETUP, ["scripts/package", "--output", self._dist], needs=["build-release"],
+                "build-packages", Lane.SETUP, ["scripts/package", "--output", self._dist],
                 installs=["packaging/requirements.txt"], skip_reason=unless_debian()),
-            Part("build-debug", Lane.CPU, [STEPS, "build_debug", "--build-tests"]),
-            Part("build-conformance", Lane.CPU, [STEPS, "build_product", "conformance"]),
-            Part("build-wasm-trial", Lane.CPU, [STEPS, "build_product", "wasm-trial"]),
+            Part("build-conformance", Lane.SETUP, [STEPS, "build_product", "conformance"]),
+            Part("build-wasm-trial", Lane.SETUP, [STEPS, "build_product", "wasm-trial"]),
         ]
         return [replace(part, uses_swiftpm=True) for part in builds]
 
+    def _build_of(self, tool: str) -> list[str]:
+        return [f"build-{tool}" if self._is_full else "build-tests"]
+
     def _swift_cpu(self, selection: list[str]) -> Part:
-        return Part("swift-cpu", Lane.CPU, [STEPS, "swift_tests", *selection], needs=["build-debug"])
+        return Part("swift-cpu", Lane.CPU, [STEPS, "swift_tests", *selection], needs=["build-tests"])
 
     def _swift_sockets(self, selection: list[str]) -> Part:
         return Part(
-            "swift-sockets", Lane.TIMED, [STEPS, "swift_tests", *selection], needs=["build-debug"],
+            "swift-sockets", Lane.TIMED, [STEPS, "swift_tests", *selection], needs=["build-tests"], installs=["lsof"],
             environment={"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH": str(SOCKET_TESTS_AT_ONCE_MAX)})
 
     def _swift_processes(self, name: str, selection: list[str]) -> Part:
         command = [STEPS, "swift_tests", *selection]
-        return Part(f"swift-processes-{name}", Lane.TIMED, command, needs=["build-debug", "build-release"])
+        return Part(f"swift-processes-{name}", Lane.TIMED, command, needs=["build-tests", "build-program"])
 
     def _scripts(self) -> list[Part]:
         return self._client_scripts() + self._package_scripts() + self._other_scripts()
@@ -125,7 +148,7 @@ class Plan:
     def _client_scripts(self) -> list[Part]:
         def client(name: str, *command: str, installs: Sequence[str] = (), is_large: bool = False) -> Part:
             return Part(
-                name, Lane.TIMED, command, needs=["build-release"], installs=[CLIENT_PACKAGES, *installs], is_large=is_large)
+                name, Lane.TIMED, command, needs=["build-program"], installs=[CLIENT_PACKAGES, *installs], is_large=is_large)
 
         def with_program(script: str, *arguments: str) -> list[str]:
             return [PYTHON, script, "--program", self._program, *arguments]
@@ -183,27 +206,30 @@ class Plan:
         no_images = unless_debian() or (None if os.geteuid() == 0 else "requires root")
         return [
             Part(
-                "wheel-and-deb", Lane.TIMED, [*packages, "Packages"], needs=["build-release", "build-packages"],
+                "wheel-and-deb", Lane.TIMED, [*packages, "Packages"], needs=["build-packages"],
                 environment={"FIRETOWER_PACKAGES": self._dist}, skip_reason=unless_debian()),
             Part(
                 "container-image", Lane.TIMED, [PYTHON, "Tests/Packages/images.py", "--package", self._dist],
-                needs=["build-release", "build-packages"], skip_reason=no_images,
+                needs=["build-packages"], skip_reason=no_images,
                 installs=["buildah", "debootstrap", "ip", CONTAINER_PACKAGES]),
             Part(
-                "install", Lane.TIMED, [*packages, "Installation"], needs=["build-release"], uses_swiftpm=True,
+                "install", Lane.TIMED, [*packages, "Installation"], needs=["build-packages"], uses_swiftpm=True,
                 skip_reason=unless_debian()),
             Part(
                 "container-manifests", Lane.CPU, [PYTHON, "Tests/Packages/manifests.py", self._program],
-                needs=["build-release"], installs=[CONTAINER_PACKAGES]),
+                needs=["build-program"], installs=[CONTAINER_PACKAGES]),
             Part(
                 "tutorial", Lane.TIMED, ["python3", "Tests/Packages/tutorial.py", "--program", self._program],
-                needs=["build-release"]),
+                needs=["build-program"]),
         ]
 
     def _other_scripts(self) -> list[Part]:
         linters = ["eslint", "tsc", "scripts/lint-requirements.txt"]
-        release = ["build-release"]
-        wasmtime = [PYTHON, "Tests/WasmTrial/compare.py", "--ours", ".build/release/wasm-trial", "2000"]
+        program = ["build-program"]
+        tools = ".build/release" if self._is_full else ".build/debug"
+        simulations = SIMULATIONS_FULL if self._is_full else SIMULATIONS_SAMPLE
+        wasm_programs = WASM_PROGRAMS_FULL if self._is_full else WASM_PROGRAMS_SAMPLE
+        wasmtime = [PYTHON, "Tests/WasmTrial/compare.py", "--ours", f"{tools}/wasm-trial", str(wasm_programs)]
         soak_step = [
             "scripts/soak", "--combined", "--node", self._program, "--seed", "1", "--features", "economy,child,klaytn",
             "--only", "revert", "--steps", "1", "--block-time", "250ms"]
@@ -213,33 +239,25 @@ class Plan:
             Part("mutant-list", Lane.CPU, ["python3", "Tests/Mutants/mutants.py", "--check"]),
             Part("soak-checks", Lane.CPU, [PYTHON, "Tests/Soak/test_verdict.py"], installs=[CLIENT_PACKAGES]),
             Part("soak-invariants", Lane.CPU, [PYTHON, "Tests/Soak/test_invariants.py"], installs=[CLIENT_PACKAGES]),
-            Part("soak-step", Lane.TIMED, soak_step, needs=release, installs=[CLIENT_PACKAGES]),
+            Part("soak-step", Lane.TIMED, soak_step, needs=program, installs=[CLIENT_PACKAGES]),
             Part("toolchain", Lane.TIMED, ["python3", "Tests/Scripts/toolchain.py"]),
+            Part("build-scripts", Lane.CPU, ["python3", "Tests/Scripts/builds.py"]),
             Part("test-runner", Lane.TIMED, ["python3", "Tests/Scripts/runner.py"]),
-            Part("manual", Lane.TIMED, ["python3", "Tests/Scripts/manual.py"], needs=release),
-            Part("wording", Lane.TIMED, ["python3", "Tests/Scripts/wording.py"], needs=release),
-            Part("surface", Lane.TIMED, [STEPS, "check_surface"], needs=release),
+            Part("manual", Lane.TIMED, ["python3", "Tests/Scripts/manual.py"], needs=program),
+            Part("wording", Lane.TIMED, ["python3", "Tests/Scripts/wording.py"], needs=program),
+            Part("surface", Lane.TIMED, [STEPS, "check_surface"], needs=program),
             Part(
                 "rpc-conversations", Lane.TIMED, [".build/debug/conversations", "--node", self._program],
-                needs=["build-debug", *release]),
+                needs=["build-tests", *program]),
             # It has a time limit for each case.
-            Part("evm-conformance", Lane.TIMED, [".build/release/conformance"], needs=["build-conformance"]),
+            Part("evm-conformance", Lane.TIMED, [f"{tools}/conformance"], needs=self._build_of("conformance")),
             Part(
-                "wasmtime", Lane.CPU, wasmtime, needs=["build-wasm-trial"],
+                "wasmtime", Lane.CPU, wasmtime, needs=self._build_of("wasm-trial"),
                 installs=["Tests/WasmTrial/requirements.txt"]),
             Part(
-                "simulated-networks", Lane.CPU, [STEPS, "run_simulations", self._program, str(self._simulations)],
-                needs=release),
+                "simulated-networks", Lane.CPU, [STEPS, "run_simulations", self._program, str(simulations)],
+                needs=program),
         ]
-
-
-def builds_first(parts: list[Part]) -> list[Part]:
-    """In a short run the debug build precedes all tests. Beside them, at the lowest priority, even one with nothing to do
-    takes minutes."""
-    builds = [part.name for part in parts if part.name == "build-debug"]
-    return [
-        replace(part, needs=[*part.needs, *builds]) if part.lane is Lane.TIMED and not part.uses_swiftpm else part
-        for part in parts]
 
 
 def unless_debian() -> str | None:

@@ -10,18 +10,17 @@ import tempfile
 from pathlib import Path
 from types import FrameType
 
-from features import FEATURES, GROUPS
+from features import FEATURES, GROUPS, SECOND_TIER
 from plan import STEPS, Plan, UnknownNameError
 from scheduler import STOP_SIGNALS, Lane, Part, Scheduler
 
 LOGS = Path(".build/test-logs")
-TIMED_PARTS_MAX = 8
 
 
 def slots() -> dict[Lane, int]:
     # Timed parts mostly wait, so there can be more of them than cores. A build or a Swift test run uses all cores, and
     # the second CPU slot fills their gaps.
-    return {Lane.TIMED: min((os.cpu_count() or 1) + 1, TIMED_PARTS_MAX), Lane.CPU: 2, Lane.SETUP: 2}
+    return {Lane.TIMED: (os.cpu_count() or 1) + 1, Lane.CPU: 2, Lane.SETUP: 2}
 
 
 def interrupt(number: int, _: FrameType | None) -> None:
@@ -50,9 +49,9 @@ def kill_leftovers(directory: Path) -> None:
 
 
 def run(names: list[str], directory: Path) -> bool:
-    plan = Plan(directory, is_full_search="all" in names)
+    plan = Plan(directory, is_full="all" in names)
     if names == ["list"]:
-        for name, entries in (FEATURES | GROUPS | {"all parts": plan.script_names()}).items():
+        for name, entries in (FEATURES | GROUPS | {"only with `all`": SECOND_TIER, "all parts": plan.script_names()}).items():
             print(name, *entries, sep="\n    ")
         return True
     selected = [name for name in names if name != "all"]
@@ -60,7 +59,10 @@ def run(names: list[str], directory: Path) -> bool:
     if os.geteuid() != 0:
         install_in_foreground(parts)
     LOGS.mkdir(parents=True, exist_ok=True)
-    return Scheduler(parts, slots(), LOGS).run()
+    passed = Scheduler(parts, slots(), LOGS).run()
+    if left_out := plan.left_out(selected):
+        print(f"`scripts/test {' '.join(['all', *selected])}` also runs: {', '.join(left_out)}")
+    return passed
 
 
 def main() -> None:

@@ -26,7 +26,9 @@ SUMMARY_LINES_MAX = 6
 COMMENT_LENGTH_MAX: int = 1_000
 ERROR_LINE = re.compile(r"recorded an issue|^✘|Fatal error|error: |^(FAIL|ERROR): |^\w+\.py: |^\w+(\.\w+)+: |^\w+Error\b")
 # A part that passes can say in such a line what it left out.
-NOTICE_LINE = re.compile(r"\*\*\* .* \*\*\*")
+NOTICE_LINE = re.compile(r"\*\*\* .* \*\*\*|^OK \(skipped=\d+\)")
+# Each running part with deadlines gets one of these as FIRETOWER_PORTS, which also limits their number.
+PORT_RANGES: list[str] = [f"{first}-{first + 2_999}" for first in range(14_000, 32_000, 3_000)]
 
 
 class Lane(enum.Enum):
@@ -36,7 +38,7 @@ class Lane(enum.Enum):
     CPU = enum.auto()
     # Mostly waits for sockets, processes and blocks, and has deadlines.
     TIMED = enum.auto()
-    # Other parts wait for it, and no part with deadlines runs beside it for long.
+    # Installs or builds what other parts wait for.
     SETUP = enum.auto()
 
 
@@ -49,7 +51,7 @@ class Part:
     needs: Sequence[str] = ()
     # Programs and pip requirements files, for `install_dependencies` in lib.sh.
     installs: Sequence[str] = ()
-    # SwiftPM locks .build, so only one such part runs at a time.
+    # SwiftPM locks .build, so only one such part runs at a time. Parts with deadlines wait for all of them.
     uses_swiftpm: bool = False
     # It starts dozens of nodes. Two such parts at a time would overload a small machine.
     is_large: bool = False
@@ -78,6 +80,7 @@ class Job:
     part: Part
     process: subprocess.Popen[bytes]
     started: float
+    ports: str | None
 
 
 class Scheduler:
@@ -135,17 +138,26 @@ class Scheduler:
             return False
         if part.is_large and any(other.is_large for other in running):
             return False
+        if part.lane is Lane.TIMED:
+            is_building = any(other.uses_swiftpm for other in running + self._waiting)
+            if (is_building and not part.uses_swiftpm) or not self._free_ports():
+                return False
         return sum(other.lane is part.lane for other in running) < self._slots[part.lane]
+
+    def _free_ports(self) -> str | None:
+        return next((ports for ports in PORT_RANGES if all(job.ports != ports for job in self._running)), None)
 
     def _start(self, part: Part) -> None:
         # `env` reports a missing program in the log, like any other failure.
         prefix = lowest_priority() if part.lane is Lane.CPU else ["env"]
+        ports = self._free_ports() if part.lane is Lane.TIMED else None
+        environment = {**os.environ, **part.environment, **({"FIRETOWER_PORTS": ports} if ports else {})}
         with self._log(part.name).open("wb") as log:
             # A process group, not a session: Linux compares nice values only within a session.
             process = subprocess.Popen(
                 [*prefix, *part.command], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                env={**os.environ, **part.environment}, preexec_fn=prepare_child)
-        self._running.append(Job(part, process, self._now()))
+                env=environment, preexec_fn=prepare_child)
+        self._running.append(Job(part, process, self._now(), ports))
         print(f"{self._now():5.0f} s  {part.name} started", flush=True)
 
     def _collect_finished_jobs(self) -> None:

@@ -14,15 +14,20 @@ skip() {
     exit 77
 }
 
-# Debug information takes time to write and to link; `swift build` makes a build for a debugger.
-build_debug() { swift_build -debug-info-format none "$@"; }
-
-# Copies the release program to DESTINATION. The tests use the copy, because packaging links the original again while
-# they run, and because an unprivileged user may be unable to read the checkout.
-provide_program() {
+# provide_release DESTINATION and provide_quick DESTINATION copy a program for the tests. A build may replace the original
+# while they run, and an unprivileged user may be unable to read the checkout.
+provide_release() {
     build_release
-    cp "$node_program" "$1"
-    chmod 755 "$1"
+    install -m 755 "$node_program" "$1"
+}
+
+provide_quick() {
+    build_quick
+    install -m 755 "$quick_program" "$1"
+    [ "$(uname -s)" = Linux ] || return 0
+    # That user may be unable to read the toolchain too. The program also looks for Swift's runtime beside itself.
+    ldd "$quick_program" | sed -n 's|.* => \(.*/lib/swift/.*\) (0x.*|\1|p' |
+        xargs -r -d '\n' install -m 644 -t "$(dirname "$1")"
 }
 
 # Runs the Swift tests that the options select. Fails if they select none.
@@ -53,16 +58,16 @@ run_simulations() {
     "$program" simulate --count "$(((count + 9) / 10))" --jobs "$jobs" --quiet --combined
 }
 
-# Compares the program with the public interface of a release. The checker is in the directory above the fixtures.
+# Compares the program with the public interface of each release. The checker is in the directory above the fixtures.
 check_surface() {
-    local fixtures=${FIRETOWER_FIXTURES:-../shared/fixtures} release=1259834 file
-    local checker=$fixtures/../surface.py expected=$fixtures/stores/$release/surface.json
-    for file in "$checker" "$expected"; do
+    local fixtures=${FIRETOWER_FIXTURES:-../shared/fixtures} file
+    local checker=$fixtures/../surface.py releases=("$fixtures"/stores/{1259834,575a88c}/surface.json)
+    for file in "$checker" "${releases[@]}"; do
         [ ! -f "$file" ] || continue
         [ "${CI:-}" != true ] || die "$file is missing; set FIRETOWER_FIXTURES"
         skip "$file is missing; set FIRETOWER_FIXTURES"
     done
-    python3 "$checker" "$FIRETOWER_NODE" "$expected"
+    for file in "${releases[@]}"; do python3 "$checker" "$FIRETOWER_NODE" "$file"; done
 }
 
 if [ "${BASH_SOURCE[0]}" = "$0" ]; then
