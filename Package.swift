@@ -16,6 +16,8 @@ let basics: [Target] = [
     .systemLibrary(name: "CMachine"),
     // Everything that differs between Linux and macOS. It exports the C library and Foundation.
     shell("Platform", uses: []),
+    // The sample files and the dashboard, as text in the program.
+    pure("EmbeddedFiles"),
     pure("Primitives"),
     // Health findings and reports, and the checks that every node runs.
     pure("Health", uses: ["Primitives"]),
@@ -129,7 +131,7 @@ let process: [Target] = [
         "Storage",
         uses: ["CSQLite", "Platform", "Primitives", "Journals", "Crypto", "Trie", "EVM", "Chain", "Validation"]),
     // What people see who open a node's address in a browser: the files as they are.
-    shell("Page", uses: [], plugins: ["EmbedFiles"], excluding: ["Files"]),
+    shell("Page", uses: ["EmbeddedFiles"], excluding: ["Files"]),
     // Recognizes and writes HTTP heads that repeat on a connection, for servers and clients.
     shell("HTTPHeads", uses: ["Primitives", .nio, .nioHTTP1]),
     // JSON-RPC over HTTP and WebSocket: transport, dispatch, subscriptions, rpc.discover, metrics. It knows no chain.
@@ -173,8 +175,7 @@ let process: [Target] = [
             "FaultProofs", "Storage", "EthJSON",
         ]),
     shell(
-        "Configuration", uses: ["Platform", "Primitives", "Crypto", "JSON", "Chain", "NativeCalls"],
-        plugins: ["EmbedFiles"]),
+        "Configuration", uses: ["Platform", "EmbeddedFiles", "Primitives", "Crypto", "JSON", "Chain", "NativeCalls"]),
     // Asks nodes by JSON-RPC: one call, or thousands a second.
     shell(
         "ChainClient",
@@ -294,11 +295,12 @@ let tools: [Target] = [
             "Scenarios", "Launcher", "Load", .nioPosix,
         ]),
     // The sample programs and contracts that `firetower example` gives.
-    shell("Examples", uses: ["Platform"], plugins: ["EmbedFiles"]),
+    shell("Examples", uses: ["Platform", "EmbeddedFiles"]),
     shell(
         "Commands",
         uses: [
-            "Platform", "Primitives", "Health", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation", "EthereumChain",
+            "Platform", "EmbeddedFiles", "Primitives", "Health", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation",
+            "EthereumChain",
             "Seals",
             "Calls", "FaultProofs", "ChainAccess", "NativeCalls", "SystemContracts", "Node", "Misconduct", "Storage",
             "Page", "RPCServer", "CallDecoding", "EthRPC", "ChainRPC", "Follower", "Configuration", "ChainClient",
@@ -316,7 +318,7 @@ let featureCommands: [Target] = [
             "NativeCalls",
             "EconomyContracts", "SystemContracts", "Storage", "Configuration", "ChainClient", "NodeHost",
             "EconomyService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
-        ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
+        ], excluding: ["Dashboard"]),
 
     shell(
         "ChildChainCommands",
@@ -324,7 +326,7 @@ let featureCommands: [Target] = [
             "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "ChainAccess",
             "ChildChainContracts", "ChildChainAgents", "Misconduct", "Configuration", "ChainClient", "NodeHost",
             "ChildChainService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
-        ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
+        ], excluding: ["Dashboard"]),
     // Deploys the token bridge between a chain and its child, and moves tokens over it.
     shell(
         "BridgeCommands",
@@ -332,7 +334,7 @@ let featureCommands: [Target] = [
             "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess", "ChildChainContracts",
             "ChildChainAgents", "Configuration", "ChainClient", "ChildChainService", "Launcher", "Commands",
             "ChildChainCommands", .arguments,
-        ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
+        ], excluding: ["Dashboard"]),
 
     shell(
         "CourtCommands",
@@ -340,21 +342,21 @@ let featureCommands: [Target] = [
             "Primitives", "Crypto", "JSON", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts", "CourtAgents",
             "Configuration", "ChainClient", "NodeHost", "CourtService", "Scenarios", "Launcher", "LabRunner",
             "Commands", .arguments,
-        ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
+        ], excluding: ["Dashboard"]),
 
     shell(
         "ChannelCommands",
         uses: [
             "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "ChannelAgents", "Configuration", "ChainClient",
             "ServiceHost", "ChannelService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
-        ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
+        ], excluding: ["Dashboard"]),
 
     shell(
         "PlasmaCommands",
         uses: [
             "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "OffChain", "PlasmaAgents", "Configuration",
             "ChainClient", "ServiceHost", "PlasmaService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
-        ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
+        ], excluding: ["Dashboard"]),
     shell(
         "ReserveCommands",
         uses: [
@@ -367,7 +369,7 @@ let featureCommands: [Target] = [
             "Primitives", "JSON", "RPCServer", "Configuration", "ChainClient", "NodeHost", "ServiceHost",
             "GatewayService", "Launcher",
             "Commands", .arguments,
-        ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
+        ], excluding: ["Dashboard"]),
     shell(
         "ShardCommands",
         uses: [
@@ -375,7 +377,7 @@ let featureCommands: [Target] = [
             "ChildChainContracts",
             "ChildChainAgents", "ShardContracts", "ShardAgents", "Configuration", "ChainClient", "NodeHost",
             "ServiceHost", "ShardService", "Launcher", "Load", "Commands", .arguments,
-        ], plugins: ["EmbedFiles"], excluding: ["Dashboard"]),
+        ], excluding: ["Dashboard"]),
 ]
 
 // The executable, with the list of its features.
@@ -607,10 +609,19 @@ let package = Package(
         folder("Sources/Process", process), features(featureServices), folder("Sources/Tools", tools),
         features(featureCommands), executable, folder("Tests", samples), folder("Tests/SampleFeature", sampleFeature),
         trials, tests,
-        [.plugin(name: "EmbedFiles", capability: .buildTool())],
     ].flatMap { $0 },
     swiftLanguageModes: [.v6]
 )
+
+// The scripts generate this module themselves, because SwiftPM can crash when it runs a plugin (scripts/build.sh).
+for module in package.targets where module.name == "EmbeddedFiles" {
+    if let generated = Context.environment["FIRETOWER_EMBEDDED_FILES"] {
+        module.path = generated
+    } else {
+        module.plugins = ["EmbedFiles"]
+        package.targets.append(.plugin(name: "EmbedFiles", capability: .buildTool()))
+    }
+}
 
 extension Target.Dependency {
     static var nio: Self { .product(name: "NIOCore", package: "swift-nio") }
@@ -634,12 +645,11 @@ func pure(_ name: String, uses dependencies: [Target.Dependency] = []) -> Target
 
 /// Acts on the world: sockets, files, processes, clocks.
 func shell(
-    _ name: String, uses dependencies: [Target.Dependency], plugins: [Target.PluginUsage] = [],
+    _ name: String, uses dependencies: [Target.Dependency],
     excluding excluded: [String] = []
 ) -> Target {
     .target(
-        name: name, dependencies: dependencies, exclude: excluded, swiftSettings: .strict + .tuning(of: name),
-        plugins: plugins)
+        name: name, dependencies: dependencies, exclude: excluded, swiftSettings: .strict + .tuning(of: name))
 }
 
 func program(

@@ -5,7 +5,8 @@
 quick_program=.build/debug/node
 node_program=.build/release/node
 build_log=.build/build.log
-program_sources=(Package.swift Plugins Sources configs contracts samples scripts/build.sh)
+embedded_files=.build/embedded
+program_sources=(Package.swift Plugins Sources configs contracts samples scripts/build.sh scripts/quick-swiftc)
 
 # Builds the quick program, unless it is current.
 build_quick() { is_current "$quick_program" || record_build "$quick_program" build_debug node; }
@@ -15,6 +16,9 @@ build_release() { is_current "$node_program" || record_build "$node_program" bui
 
 # Builds the quick program, the Swift tests and the test tools.
 build_tests() { record_build "$quick_program" build_debug tests; }
+
+# Runs `swift test` on the output of build_tests.
+run_built_tests() { FIRETOWER_EMBEDDED_FILES=$embedded_files swift test --skip-build "$@"; }
 
 # build_debug PRODUCT|tests. All calls share their options, because other options would compile everything again.
 build_debug() {
@@ -63,7 +67,7 @@ record_build() {
 # swift_build debug|release PRODUCT|tests [OPTION...]: shows the compiler's output only if the build fails.
 swift_build() {
     local configuration=$1 product=$2 log=$build_log.$$ start=$SECONDS ticker='' status=0 title warnings
-    # A cached plan would link the libraries of the previous call, and miss new files to embed.
+    # A cached plan would link the libraries of the previous call.
     # Debug information would be a fifth of the build; backtraces and profiles name functions without it.
     local options=(-c "$configuration" --disable-build-manifest-caching -debug-info-format none "${@:3}")
     if [ "$product" = tests ]; then options+=(--build-tests); else options+=(--product "$product"); fi
@@ -92,6 +96,11 @@ swift_build() {
 }
 
 run_swiftpm() {
+    # On Linux, SwiftPM can die of a segmentation fault whenever a plugin exits: libdispatch reads freed memory when the
+    # plugin's pipes close (swift-corelibs-libdispatch, issue 949). So the scripts do the plugin's work themselves.
+    local -x FIRETOWER_EMBEDDED_FILES=$embedded_files
+    sh Plugins/EmbedFiles/embed.sh "$PWD" "$embedded_files" || return
+    ln -sf ../../Sources/Basics/EmbeddedFiles/EmbeddedFiles.swift "$embedded_files" || return
     # The compiler spends an eighth of its time on getting memory from glibc in small pieces. Other systems ignore this.
     local heap=glibc.malloc.tcache_count=4096:glibc.malloc.top_pad=67108864
     heap+=:glibc.malloc.trim_threshold=268435456:glibc.malloc.hugetlb=1

@@ -3,7 +3,7 @@
 
 # shellcheck source-path=SCRIPTDIR source=swift.sh
 . "$(dirname "${BASH_SOURCE[0]}")/swift.sh"
-# shellcheck source-path=SCRIPTDIR source=build.sh
+# shellcheck source=scripts/build.sh
 . "$(dirname "${BASH_SOURCE[0]}")/build.sh"
 
 say() { printf 'firetower: %s\n' "$*" >&2; }

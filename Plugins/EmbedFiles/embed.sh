@@ -1,18 +1,30 @@
 #!/bin/sh
-# Writes files as one Swift source:
-#   embed.sh OUTPUT FOLDER FILE...   each FILE by its path below FOLDER
+# Writes the files that the program embeds as one Swift source, which keeps its date if nothing has changed.
+#   embed.sh REPOSITORY OUTPUT_DIRECTORY
+# scripts/build.sh and .dockerignore list the top-level directories too.
 set -eu
 
-output=$1
-folder=$2
-shift 2
+cd "$1"
+mkdir -p "$2"
+output=$2/RepositoryFiles.swift
+draft=$2/.draft-$$
+trap 'rm -f "$draft"' EXIT
+
+files=$(find configs contracts samples Sources -name '.*' -prune -o -type f -print)
 {
-    echo "/// The files of the folder $(basename "$folder"), by their paths below it."
-    echo 'let embeddedFiles: [(path: String, text: String)] = ['
-    for file in "$@"; do
+    echo 'let repositoryFiles: [(path: String, text: String)] = ['
+    printf '%s\n' "$files" | LC_ALL=C sort | while IFS= read -r file; do
+        case $file in
+        configs/*.* | Sources/Process/Page/Files/* | Sources/Features/*/Dashboard/*) ;;
+        Sources/*) continue ;;
+        # Running a sample leaves other files beside its sources, such as bytecode caches and databases.
+        *.c | *.cpp | *.h | *.py | *.rs | *.swift | *.vy) ;;
+        *) continue ;;
+        esac
         printf '    ("%s", #"""\n' "$file"
-        cat "$folder/$file"
+        cat "$file"
         printf '\n"""#),\n'
     done
     echo ']'
-} >"$output"
+} >"$draft"
+cmp -s "$draft" "$output" || mv "$draft" "$output"

@@ -29,8 +29,9 @@ class BuildTests(unittest.TestCase):
         temporary = tempfile.TemporaryDirectory(prefix="a checkout ")
         self.addCleanup(temporary.cleanup)
         self.root = pathlib.Path(temporary.name)
-        shutil.copytree(REPOSITORY / "scripts", self.root / "scripts")
-        for name in ("Plugins", "Sources/node", "configs", "contracts", "samples"):
+        for name in ("scripts", "Plugins", "Sources/Basics/EmbeddedFiles"):
+            shutil.copytree(REPOSITORY / name, self.root / name)
+        for name in ("Sources/node", "configs", "contracts", "samples"):
             (self.root / name).mkdir(parents=True)
         (self.root / "Package.swift").write_text(MANIFEST)
         self.source = self.root / "Sources/node/main.c"
@@ -83,12 +84,17 @@ class BuildTests(unittest.TestCase):
         stage = subprocess.check_output(["bash", "-c", ". scripts/lib.sh; build_stage plan node log"], cwd=self.root, text=True)
         self.assertRegex(stage, r"^\D+1\D+2\D+$")
 
-    def test_warnings_are_errors_only_on_request(self):
+    def manifest(self, **variables):
         shutil.copy(REPOSITORY / "Package.swift", self.root)
-        for value in ("", "1"):
-            environment = os.environ | {"CI": "true", "FIRETOWER_WARNINGS_AS_ERRORS": value}
-            manifest = subprocess.check_output(["swift", "package", "dump-package"], cwd=self.root, env=environment, text=True)
-            self.assertEqual("treatAllWarnings" in manifest, value == "1")
+        return subprocess.check_output(["swift", "package", "dump-package"], cwd=self.root, env=os.environ | variables, text=True)
+
+    def test_warnings_are_errors_only_on_request(self):
+        self.assertNotIn("treatAllWarnings", self.manifest(CI="true", FIRETOWER_WARNINGS_AS_ERRORS=""))
+        self.assertIn("treatAllWarnings", self.manifest(FIRETOWER_WARNINGS_AS_ERRORS="1"))
+
+    def test_the_scripts_use_no_plugin_because_swiftpm_can_crash_on_one(self):
+        self.assertIn("pluginUsages", self.manifest())
+        self.assertNotIn("pluginUsages", self.manifest(FIRETOWER_EMBEDDED_FILES=".build/embedded"))
 
 
 if __name__ == "__main__":

@@ -10,7 +10,8 @@ import unittest
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 SETTINGS = [
     ".eslintrc.json", "mypy.ini", "ruff.toml", "scripts/lib.sh", "scripts/lint", "scripts/lint-requirements.txt",
-    "scripts/swift.sh", "scripts/build.sh",
+    "scripts/swift.sh",
+    "scripts/build.sh",
 ]
 PAGE = "Sources/Process/Page/Files"
 UNTYPED_PYTHON = "def double(number):\n    return 2 * number\n"

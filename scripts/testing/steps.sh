@@ -34,7 +34,7 @@ provide_quick() {
 swift_tests() {
     if [ "$(uname -s)" = Darwin ]; then
         # There the tests are a bundle, not a program.
-        swift test --skip-build --ignore-lock "$@"
+        run_built_tests --ignore-lock "$@"
     else
         # `swift test` would wait for the lock that a running build holds.
         .build/debug/firetowerPackageTests.xctest --testing-library swift-testing "$@"

@@ -1,3 +1,4 @@
+import EmbeddedFiles
 package import JSON
 public import Primitives
 
@@ -12,7 +13,8 @@ public struct ShippedFile: Sendable {
     public let text: String
 
     /// The manifests first, each kind by name.
-    public static let all: [ShippedFile] = embeddedFiles.filter { !isCompiled($0.path) }.map { path, text in
+    public static let all: [ShippedFile] = embeddedFiles(in: "configs").filter { !isCompiled($0.path) }.map {
+        path, text in
         let parts = path.split(separator: "/")
         return ShippedFile(
             name: String(parts.last?.dropLast(".json".count) ?? ""), directory: parts.dropLast().joined(separator: "/"),
@@ -28,7 +30,7 @@ public struct ShippedFile: Sendable {
         _ name: String, _ key: String, in directory: String = "court"
     ) throws(ConfigurationError) -> Bytes {
         let path = "\(directory)/\(name).json"
-        guard let file = embeddedFiles.first(where: { $0.path == path }) else {
+        guard let file = embeddedFiles(in: "configs").first(where: { $0.path == path }) else {
             throw .senseless(file: path, reason: "this file was not embedded when the program was built")
         }
         return try JSONField(JSONTree(parsing: Bytes(file.text.utf8), file: path), file: path)[key].data()

@@ -1,3 +1,4 @@
+import EmbeddedFiles
 import Synchronization
 
 /// One file of the dashboard, from the folder `Files` or from a feature.
@@ -17,7 +18,8 @@ public struct PageFile: Sendable {
             "features.js": modules.map { "import \"./\($0.name)\";\n" }.joined(),
             "diagrams.css": String(decoding: styles.flatMap(\.bytes), as: UTF8.self),
         ]
-        return embeddedFiles.map { PageFile(name: $0.path, text: $0.text + endings[$0.path, default: ""]) } + modules
+        return embeddedFiles(in: "Sources/Process/Page/Files")
+            .map { PageFile(name: $0.path, text: $0.text + endings[$0.path, default: ""]) } + modules
     }
 
     /// Sets the features' JavaScript modules and style sheets, whose names must be unique. Call it before a server starts.

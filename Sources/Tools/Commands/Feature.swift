@@ -1,5 +1,6 @@
 package import ArgumentParser
 import Configuration
+import EmbeddedFiles
 package import EthRPC
 package import Health
 package import JSON
@@ -43,7 +44,7 @@ package struct Feature: Sendable {
     /// The steps and expectations that it adds to scenario files.
     package var scenarioActions: [any ScenarioAction.Type] = []
     package var scenarioConditions: [any ScenarioCondition.Type] = []
-    /// The JavaScript modules and style sheets that it adds to the dashboard: the `embeddedFiles` of its folder `Dashboard`.
+    /// The JavaScript modules and style sheets that it adds to the dashboard.
     package var dashboardFiles: [(path: String, text: String)] = []
     /// The commands that the dashboard may run through `testnet_command`, such as "channel inject FAULT". A word in
     /// capitals is any name. Every client of a node can run them, so they must not take a path or print a key.
@@ -109,5 +110,13 @@ package struct Demo: Sendable {
 
     package init(_ name: String, summary: String, run: @escaping @Sendable (Stage) async throws -> Void) {
         (self.name, self.summary, self.run) = (name, summary, run)
+    }
+}
+
+extension Feature {
+    /// Adds the files in the folder `Dashboard` of the calling module, which is that of the feature's commands.
+    package mutating func addDashboardFiles(caller: String = #fileID) {
+        let module: Substring = caller.prefix { $0 != "/" }
+        dashboardFiles += embeddedFiles(in: "Sources/Features/\(module.dropLast("Commands".count))/\(module)/Dashboard")
     }
 }

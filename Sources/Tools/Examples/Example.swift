@@ -1,3 +1,4 @@
+import EmbeddedFiles
 import Platform
 
 /// A sample that is embedded in the program: one file, or several that belong together.
@@ -14,6 +15,9 @@ package struct Example: Sendable {
 
     package init(name: String, files: [File]) { (self.name, self.files) = (name, files) }
 
+    private static let sources: [(path: String, text: String)] = ["contracts", "samples"].flatMap { directory in
+        embeddedFiles(in: directory).map { ("\(directory)/\($0.path)", $0.text) }
+    }
     /// It regenerates files of the repository, and is of no use without a checkout.
     private static let excluded = "samples/court/build.py"
     private static let bridgeContracts = ["BridgeDeployer", "TokenBridge", "TwinCollectible", "TwinToken"]
@@ -31,7 +35,7 @@ package struct Example: Sendable {
     ]
 
     private static func files(where includes: (String) -> Bool) -> [File] {
-        embeddedFiles.filter { $0.path != excluded && includes($0.path) }.map { path, text in
+        sources.filter { $0.path != excluded && includes($0.path) }.map { path, text in
             File(name: String(path.split(separator: "/").last ?? ""), text: text)
         }
     }

@@ -37,7 +37,7 @@ extension Feature {
         }
         feature.scenarioActions = [ChannelFaultAction.self]
         feature.scenarioConditions = [NoChannelLossCondition.self]
-        feature.dashboardFiles = embeddedFiles
+        feature.addDashboardFiles()
         feature.dashboardCommands = ["channel up", "channel pay NODE NODE KLAY", "channel inject FAULT"]
         return feature
     }

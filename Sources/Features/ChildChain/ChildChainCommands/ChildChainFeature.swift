@@ -50,7 +50,7 @@ extension Feature {
         feature.healthChecks = { FamilySurvey.healthChecks(of: $0) }
         feature.statusLines = { await FamilySurvey.lines(of: $0) }
         feature.statusFields = { await FamilySurvey.above($0).map { ["parent": $0] } ?? [:] }
-        feature.dashboardFiles = embeddedFiles
+        feature.addDashboardFiles()
         return feature
     }
 }

@@ -33,7 +33,7 @@ extension Feature {
         }
         feature.scenarioActions = [PostTaskAction.self, StartSolverAction.self, StartChallengerAction.self]
         feature.scenarioConditions = [RefutedClaimCondition.self, FinishedTaskCondition.self]
-        feature.dashboardFiles = embeddedFiles
+        feature.addDashboardFiles()
         feature.dashboardCommands = ["task market", "task dispute"]
         return feature
     }

@@ -38,7 +38,7 @@ extension Feature {
         feature.membership = .economy
         feature.scenarioActions = [DrillAction.self]
         feature.scenarioConditions = [DrillFlaggedCondition.self, SlashedCondition.self]
-        feature.dashboardFiles = embeddedFiles
+        feature.addDashboardFiles()
         return feature
     }
 }

@@ -10,7 +10,7 @@ extension Feature {
             commands: [
                 FeatureCommand(GatewayCommand.self, in: "Provider"), FeatureCommand(ChaosCommand.self, in: "Provider"),
             ])
-        feature.dashboardFiles = embeddedFiles
+        feature.addDashboardFiles()
         return feature
     }
 }

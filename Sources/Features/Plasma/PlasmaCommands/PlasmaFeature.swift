@@ -28,7 +28,7 @@ extension Feature {
         }
         feature.scenarioActions = [PlasmaFaultAction.self]
         feature.scenarioConditions = [NoCoinLossCondition.self]
-        feature.dashboardFiles = embeddedFiles
+        feature.addDashboardFiles()
         feature.dashboardCommands = [
             "plasma up", "plasma pay NODE NODE KLAY", "plasma inject FAULT", "plasma deposit NODE KLAY",
         ]

@@ -34,7 +34,7 @@ extension Feature {
             }
             return (report.lines, report.hasSucceeded)
         }
-        feature.dashboardFiles = embeddedFiles
+        feature.addDashboardFiles()
         return feature
     }
 }
