@@ -151,7 +151,9 @@ extension Processes {
             let offChain = try JSONDecoder().decode([String: Set<[String?]>].self, from: Data(contentsOf: file))
             try await Self.resume("575a88c", isFixture: true) { expected, place, run in
                 let network = TestNetwork(network: try LocalNetwork(place), executable: try NodeProgram.path())
-                try await Self.replay(try #require(expected["27700"]), against: network)
+                // The answers are those of cn1, which signed the invalid block. The ranger also has the proof of that.
+                let sealed = "0xb56ce1f45394daa792d42fd0b304bad96eaae1ae0463fe7140099c7051784068"
+                try await Self.replay(try #require(expected["27700"]), against: network, otherFaults: [sealed])
                 let channels = try #require(try await run(["channel", "up"]).items).flatMap { node in
                     (node["status"]?["channels"]?.items ?? []).map {
                         [node["name"], $0["partner"], $0["net"], $0["deposit"]].map { $0?.text }
@@ -206,9 +208,11 @@ extension Processes {
         }
 
         /// Every node gives the recorded answer to each recorded call, and rangers still have the recorded faults.
-        private static func replay(_ recording: JSONTree, against network: TestNetwork) async throws {
+        private static func replay(_ recording: JSONTree, against network: TestNetwork, otherFaults: [String] = [])
+            async throws
+        {
             for node in network.record.nodes { try await replay(recording, at: node.rpc) }
-            let faults = try #require(recording["faults"]?.items).compactMap(\.text)
+            let faults = try #require(recording["faults"]?.items).compactMap(\.text) + otherFaults
             for ranger in network.rangers {
                 let found = try #require(try await network.call(ranger, "ranger_getFaults").items)
                 #expect(found.compactMap { $0["id"]?.text }.sorted() == faults.sorted(), "faults at \(ranger.rpc)")
