@@ -83,7 +83,8 @@ class SchedulerTests(unittest.TestCase):
         self.assertTrue(self.run_parts(shell("a", alone), shell("b", alone), slots=1)[0])
         builds = [shell(lane.name, alone, lane, uses_swiftpm=True) for lane in Lane]
         self.assertTrue(self.run_parts(*builds)[0])
-        self.assertTrue(self.run_parts(shell("a", alone, is_large=True), shell("b", alone, is_large=True))[0])
+        self.assertTrue(self.run_parts(shell("a", alone, is_large=True), shell("b", alone))[0])
+        self.assertTrue(self.run_parts(shell("a", alone), shell("b", alone, is_large=True))[0])
 
     def test_parts_with_deadlines_wait_for_all_builds(self):
         builds = [shell(name, f"sleep 0.2; touch {name}", Lane.SETUP, uses_swiftpm=True) for name in "ab"]

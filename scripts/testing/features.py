@@ -50,9 +50,10 @@ FEATURES = {
     "network": ["NetworkTests", "ProcessTests.Processes/`Transfers sent to different nodes`"],
     "plasma": ["PlasmaTests", "plasma-nodes", "plasma-contract", "plasma-demo"],
     "reserve": ["reserve-clients"],
-    "shards": ["ShardTests", "shard-clients", "shard-demo"],
+    "shards": ["ShardTests", "shard-basics", "shard-clients", "shard-demo"],
     "rpc": [
         "RPCTests", "ProcessTests.Processes/`A node over WebSocket`", "rpc-conversations", "klaytn-rpc",
+        "web3-basics",
     ],
     "scenarios": ["ProcessTests.Processes/FeatureScenarioTests"],
     "simulator": ["SimulatorTests"],
@@ -76,6 +77,12 @@ GROUPS = {
 
 # These parts run with `all`, and when they or their group are named.
 SECOND_TIER: list[str] = [
-    *GROUPS["packages"], "container-image", "container-manifests", *GROUPS["frameworks"], "klaytn-tools",
-    *GROUPS["demos"], "dashboard-incidents",
+    *GROUPS["packages"], "container-image", "container-manifests", *GROUPS["demos"],
+    # Third-party frameworks and contracts.
+    *GROUPS["frameworks"], "klaytn-tools", "channel-contracts",
+    # Long runs with a browser.
+    "dashboard-incidents", "web3-clients", "court-tasks", "shard-clients",
+    # Searches, load and long scenarios. Each of these features has other tests on real processes in the first tier.
+    "gateway-chaos", "soak-step", "child-chain-clients", "economy-clients", "court-dogecoin", "bridge-contracts",
+    "bridge-deployment",
 ]

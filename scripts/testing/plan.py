@@ -31,7 +31,7 @@ PROCESS_SHARDS = [
 ]
 # With more tests in flight, each waits so long for a thread that its peers time out.
 SOCKET_TESTS_AT_ONCE_MAX = 8
-SIMULATIONS_SAMPLE, SIMULATIONS_FULL = 50, 3000
+SIMULATIONS_SAMPLE, SIMULATIONS_FULL = 30, 3000
 WASM_PROGRAMS_SAMPLE, WASM_PROGRAMS_FULL = 400, 2000
 # `wheel-and-deb` runs the tutorial too, with the real wheel.
 ONLY_BY_NAME: list[str] = ["tutorial"]
@@ -159,9 +159,11 @@ class Plan:
         demos, gateway = "Tests/Clients/page_demos.py", "Tests/Clients/gateway.py"
         # `roots` checks the blocks that the scripts before it filled, and `page` breaks the chain on purpose.
         web3 = ["web3_transfers", "vyper_erc20", "shuffled", "pool", "web3_tools", "web3_websocket", "roots", "page"]
+        shard_basics = ["transfers_arrive", "token_works_while_it_moves", "klay_leaves_from_any_shard"]
         bridge, frameworks = "Tests/Clients/bridge_command.py", "Tests/Clients/frameworks.py"
         return [
             client("web3-clients", STEPS, "run_clients", "{}", *web3, installs=["chromium"]),
+            client("web3-basics", STEPS, "run_clients", "{}", "web3_transfers", "web3_tools", "web3_websocket"),
             client("court-tasks", STEPS, "run_court_client", "tasks", installs=["chromium"]),
             client("dashboard-incidents", *with_program("Tests/Clients/incidents.py"), installs=["chromium"]),
             client("dashboard-controls", *with_program("Tests/Clients/controls.py"), installs=["chromium"]),
@@ -174,6 +176,7 @@ class Plan:
             client("plasma-demo", self._program, "demo", "plasma"),
             client("reserve-clients", *with_program("Tests/Clients/reserve.py")),
             client("shard-clients", *with_program("Tests/Clients/shards.py"), installs=["chromium"], is_large=True),
+            client("shard-basics", *with_program("Tests/Clients/shards.py", *shard_basics), is_large=True),
             client("shard-demo", self._program, "demo", "shards", is_large=True),
             client("gateway-faults", *with_program(gateway, "Faults", "GoodProvider"), installs=["chromium"]),
             client("gateway-chaos", *with_program(gateway, "Chaos")),

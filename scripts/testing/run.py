@@ -17,10 +17,10 @@ from scheduler import STOP_SIGNALS, Lane, Part, Scheduler
 LOGS = Path(".build/test-logs")
 
 
-def slots() -> dict[Lane, int]:
-    # Timed parts mostly wait, so there can be more of them than cores. A build or a Swift test run uses all cores, and
-    # the second CPU slot fills their gaps.
-    return {Lane.TIMED: (os.cpu_count() or 1) + 1, Lane.CPU: 2, Lane.SETUP: 2}
+def slots(is_optimized: bool) -> dict[Lane, int]:
+    # Optimized nodes mostly wait, so there can be more timed parts than cores. A Swift test run uses all cores, and the
+    # second CPU slot fills its gaps.
+    return {Lane.TIMED: (os.cpu_count() or 1) + is_optimized, Lane.CPU: 2, Lane.SETUP: 2}
 
 
 def interrupt(number: int, _: FrameType | None) -> None:
@@ -59,7 +59,7 @@ def run(names: list[str], directory: Path) -> bool:
     if os.geteuid() != 0:
         install_in_foreground(parts)
     LOGS.mkdir(parents=True, exist_ok=True)
-    passed = Scheduler(parts, slots(), LOGS).run()
+    passed = Scheduler(parts, slots(is_optimized="all" in names), LOGS).run()
     if left_out := plan.left_out(selected):
         print(f"`scripts/test {' '.join(['all', *selected])}` also runs: {', '.join(left_out)}")
     return passed

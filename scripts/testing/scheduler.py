@@ -53,7 +53,7 @@ class Part:
     installs: Sequence[str] = ()
     # SwiftPM locks .build, so only one such part runs at a time. Parts with deadlines wait for all of them.
     uses_swiftpm: bool = False
-    # It starts dozens of nodes. Two such parts at a time would overload a small machine.
+    # It starts dozens of nodes. On a small machine they starve others, so no other part with deadlines runs beside it.
     is_large: bool = False
     environment: Mapping[str, str] = field(default_factory=dict)
     # Why it cannot run on this machine.
@@ -136,9 +136,9 @@ class Scheduler:
         running = [job.part for job in self._running]
         if part.uses_swiftpm and any(other.uses_swiftpm for other in running):
             return False
-        if part.is_large and any(other.is_large for other in running):
-            return False
         if part.lane is Lane.TIMED:
+            if any(other.lane is Lane.TIMED and (part.is_large or other.is_large) for other in running):
+                return False
             is_building = any(other.uses_swiftpm for other in running + self._waiting)
             if (is_building and not part.uses_swiftpm) or not self._free_ports():
                 return False
