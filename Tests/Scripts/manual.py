@@ -25,7 +25,7 @@ PAGE_LINES_MAX = 220
 # How the program can be called. The manual says `firetower`.
 CALLS = ("firetower", "scripts/testnet", "node", ".build/release/node", ".build/debug/node")
 # Whoever reads these has the sources at hand, and may run the program from there.
-PAGES_FOR_BUILDERS = ("README.md", "contributing.md")
+PAGES_FOR_BUILDERS = ("README.md", "contributing.md", "building.md")
 # A page and rows of its tables: "consensus.md 7 and 12", "faults.md B18 to B22".
 CITATION = re.compile(r"(?<![/\w-])(?:docs/)?([\w-]+)\.md((?:(?:,| to| and|–)? ?[A-Z]?\d+)*)")
 FOLDERS = ("Sources", "Tests", "scripts", "configs", "docs", "docker", "packaging")
