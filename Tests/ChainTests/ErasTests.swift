@@ -21,7 +21,7 @@ private struct Tale {
         }
     }
 
-    mutating func goBack(to height: Height, _ council: Council, decidedAt: UInt64) {
+    mutating func rollBack(to height: Height, _ council: Council, decidedAt: UInt64) {
         let next = eras.next(
             from: height, blocks[Int(height)], council, decidedAt: decidedAt, keepsTransactions: false)
         eras.begin(Decision(next, seals: []))
@@ -30,7 +30,7 @@ private struct Tale {
 
     mutating func live(_ random: inout SeededRandom, _ council: Council) {
         for _ in 0..<random.count(upTo: 4) {
-            if random.flag() { goBack(to: random.next() % (head + 1), council, decidedAt: random.next()) }
+            if random.flag() { rollBack(to: random.next() % (head + 1), council, decidedAt: random.next()) }
             grow(by: random.count(upTo: 6))
         }
     }
@@ -41,10 +41,10 @@ private struct Tale {
     @Test func `a decision to go on behind the last height of all cannot be read`() throws {
         let council = try Council([try Sample.member(0)])
         for (height, isReadable) in [(Height.max - 1, true), (.max, false)] {
-            let continuation = Continuation(
+            let recovery = RecoveryRecord(
                 era: 1, height: height, block: .zero, council: council, decidedAt: 0, keepsTransactions: true,
                 previous: .zero)
-            #expect(((try? Continuation(rlp: continuation.rlp)) != nil) == isReadable)
+            #expect(((try? RecoveryRecord(rlp: recovery.rlp)) != nil) == isReadable)
         }
     }
 

@@ -60,10 +60,10 @@ struct `The registry of chains below a chain` {
         #expect(try parent.balance(of: ParentChain.finder) - before == 150 * ParentChain.klay)
         #expect(try parent.height(of: "latest") == 1)
 
-        let continuation = try parent.continuation()
-        #expect(continuation.height == 1 && continuation.block == child.head.hash)
+        let recovery = try parent.recovery()
+        #expect(recovery.height == 1 && recovery.block == child.head.hash)
         let honest = child.genesis.council.members.filter { !certificate.signers.contains($0.address) }
-        #expect(continuation.council.members == honest && honest.count == 1)
+        #expect(recovery.council.members == honest && honest.count == 1)
         // What is proven once is not paid for again.
         #expect(try parent.refute(child, proof).reason?.contains("before chain 1337 went back") == true)
 
@@ -71,12 +71,12 @@ struct `The registry of chains below a chain` {
         let next = try child.build().block
         let old = try child.certificate(of: next)
         #expect(
-            try parent.commit(to: next, old, by: continuation.council).reason?.contains("seals do not hold") == true)
+            try parent.commit(to: next, old, by: recovery.council).reason?.contains("seals do not hold") == true)
         let vote = Vote.commit(height: next.number, round: 0, block: next.hash)
         let seal = SignedVote(
-            vote, by: try child.key(of: honest[0].address), chain: continuation.identity(of: child.genesis.identity))
+            vote, by: try child.key(of: honest[0].address), chain: recovery.identity(of: child.genesis.identity))
         let new = CommitCertificate(height: next.number, round: 0, block: next.hash, commits: [seal])
-        #expect(try parent.commit(to: next, new, by: continuation.council).status == .success)
+        #expect(try parent.commit(to: next, new, by: recovery.council).status == .success)
     }
 
     /// Anybody can register a chain, with whatever genesis.

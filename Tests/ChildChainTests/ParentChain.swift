@@ -104,12 +104,12 @@ final class ParentChain {
     func balance(of account: Address) throws -> UInt256 { try journal.peek(account)?.balance ?? 0 }
 
     /// What the last call has told the nodes of a child that went back.
-    func continuation() throws -> Continuation {
+    func recovery() throws -> RecoveryRecord {
         let log = try #require(logs.last)
         let values = try ABIValue.decode(
             log.data[...], as: [UInt64.abiType, [Address].abiType, UInt256.abiType, Bytes.abiType])
         guard case .bytes(let encoded) = values[3] else { throw Missing() }
-        return try Continuation(rlp: encoded)
+        return try RecoveryRecord(rlp: encoded)
     }
 
     struct Missing: Error {}

@@ -14,7 +14,7 @@ import Validation
 extension SampleChain {
     /// The signed record of a rollback to block `height`.
     func recoveryRecord(era: UInt64 = 1, keeping height: Height, by keys: [NodeKey]) -> Decision {
-        let next = Continuation(
+        let next = RecoveryRecord(
             era: era, height: height, block: blocks[Int(height)].hash, council: genesis.council, decidedAt: era,
             keepsTransactions: false, previous: genesis.hash)
         return Decision(next, of: genesis.identity, by: keys)
@@ -23,7 +23,7 @@ extension SampleChain {
     /// The head, sealed for the era of `record`.
     fileprivate func head(sealedIn record: Decision) -> CertifiedHeader {
         let vote = Vote.commit(height: head.number, round: 0, block: head.hash)
-        let identity = record.continuation.identity(of: genesis.identity)
+        let identity = record.recovery.identity(of: genesis.identity)
         let commits = nodeKeys.map { SignedVote(vote, by: $0, chain: identity) }
         return CertifiedHeader(
             header: head.header,
@@ -76,7 +76,7 @@ extension TreeRegistry {
         let tree = try TreeRegistry()
         let (wrong, certificate, proof) = try tree.child.forgery()
         #expect(try tree.parent.commit(to: wrong, certificate, by: tree.child.genesis.council).status == .success)
-        let next = Continuation(
+        let next = RecoveryRecord(
             era: 1, height: 1, block: wrong.hash, council: tree.child.genesis.council, decidedAt: 1,
             keepsTransactions: false, previous: tree.child.genesis.hash)
         #expect(try tree.resume(Decision(next, of: tree.child.genesis.identity, by: [tree.recoveryKey])))
@@ -106,7 +106,7 @@ extension TreeRegistry {
         let message = try tree.send(5, from: 0, to: 1)
         let (root, child) = (tree.chains[0], tree.chains[1])
         #expect(try !tree.chains[1].call(SystemAddress.mailbox, MailboxABI.awaitRecovery.data(9)))
-        let own = Continuation(
+        let own = RecoveryRecord(
             era: 1, height: 0, block: child.genesis.hash, council: child.genesis.council, decidedAt: 1,
             keepsTransactions: false, previous: child.genesis.hash, rootEra: 2)
         tree.chains[1] = try SampleChain(changingRules: { $0 = child.rules }, spec: { $0.spec.inEra(of: own) })

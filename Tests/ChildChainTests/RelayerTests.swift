@@ -70,8 +70,8 @@ import Testing
         let record = try #require(try await pair.requiredRollback())
         #expect(
             record.rootEra == 1
-                && record.decidedAt == pair.parent.view()?.recoveryRecord(at: .pending)?.continuation.decidedAt)
-        #expect(try Continuation(rlp: record.rlp) == record)
+                && record.decidedAt == pair.parent.view()?.recoveryRecord(at: .pending)?.recovery.decidedAt)
+        #expect(try RecoveryRecord(rlp: record.rlp) == record)
         pair.child.plan(.decided(pair.child.signed(record)), for: 0, at: pair.child.now)
         try await pair.run(relaying: false) { $0.child.view()?.recoveryRecord(at: .latest) != nil }
 
@@ -156,7 +156,7 @@ private struct ChainPair {
         try await run(relaying: false) { $0.parent.view()?.recoveryRecord(at: .latest) != nil }
     }
 
-    func requiredRollback() async throws -> Continuation? {
+    func requiredRollback() async throws -> RecoveryRecord? {
         let chains = try ChainLineage(ancestors: [#require(parent.view())], child: #require(child.view()))
         return try await ParentFollower.rollbackWithRoot(on: chains, LineageGenesis(of: chains))
     }

@@ -253,7 +253,7 @@ struct `Slashing across restarts and rollbacks` {
         network.rollBack(to: 3, keepsTransactions: keeps)
         let record = try #require(network.spec.eras.latest)
         network.rollBack(to: 3, keepsTransactions: true)
-        let madeUp = Continuation(
+        let madeUp = RecoveryRecord(
             era: 1, height: 3, block: record.block, council: record.council, decidedAt: 1, keepsTransactions: true,
             previous: record.previous)
         #expect(try !network.call(RangersABI.recordRecovery.data(madeUp.rlp)))

@@ -46,7 +46,7 @@ struct `A ranger with the proof against a large sealed block` {
         let kept = network.chain
         try network.grow { $0.claimBlocks.count == 5 }
         network.chain = kept
-        network.ranger.goBack()
+        network.ranger.rollBack()
         try network.growUntilSlashed()
         #expect(network.claimBlocks.count == undisturbed.claimBlocks.count)
     }

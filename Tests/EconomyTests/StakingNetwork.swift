@@ -99,11 +99,11 @@ struct StakingNetwork {
 
     mutating func rollBack(to height: Height, keepsTransactions: Bool = false) {
         history.removeSubrange(Int(height + 1)...)
-        let continuation = spec.eras.next(
+        let recovery = spec.eras.next(
             from: height, head.hash, council, decidedAt: 0, keepsTransactions: keepsTransactions)
-        spec.eras.begin(Decision(continuation, seals: []))
-        validator?.goBack()
-        ranger?.goBack()
+        spec.eras.begin(Decision(recovery, seals: []))
+        validator?.rollBack()
+        ranger?.rollBack()
     }
 
     /// Requests a drill, and stops at the block that has the height of the drill.

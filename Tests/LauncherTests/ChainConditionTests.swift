@@ -67,7 +67,7 @@ struct `The condition of a chain` {
         // Fast blocks, the first block after a pause, and a rollback that only the ranger has followed so far.
         ({ ($0[4].height, $0[4].headTime) = (1, now - 2) }, []),
         ({ ($0[4].height, $0[4].headTime) = (11, now - 3_600) }, []),
-        ({ ($0[4].height, $0[4].headTime, $0[4].wentBackAt) = (1, now - 60, now - 20) }, []),
+        ({ ($0[4].height, $0[4].headTime, $0[4].rolledBackAt) = (1, now - 60, now - 20) }, []),
     ]
 
     @Test(arguments: healthRows.indices) func `gives each problem a health finding`(index: Int) {
@@ -124,7 +124,7 @@ struct `The condition of a chain` {
 
     @Test func `is good where it has just gone back to an old block`() {
         let (condition, _) = condition(after: 3_600) { statuses in
-            for index in statuses.indices { statuses[index].wentBackAt = Self.now + 3_595 }
+            for index in statuses.indices { statuses[index].rolledBackAt = Self.now + 3_595 }
         }
         #expect(condition.goesOn && condition.cause == nil)
     }
@@ -211,8 +211,10 @@ struct `The condition of a chain` {
     @Test func `gives the exact command that recovers the network`() {
         let nodes = Self.network().map(\.node)
         func advice(guilty count: Int) -> String {
-            WayBack.Fault(reason: "", lastGood: 11, signers: Array(nodes.prefix(count)), areAllMembers: count == 4)
-                .recoveryAdvice { "`\($0)`" }
+            NetworkRollback.Fault(
+                reason: "", lastGood: 11, signers: Array(nodes.prefix(count)), areAllMembers: count == 4
+            )
+            .recoveryAdvice { "`\($0)`" }
         }
         #expect(advice(guilty: 0) == "To roll back to block 11, run `recover`.")
         #expect(advice(guilty: 3).contains("remove cn1, cn2 and cn3 from the council, run `recover`."))

@@ -58,7 +58,7 @@ import Validation
         _ = node.handle(.started, at: .zero)
         _ = node.handle(.decided(Decision(record, seals: [])), at: .zero)
         if let failure { _ = node.handle(.storageFailed(failure), at: .zero) }
-        _ = node.handle(.continued(tail, node.councils), at: .zero)
+        _ = node.handle(.rolledBack(tail, node.councils), at: .zero)
         #expect(node.eras.latest == record)
         #expect(node.halted == failure)
         #expect(node.takesPart == (failure == nil))

@@ -156,12 +156,12 @@ import Testing
     }
 
     @Test func `a filter ends if a rollback discards logs that are forgotten`() throws {
-        var (book, rewinds) = (try bookWithFilter(), Rewinds())
+        var (book, rollbacks) = (try bookWithFilter(), RollbackHistory())
         let logs = try (1...2).map { try log(at: $0, bytes: DeliveredLogs.bytesPerClientMax) }
-        let isFinished = book.finish(try book.beginPoll(1), delivering: logs, next: LogPlace(height: 3), rewinds)
+        let isFinished = book.finish(try book.beginPoll(1), delivering: logs, next: LogPlace(height: 3), rollbacks)
         #expect(isFinished)
-        rewinds.add(to: 0)
-        _ = try book.ask(1, at: .now, rewinds)
+        rollbacks.add(to: 0)
+        _ = try book.ask(1, at: .now, rollbacks)
         #expect(throws: RPCError.filterNotFound) { try book.beginPoll(1) }
         #expect(book.count == 0 && book.delivered.bytes == 0)
     }
@@ -182,17 +182,17 @@ import Testing
     }
 
     @Test func `a poll that a rollback or another poll overtakes delivers nothing`() throws {
-        var (book, rewinds) = (try bookWithFilter(), Rewinds())
+        var (book, rollbacks) = (try bookWithFilter(), RollbackHistory())
         let (logs, next) = ([try log(at: 1)], LogPlace(height: 2))
         let (first, second) = (try book.beginPoll(1), try book.beginPoll(1))
-        var finished = [first, second].map { book.finish($0, delivering: logs, next: next, rewinds) }
+        var finished = [first, second].map { book.finish($0, delivering: logs, next: next, rollbacks) }
         let third = try book.beginPoll(1)
-        rewinds.begin()
-        finished.append(book.finish(third, delivering: [], next: next, rewinds))
-        rewinds.add(to: 0)
-        finished.append(book.finish(third, delivering: [], next: next, rewinds))
+        rollbacks.begin()
+        finished.append(book.finish(third, delivering: [], next: next, rollbacks))
+        rollbacks.add(to: 0)
+        finished.append(book.finish(third, delivering: [], next: next, rollbacks))
         #expect(finished == [true, false, false, false])
-        _ = try book.ask(1, at: .now, rewinds)
+        _ = try book.ask(1, at: .now, rollbacks)
         #expect(try book.beginPoll(1).removed.count == 1)
     }
 }

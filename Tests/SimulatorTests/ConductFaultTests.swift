@@ -124,12 +124,12 @@ import Testing
     }
 
     @Test(arguments: FaultRun.seeds, [false, true])
-    func `a lying ranger convinces nobody and is shut out`(seed: UInt64, hasGoneBack: Bool) throws {
+    func `a lying ranger convinces nobody and is shut out`(seed: UInt64, hasRolledBack: Bool) throws {
         var scenario = SimulatedScenario(seed: Seed(seed))
-        if hasGoneBack {
+        if hasRolledBack {
             // Where members may change, a proof has to name the decision for which votes were cast.
             scenario.handovers = [Handover(first: 1_000, seats: [0, 1, 2])]
-            scenario.accidents = [Accident(.goneBack(machine: 0, blocks: 2), at: .seconds(1))]
+            scenario.accidents = [Accident(.rollback(machine: 0, blocks: 2), at: .seconds(1))]
         }
         scenario.rangers = 2
         let liar = World(scenario).machines[4].address

@@ -70,7 +70,7 @@ struct TestChain: Sendable {
     }
 
     /// Goes on from a block of the past.
-    mutating func goBack(to height: Height) throws {
+    mutating func rollBack(to height: Height) throws {
         blocks.removeSubrange(Int(height)...)
         ledgers.removeSubrange(Int(height + 1)...)
         head = blocks.last?.block ?? genesis.block()

@@ -21,7 +21,7 @@ public struct Eras: Hashable, Sendable {
     public static let countMax = 1 << 15
 
     public var decisions: [Decision] { begun.map(\.decision) }
-    public var latest: Continuation? { begun.last?.decision.continuation }
+    public var latest: RecoveryRecord? { begun.last?.decision.recovery }
     /// What votes about the next block are signed for.
     public var identity: ChainIdentity { begun.last?.identity ?? genesis }
 
@@ -34,30 +34,30 @@ public struct Eras: Hashable, Sendable {
     public func decision(at height: Height) -> Decision? { position(at: height).map { begun[$0].decision } }
 
     /// What that decision says.
-    public func continuation(at height: Height) -> Continuation? { decision(at: height)?.continuation }
+    public func recovery(at height: Height) -> RecoveryRecord? { decision(at: height)?.recovery }
 
     /// The decision that begins with the block at `height`, if one does.
-    public func continuation(beginningAt height: Height) -> Continuation? {
-        continuation(at: height).flatMap { $0.height + 1 == height ? $0 : nil }
+    public func recovery(beginningAt height: Height) -> RecoveryRecord? {
+        recovery(at: height).flatMap { $0.height + 1 == height ? $0 : nil }
     }
 
     private func position(at height: Height) -> Int? {
         guard let last = begun.last else { return nil }
-        if last.decision.continuation.height < height { return begun.count - 1 }
+        if last.decision.recovery.height < height { return begun.count - 1 }
         var (low, high) = (0, begun.count)
         while low < high {
             let middle = (low + high) / 2
-            if begun[middle].decision.continuation.height < height { low = middle + 1 } else { high = middle }
+            if begun[middle].decision.recovery.height < height { low = middle + 1 } else { high = middle }
         }
         return low > 0 ? low - 1 : nil
     }
 
-    /// Whether `continuation` holds against what was decided last: by its number, or else by chance, so that all nodes
+    /// Whether `recovery` holds against what was decided last: by its number, or else by chance, so that all nodes
     /// agree.
-    public func isOutdated(by continuation: Continuation) -> Bool {
+    public func isOutdated(by recovery: RecoveryRecord) -> Bool {
         guard let latest else { return true }
-        guard latest.era == continuation.era else { return latest.era < continuation.era }
-        return identity.genesis < continuation.identity(of: genesis).genesis
+        guard latest.era == recovery.era else { return latest.era < recovery.era }
+        return identity.genesis < recovery.identity(of: genesis).genesis
     }
 
     /// What would follow the last decision.
@@ -65,18 +65,18 @@ public struct Eras: Hashable, Sendable {
     /// - Parameter decidedAt: In milliseconds since 1970.
     public func next(
         from height: Height, _ block: Hash32, _ council: Council, decidedAt: UInt64, keepsTransactions: Bool
-    ) -> Continuation {
-        Continuation(
+    ) -> RecoveryRecord {
+        RecoveryRecord(
             era: (latest?.era ?? 0) + 1, height: height, block: block, council: council, decidedAt: decidedAt,
             keepsTransactions: keepsTransactions, previous: identity.genesis)
     }
 
     /// The chain goes on by `decision`: what was decided about later blocks is forgotten with them.
     public mutating func begin(_ decision: Decision) {
-        while let last = begun.last, last.decision.continuation.height >= decision.continuation.height {
+        while let last = begun.last, last.decision.recovery.height >= decision.recovery.height {
             begun.removeLast()
         }
-        begun.append(Era(decision: decision, identity: decision.continuation.identity(of: genesis)))
+        begun.append(Era(decision: decision, identity: decision.recovery.identity(of: genesis)))
     }
 
     /// The highest block that a chain of these decisions shares with one of `others`, as far as hashes agree.
@@ -87,7 +87,7 @@ public struct Eras: Hashable, Sendable {
     public func lastShared<Failure>(
         with others: Eras, head: Height, hash: (Height) throws(Failure) -> Hash32?
     ) throws(Failure) -> Height {
-        let (own, new) = (decisions.map(\.continuation), others.decisions.map(\.continuation))
+        let (own, new) = (decisions.map(\.recovery), others.decisions.map(\.recovery))
         let known = zip(own, new).prefix { $0 == $1 }.count
         // What was sealed by a decision that the others do not have is not theirs, however low it is.
         let shared = known < own.count ? min(head, own[known].height) : head
@@ -101,9 +101,9 @@ public struct Eras: Hashable, Sendable {
     }
 
     /// The one era that evidence names.
-    public static func only(_ continuation: Continuation?, of genesis: ChainIdentity) -> Eras {
+    public static func only(_ recovery: RecoveryRecord?, of genesis: ChainIdentity) -> Eras {
         var eras = Eras(genesis)
-        if let continuation { eras.begin(Decision(continuation, seals: [])) }
+        if let recovery { eras.begin(Decision(recovery, seals: [])) }
         return eras
     }
 }

@@ -11,7 +11,7 @@ public struct ProvenCouncils: Hashable, Sendable {
         let first: Height
         let council: Council
         /// The decision that begins it; nil where the chain itself does.
-        var continuation: Continuation?
+        var recovery: RecoveryRecord?
     }
 
     /// In ascending order; the first is that of genesis.
@@ -26,25 +26,25 @@ public struct ProvenCouncils: Hashable, Sendable {
 
     /// One council at all heights: enough to judge a single one.
     ///
-    /// - Parameter continuation: The decision that began the era in which that height lies.
-    public init(of council: Council, in continuation: Continuation? = nil) {
-        terms = [Term(first: 0, council: council, continuation: continuation)]
+    /// - Parameter recovery: The decision that began the era in which that height lies.
+    public init(of council: Council, in recovery: RecoveryRecord? = nil) {
+        terms = [Term(first: 0, council: council, recovery: recovery)]
     }
 
     /// Checks `history` from genesis on: each step is sealed by a quorum of the council in force at its height, and
     /// names the next one.
     ///
-    /// - Parameter continuation: The decision from which on it tells; nil: from genesis.
+    /// - Parameter recovery: The decision from which on it tells; nil: from genesis.
     public init(
-        _ genesis: Genesis, after continuation: Continuation? = nil, checking history: CouncilHistory,
+        _ genesis: Genesis, after recovery: RecoveryRecord? = nil, checking history: CouncilHistory,
         scheme: some SignatureScheme
     ) throws(CouncilHistoryError) {
         guard history.steps.count <= CouncilHistory.stepsMax else {
             throw .tooManySteps(limit: CouncilHistory.stepsMax, found: history.steps.count)
         }
         self.init(genesis)
-        if let continuation { begin(continuation) }
-        let identity = continuation?.identity(of: genesis.identity) ?? genesis.identity
+        if let recovery { begin(recovery) }
+        let identity = recovery?.identity(of: genesis.identity) ?? genesis.identity
         for step in history.steps {
             let last = terms[terms.count - 1]
             add(
@@ -56,7 +56,7 @@ public struct ProvenCouncils: Hashable, Sendable {
 
     /// The changes of the council in the latest era.
     public var history: CouncilHistory {
-        let base = terms.last { $0.continuation != nil }?.continuation?.height ?? 0
+        let base = terms.last { $0.recovery != nil }?.recovery?.height ?? 0
         return CouncilHistory(steps: steps.filter { $0.sealed.header.number > base })
     }
 
@@ -72,7 +72,7 @@ public struct ProvenCouncils: Hashable, Sendable {
     public mutating func follow(_ head: ChainHead) {
         let above = (terms.lastIndex { $0.first <= head.header.number } ?? 0) + 1
         if above < terms.count {
-            terms[above...] = ArraySlice(terms[above...].filter { $0.continuation != nil })
+            terms[above...] = ArraySlice(terms[above...].filter { $0.recovery != nil })
         }
         while let last = steps.last, last.sealed.header.number >= head.header.number { steps.removeLast() }
         guard let next = head.extension.nextCouncil, let certificate = head.certificate else { return }
@@ -81,27 +81,27 @@ public struct ProvenCouncils: Hashable, Sendable {
     }
 
     /// The chain goes on by a decision, which names the council.
-    public mutating func begin(_ continuation: Continuation) {
-        let first = continuation.height + 1
+    public mutating func begin(_ recovery: RecoveryRecord) {
+        let first = recovery.height + 1
         // Whom the last block itself names is what counts in earlier eras.
-        while let last = terms.last, last.first > first || (last.first == first && last.continuation != nil) {
+        while let last = terms.last, last.first > first || (last.first == first && last.recovery != nil) {
             terms.removeLast()
         }
-        while let last = steps.last, last.sealed.header.number > continuation.height { steps.removeLast() }
-        terms.append(Term(first: first, council: continuation.council, continuation: continuation))
+        while let last = steps.last, last.sealed.header.number > recovery.height { steps.removeLast() }
+        terms.append(Term(first: first, council: recovery.council, recovery: recovery))
     }
 
-    /// Those of the era that `continuation` began, as far as they are known; of the first where nil. Councils that came in
+    /// Those of the era that `recovery` began, as far as they are known; of the first where nil. Councils that came in
     /// blocks that the chain has left are not.
-    public func inEra(of continuation: Continuation?) -> ProvenCouncils {
+    public func inEra(of recovery: RecoveryRecord?) -> ProvenCouncils {
         var found = self
-        guard let start = terms.firstIndex(where: { $0.continuation == continuation }) else {
+        guard let start = terms.firstIndex(where: { $0.recovery == recovery }) else {
             found.terms = [terms[0]]
             found.steps = []
-            if let continuation { found.begin(continuation) }
+            if let recovery { found.begin(recovery) }
             return found
         }
-        guard let end = terms[(start + 1)...].firstIndex(where: { $0.continuation != nil }) else { return found }
+        guard let end = terms[(start + 1)...].firstIndex(where: { $0.recovery != nil }) else { return found }
         found.terms = Array(terms[..<end])
         found.steps.removeAll { $0.sealed.header.number >= terms[end].first }
         return found

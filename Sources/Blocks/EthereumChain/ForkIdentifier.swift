@@ -8,15 +8,15 @@ public struct ForkIdentifier: Hashable, Sendable {
     ///   - heights: At which forks begin, in ascending order, without those of the genesis.
     ///   - times: The same in seconds since 1970.
     public init(genesis: Hash32, heights: [Height], times: [UInt64]) {
-        var checksum = Self.continued(0, genesis.bytes)
+        var checksum = Self.rolledBack(0, genesis.bytes)
         for activation in heights + times {
-            checksum = Self.continued(checksum, (0..<8).map { UInt8(truncatingIfNeeded: activation >> (56 - 8 * $0)) })
+            checksum = Self.rolledBack(checksum, (0..<8).map { UInt8(truncatingIfNeeded: activation >> (56 - 8 * $0)) })
         }
         self.checksum = checksum
     }
 
     /// CRC-32 as in IEEE 802.3, bit by bit: what it runs over is short.
-    private static func continued(_ checksum: UInt32, _ bytes: Bytes) -> UInt32 {
+    private static func rolledBack(_ checksum: UInt32, _ bytes: Bytes) -> UInt32 {
         var sum = ~checksum
         for byte in bytes {
             sum ^= UInt32(byte)

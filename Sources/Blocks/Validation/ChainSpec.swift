@@ -23,7 +23,7 @@ public struct ChainSpec: Sendable {
     /// Before the first transaction.
     public var opening: Calls
     /// Also before the first transaction, in the first block of an era.
-    public var eraOpening: @Sendable (Continuation) -> [CallMessage] = { _ in [] }
+    public var eraOpening: @Sendable (RecoveryRecord) -> [CallMessage] = { _ in [] }
     /// Behind the last one.
     public var closing: ClosingCalls
     /// After those, once for all blocks of an `EmptyRun`.
@@ -43,7 +43,7 @@ public struct ChainSpec: Sendable {
         public let outcome: @Sendable (_ answer: Bytes) -> Outcome
         /// What tells the chain's contracts of a decision that has put another council in place of the old one, and of
         /// what votes are signed for from there on.
-        public let replacement: @Sendable (Continuation, ChainIdentity) -> CallMessage
+        public let replacement: @Sendable (RecoveryRecord, ChainIdentity) -> CallMessage
 
         /// What holds from the next height on; nil: what held before.
         public struct Outcome: Hashable, Sendable {
@@ -57,7 +57,7 @@ public struct ChainSpec: Sendable {
 
         public init(
             _ question: CallMessage, outcome: @escaping @Sendable (Bytes) -> Outcome,
-            replacement: @escaping @Sendable (Continuation, ChainIdentity) -> CallMessage
+            replacement: @escaping @Sendable (RecoveryRecord, ChainIdentity) -> CallMessage
         ) {
             (self.question, self.outcome, self.replacement) = (question, outcome, replacement)
         }
@@ -106,15 +106,15 @@ public struct ChainSpec: Sendable {
     /// The calls before the first transaction of the block with `header`.
     func openingCalls(_ block: BlockEnvironment, _ header: Header) -> [CallMessage] {
         let calls = opening(block, header.parentHash)
-        guard let continuation = eras.continuation(beginningAt: header.number) else { return calls }
-        let replacement = succession.map { [$0.replacement(continuation, eras.identity(at: header.number))] } ?? []
-        return calls + replacement + eraOpening(continuation)
+        guard let recovery = eras.recovery(beginningAt: header.number) else { return calls }
+        let replacement = succession.map { [$0.replacement(recovery, eras.identity(at: header.number))] } ?? []
+        return calls + replacement + eraOpening(recovery)
     }
 
-    /// The chain in the era that `continuation` began; in that of its genesis where nil.
-    public func inEra(of continuation: Continuation?) -> ChainSpec {
+    /// The chain in the era that `recovery` began; in that of its genesis where nil.
+    public func inEra(of recovery: RecoveryRecord?) -> ChainSpec {
         var chain = self
-        chain.eras = .only(continuation, of: genesis.identity)
+        chain.eras = .only(recovery, of: genesis.identity)
         return chain
     }
 

@@ -54,7 +54,7 @@ public func checkHeader(
     try require(.parentHash, header.parentHash, is: parentHash)
     let (number, overflow) = parent.number.addingReportingOverflow(parentExtension.runLength + 1)
     try require(.number, header.number == number && !overflow, expected: "\(number)", found: "\(header.number)")
-    let council = chain.eras.continuation(beginningAt: header.number)?.council.hash ?? parentExtension.nextCouncilHash
+    let council = chain.eras.recovery(beginningAt: header.number)?.council.hash ?? parentExtension.nextCouncilHash
     try require(.nextCouncil, blockExtension.councilHash, is: council)
     try checkCheats(blockExtension.cheats, after: parentExtension.cheats)
     try checkTimestamp(of: blockExtension, after: parentExtension)

@@ -15,8 +15,8 @@ extension ChainView {
     public func height() async throws(ChainError) -> Height { try await head().height }
 
     /// The recovery record that started the current era. Nil if the chain was never rolled back.
-    public func latestRecovery() async throws(ChainError) -> Continuation? {
-        try await recoveryRecord(at: .pending)?.continuation
+    public func latestRecovery() async throws(ChainError) -> RecoveryRecord? {
+        try await recoveryRecord(at: .pending)?.recovery
     }
 
     public func balance(of account: Address) async throws(ChainError) -> UInt256 {

@@ -22,7 +22,7 @@ public func explain(
 public func explain(
     _ proof: FaultProof, showing fault: ProvenFault, on chain: ChainSpec, accessList: BlockAccessList? = nil
 ) -> FaultExplanation {
-    let chain = chain.inEra(of: proof.continuation)
+    let chain = chain.inEra(of: proof.recovery)
     var draft = ExplanationDraft(fault, provenBy: proof.id, isChildChain: chain.rules.parent != nil)
     switch proof.evidence {
     case .pair(let first, let second): draft.tell(first, second)

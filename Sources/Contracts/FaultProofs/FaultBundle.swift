@@ -99,7 +99,7 @@ public func verify(
     let councils: ProvenCouncils
     do throws(CouncilHistoryError) {
         councils = try ProvenCouncils(
-            genesis, after: bundle.proof.continuation, checking: bundle.history, scheme: scheme)
+            genesis, after: bundle.proof.recovery, checking: bundle.history, scheme: scheme)
     } catch {
         throw .history(error)
     }

@@ -9,8 +9,8 @@ extension FaultProof: RLPEncodable, RLPDecodable {
     public init(from decoder: inout RLPDecoder) throws(RLPError) {
         let start = decoder
         try decoder.skip()
-        let (evidence, continuation) = try Evidence.read(from: start)
-        self.init(evidence, in: continuation, encoded: start.bytes(upTo: decoder))
+        let (evidence, recovery) = try Evidence.read(from: start)
+        self.init(evidence, in: recovery, encoded: start.bytes(upTo: decoder))
     }
 
     /// Decodes a whole proof of at most `encodedBytesMax` bytes.
@@ -51,7 +51,7 @@ extension FaultProof.Evidence {
     }
 
     /// [version, form, evidence…], and behind that the continuation where there is one.
-    func encodedProof(in continuation: Continuation?) -> Bytes {
+    func encodedProof(in recovery: RecoveryRecord?) -> Bytes {
         var encoder = RLPEncoder()
         encoder.list { list in
             list.append(FaultProof.version)
@@ -67,13 +67,13 @@ extension FaultProof.Evidence {
             case .justification(let evidence): list.append(evidence)
             case .fork(let evidence): list.append(evidence)
             }
-            if let continuation { list.append(continuation) }
+            if let recovery { list.append(recovery) }
         }
         return encoder.bytes
     }
 
     /// Reads what `encodedProof` writes.
-    fileprivate static func read(from start: RLPDecoder) throws(RLPError) -> (Self, in: Continuation?) {
+    fileprivate static func read(from start: RLPDecoder) throws(RLPError) -> (Self, in: RecoveryRecord?) {
         var decoder = start
         var list = try decoder.list()
         let version = try list.uint64()
@@ -85,9 +85,9 @@ extension FaultProof.Evidence {
             throw .invalidValue(at: start.position, "fault proof form \(number)")
         }
         let evidence = try Self(form, from: &list)
-        let continuation = list.isAtEnd ? nil : try Continuation(from: &list)
+        let recovery = list.isAtEnd ? nil : try RecoveryRecord(from: &list)
         try list.finish()
-        return (evidence, continuation)
+        return (evidence, recovery)
     }
 
     private init(_ form: Form, from list: inout RLPDecoder) throws(RLPError) {

@@ -13,7 +13,7 @@ import Validation
 public struct FaultProof: Sendable {
     public let evidence: Evidence
     /// The decision that began the era in which the votes were cast; nil in that of the genesis.
-    public let continuation: Continuation?
+    public let recovery: RecoveryRecord?
     /// Its encoding: as it came, or as it was made.
     public let rlp: Bytes
     /// keccak(rlp(proof)): what proofs are told apart by.
@@ -37,18 +37,18 @@ public struct FaultProof: Sendable {
         case fork(ForkEvidence)
     }
 
-    public init(_ evidence: Evidence, in continuation: Continuation? = nil) {
-        self.init(evidence, in: continuation, encoded: evidence.encodedProof(in: continuation))
+    public init(_ evidence: Evidence, in recovery: RecoveryRecord? = nil) {
+        self.init(evidence, in: recovery, encoded: evidence.encodedProof(in: recovery))
     }
 
-    /// The same evidence, of votes that were cast in the era that `continuation` began.
-    public func inEra(of continuation: Continuation?) -> FaultProof {
-        continuation == self.continuation ? self : FaultProof(evidence, in: continuation)
+    /// The same evidence, of votes that were cast in the era that `recovery` began.
+    public func inEra(of recovery: RecoveryRecord?) -> FaultProof {
+        recovery == self.recovery ? self : FaultProof(evidence, in: recovery)
     }
 
     /// - Parameter rlp: The one encoding of a proof by this evidence.
-    init(_ evidence: Evidence, in continuation: Continuation?, encoded rlp: Bytes) {
-        (self.evidence, self.continuation, self.rlp, id) = (evidence, continuation, rlp, keccak256(rlp))
+    init(_ evidence: Evidence, in recovery: RecoveryRecord?, encoded rlp: Bytes) {
+        (self.evidence, self.recovery, self.rlp, id) = (evidence, recovery, rlp, keccak256(rlp))
     }
 
     /// What people call it.

@@ -23,16 +23,16 @@ package struct OversizeEvidence: Sendable {
         (header, self.certificate, nodes) = (evidence.block.header, certificate, source.nodes)
     }
 
-    /// - Parameter continuation: The recovery record of the era in which the block was sealed.
+    /// - Parameter recovery: The recovery record of the era in which the block was sealed.
     package func verify(
-        on chain: ChainSpec, in continuation: Continuation?, councils: ProvenCouncils, scheme: some SignatureScheme
+        on chain: ChainSpec, in recovery: RecoveryRecord?, councils: ProvenCouncils, scheme: some SignatureScheme
     ) throws(ProofRejection) -> ProvenFault {
         let verifier = Verifier(
-            chain.inEra(of: continuation), councils: councils.inEra(of: continuation), scheme: scheme)
+            chain.inEra(of: recovery), councils: councils.inEra(of: recovery), scheme: scheme)
         try verifier.check(.sealed(certificate), of: header, hash: header.hash)
         guard let broken = Self.fault(of: header, in: WitnessSource(nodes), under: chain.rules) else { throw .noFault }
         var fault = verifier.convict(.sealed(certificate), kind: .body, fault: broken)
-        fault.continuation = continuation
+        fault.recovery = recovery
         return fault
     }
 

@@ -20,10 +20,10 @@ public struct ProvenFault: Hashable, Sendable {
     /// The transaction at fault, where it is one.
     public let transactionIndex: Int?
     /// The recovery record that began the era in which it was done; nil in the era of the genesis.
-    public internal(set) var continuation: Continuation?
+    public internal(set) var recovery: RecoveryRecord?
 
     /// The era of the genesis is 0.
-    public var era: UInt64 { continuation?.era ?? 0 }
+    public var era: UInt64 { recovery?.era ?? 0 }
 
     /// All that a proof can show to be broken: "E1" to "E6", the names of the rules for blocks, and two more.
     public static let rules: [String] =

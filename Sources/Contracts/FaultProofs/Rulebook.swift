@@ -35,11 +35,11 @@ struct Rulebook {
             return BlockFault(
                 rule: .parentHash, expected: "genesis \(chain.genesis.hash)", found: "\(header.parentHash)")
         }
-        if let continuation = chain.eras.continuation(beginningAt: header.number),
-            header.parentHash != continuation.block
+        if let recovery = chain.eras.recovery(beginningAt: header.number),
+            header.parentHash != recovery.block
         {
             return BlockFault(
-                rule: .parentHash, expected: "\(continuation.block), the block that the chain was rolled back to",
+                rule: .parentHash, expected: "\(recovery.block), the block that the chain was rolled back to",
                 found: "\(header.parentHash)")
         }
         let committee = committee(at: header.number, parent: header.parentHash)

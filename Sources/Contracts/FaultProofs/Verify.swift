@@ -14,10 +14,10 @@ public func verify(
     _ proof: FaultProof, on chain: ChainSpec, councils: ProvenCouncils? = nil, scheme: some SignatureScheme
 ) throws(ProofRejection) -> ProvenFault {
     let verifier = Verifier(
-        chain.inEra(of: proof.continuation),
-        councils: (councils ?? ProvenCouncils(chain.genesis)).inEra(of: proof.continuation), scheme: scheme)
+        chain.inEra(of: proof.recovery),
+        councils: (councils ?? ProvenCouncils(chain.genesis)).inEra(of: proof.recovery), scheme: scheme)
     var fault = try verifier.verify(proof.evidence)
-    fault.continuation = proof.continuation
+    fault.recovery = proof.recovery
     return fault
 }
 

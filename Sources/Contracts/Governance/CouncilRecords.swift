@@ -32,12 +32,11 @@ extension CouncilVotes {
     }
 
     /// Tells the contract that the chain goes on by a decision.
-    static func newEra(_ continuation: Continuation, _ identity: ChainIdentity, under rules: ChainRules) -> CallMessage
-    {
-        let (council, era) = (continuation.council.rlp, continuation.era)
+    static func newEra(_ recovery: RecoveryRecord, _ identity: ChainIdentity, under rules: ChainRules) -> CallMessage {
+        let (council, era) = (recovery.council.rlp, recovery.era)
         let data =
-            rules.hasSafeSlashing && continuation.keepsTransactions
-            ? CouncilABI.beginRecovery.data((council, era, identity.genesis, continuation.previous))
+            rules.hasSafeSlashing && recovery.keepsTransactions
+            ? CouncilABI.beginRecovery.data((council, era, identity.genesis, recovery.previous))
             : CouncilABI.beginEra.data((council, era, identity.genesis))
         return .bySystem(to: address, data)
     }

@@ -31,8 +31,8 @@ package struct CouncilVotes: SystemContract {
     /// What the chain asks at the end of each block.
     static func succession(under rules: ChainRules) -> ChainSpec.Succession {
         let keepsHistory = rules.economy != nil
-        return ChainSpec.Succession(question, outcome: outcome) { continuation, identity in
-            keepsHistory ? newEra(continuation, identity, under: rules) : replacement(by: continuation.council)
+        return ChainSpec.Succession(question, outcome: outcome) { recovery, identity in
+            keepsHistory ? newEra(recovery, identity, under: rules) : replacement(by: recovery.council)
         }
     }
 

@@ -46,7 +46,7 @@ package struct StagedProof: Sendable {
         }
         let statement = StagedStatement(
             chain: genesis.identity, carriesGenesis: !isOwnChain, features: genesis.rules.features.withoutParameters,
-            council: council, height: proof.height, continuation: proof.continuation, guilty: guilty,
+            council: council, height: proof.height, recovery: proof.recovery, guilty: guilty,
             isSealed: isSealed, evidenceID: keccak256(content.evidence),
             gas: content.price(of: content.isOversizeEvidence ? nil : shortened), chunks: codes.map { keccak256($0) },
             tail: Bytes(data.suffix(ProofStaging.tailBytesMax)), assumption: nested?.outcome)
@@ -176,13 +176,13 @@ extension FaultProof {
         case .execution(var evidence):
             let header = evidence.block.header
             guard let nested = NestedProof(takingFrom: &evidence.witness, of: header) else { return nil }
-            return (FaultProof(.execution(evidence), in: continuation), nested)
+            return (FaultProof(.execution(evidence), in: recovery), nested)
         case .transaction(var evidence):
             guard var execution = evidence.execution,
                 let nested = NestedProof(takingFrom: &execution.witness.preimages, of: evidence.header)
             else { return nil }
             evidence.execution = execution
-            return (FaultProof(.transaction(evidence), in: continuation), nested)
+            return (FaultProof(.transaction(evidence), in: recovery), nested)
         default: return nil
         }
     }

@@ -15,7 +15,7 @@ package struct StagedStatement: Sendable {
     var features: [FeatureEntry]
     package var council: Council
     package var height: Height
-    package var continuation: Continuation?
+    package var recovery: RecoveryRecord?
     package var guilty: [Address]
     /// Otherwise the guilty validator has only proposed the block.
     package var isSealed: Bool
@@ -37,7 +37,7 @@ package struct StagedStatement: Sendable {
         let replayed = judge.replayedChain(of: genesis, verifying: judge.scheme, assuming: assumption)
         guard let fault = fault(shownBy: content, on: replayed, scheme: judge.scheme), !replayed.monitor.isAbandoned,
             fault.isSealed == isSealed, fault.height == height, fault.guilty == guilty,
-            fault.continuation == continuation
+            fault.recovery == recovery
         else { return nil }
         return fault.rule
     }
@@ -54,10 +54,10 @@ package struct StagedStatement: Sendable {
     private func fault(
         shownBy content: StagedContent, on replayed: ReplayedChain, scheme: some SignatureScheme
     ) -> ProvenFault? {
-        let councils = ProvenCouncils(of: council, in: continuation)
+        let councils = ProvenCouncils(of: council, in: recovery)
         if content.isOversizeEvidence {
             return try? OversizeEvidence(rlp: content.evidence)
-                .verify(on: replayed.spec, in: continuation, councils: councils, scheme: scheme)
+                .verify(on: replayed.spec, in: recovery, councils: councils, scheme: scheme)
         }
         guard let proof = try? FaultProof(checking: content.evidence), proof.canBeStaged,
             content.price(of: proof) <= gas
@@ -160,7 +160,7 @@ extension StagedStatement: RLPEncodable, RLPDecodable {
             list.append(list: features)
             list.append(council)
             list.append(height)
-            list.append(list: continuation.map { [$0] } ?? [])
+            list.append(list: recovery.map { [$0] } ?? [])
             list.append(list: guilty)
             list.append(isSealed)
             list.append(evidenceID)
@@ -178,7 +178,7 @@ extension StagedStatement: RLPEncodable, RLPDecodable {
         features = try list.array(of: FeatureEntry.self, max: FeatureEntry.countMax)
         council = try Council(from: &list)
         height = try list.uint64()
-        continuation = try list.array(of: Continuation.self, max: 1).first
+        recovery = try list.array(of: RecoveryRecord.self, max: 1).first
         guilty = try list.array(of: Address.self, max: Council.memberMax)
         isSealed = try list.bool()
         evidenceID = try list.hash()

@@ -44,7 +44,7 @@ extension ByzantineNode {
         guard let genuine = forgeable else { return false }
         let forged: SignedVote = Slander.forgery(of: genuine, seed: seed)
         guard
-            let proof = proveContradiction(genuine, forged)?.inEra(of: node.eras.continuation(at: genuine.vote.height))
+            let proof = proveContradiction(genuine, forged)?.inEra(of: node.eras.recovery(at: genuine.vote.height))
         else { return false }
         slander = Slander(proof: proof, ends: now + Self.slanderLasts)
         spreadSlander()

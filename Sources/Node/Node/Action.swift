@@ -52,8 +52,8 @@ public enum Action: Sendable {
     /// - Parameter isOwn: Whether this node has found the fault by itself.
     indirect case record(FaultProof, ProvenFault, isOwn: Bool)
     /// Go back on disk to the last block that the chain shares with these decisions, and begin the vote log anew; answer
-    /// with `.continued`. Whatever was asked before needs no answer.
-    case goOn(by: Eras)
+    /// with `.rolledBack`. Whatever was asked before needs no answer.
+    case rollBack(by: Eras)
     /// Replace the timer of this kind.
     case setTimer(NodeTimer, after: Duration)
     case cancelTimer(NodeTimer)
@@ -103,7 +103,7 @@ public enum Note: Sendable, Hashable {
     case votesAgain(height: Height, recalled: Int)
     case halted(why: String)
     /// The chain goes on from a block of its past.
-    case continued(height: Height, era: UInt64)
+    case rolledBack(height: Height, era: UInt64)
     /// The chain itself is at fault: this node trusts nothing above `head`.
     case stopped(at: Height, Standstill)
     /// One node key is used at two addresses: two processes hold it, or somebody moved.

@@ -41,8 +41,8 @@ public enum Event: Sendable {
     case storageFailed(String)
     /// Whoever commands this node has decided that the chain goes on from a block of its past.
     indirect case decided(Decision)
-    /// The disk has gone back as it was told to (`Action.goOn`): this is the last block there, and who was in the council.
-    indirect case continued(ChainHead, ProvenCouncils)
+    /// The disk has gone back as it was told to (`Action.rollBack`): this is the last block there, and who was in the council.
+    indirect case rolledBack(ChainHead, ProvenCouncils)
     /// Somebody must know the newest block that any peer has by now: see `Node.hasCaughtUp`.
     case survey
     /// A cheat code removes these transactions from the pool.

@@ -20,7 +20,7 @@ extension Node {
     private var headTime: UInt64 { tail.extension.lastMilliseconds }
 
     /// The rollback to the head, if no block has come since, on a chain with overrides.
-    private var freshRollback: Continuation? {
+    private var freshRollback: RecoveryRecord? {
         eras.latest.flatMap { $0.height == tail.height && genesis.rules.hasOverrides ? $0 : nil }
     }
 

@@ -19,7 +19,7 @@ extension Node {
     /// The council that seals `height`. Sealed blocks that wait to be executed name those of the heights above them.
     public func council(at height: Height) -> Council {
         // What was decided holds against what blocks before have named.
-        let first = eras.continuation(at: height).map { $0.height + 1 } ?? 0
+        let first = eras.recovery(at: height).map { $0.height + 1 } ?? 0
         return sync.latestCouncil(namedIn: first..<max(first, height)) ?? councils.council(at: height)
     }
 
@@ -43,7 +43,7 @@ extension Node {
         councils.follow(head)
         let height: Height = head.header.number + 1
         // A node that catches up can pass the block after which a recovery record names the council.
-        guard head.extension.nextCouncil != nil || eras.continuation(beginningAt: height) != nil else { return }
+        guard head.extension.nextCouncil != nil || eras.recovery(beginningAt: height) != nil else { return }
         let next: Council = councils.council(at: height)
         let seated = Set(table.councilNumbers)
         table.seat { next.member($0) != nil }

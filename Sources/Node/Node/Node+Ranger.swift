@@ -15,7 +15,7 @@ extension Node {
 
     /// Our own findings are verified like anybody's before a word is said.
     mutating func verifyOwn(_ proof: FaultProof) {
-        let proof = proof.inEra(of: eras.continuation(at: proof.height))
+        let proof = proof.inEra(of: eras.recovery(at: proof.height))
         guard !comesEarly(proof, from: nil), ranger.desk.admit(proof.id, isOwn: true) == .verify else { return }
         emit(.verify(proof, from: nil))
     }
@@ -106,7 +106,7 @@ extension Node {
     /// Whether this node knows by whom the proof has to be judged: of an era that the chain has left, it may have
     /// forgotten who came into the council.
     private func isJudgeable(_ proof: FaultProof) -> Bool {
-        !mayCouncilChange || proof.continuation == eras.continuation(at: proof.height)
+        !mayCouncilChange || proof.recovery == eras.recovery(at: proof.height)
     }
 
     mutating func verified(_ proof: FaultProof, from number: PeerNumber?, _ outcome: ProofOutcome) {

@@ -106,7 +106,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .survey: askForPeers(table.numbers)
         case .dropped(let hashes): drop(hashes)
         case .overridden(let new): overridden(by: new)
-        case .continued(let tail, let councils): continued(after: tail, councils)
+        case .rolledBack(let tail, let councils): rolledBack(after: tail, councils)
         case .clockSet(let milliseconds): time.setWallClock(unixMilliseconds: milliseconds)
         }
         handOnVotes(except: source)
@@ -116,7 +116,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
 
     /// Starts over from `memory` after a rollback. Only the clocks, the peers, the known faults and a halt carry over.
     mutating func reset(to memory: NodeMemory, in eras: Eras) {
-        var next = Node(settings: settings.continued(by: eras), scheme: scheme, memory: memory)
+        var next = Node(settings: settings.rolledBack(by: eras), scheme: scheme, memory: memory)
         (next.time, next.proofQueue, next.table, next.actions) = (time, proofQueue, table, actions)
         // The disk may have failed during the rollback.
         if let reason = runState.haltReason { _ = next.runState.halt(because: reason) }

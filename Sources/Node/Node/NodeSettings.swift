@@ -54,7 +54,7 @@ public struct NodeSettings: Sendable {
 
 extension NodeSettings {
     /// The same for a chain that has gone on by these decisions.
-    public func continued(by eras: Eras) -> NodeSettings {
+    public func rolledBack(by eras: Eras) -> NodeSettings {
         var settings = self
         settings.chain.eras = eras
         return settings

@@ -35,7 +35,7 @@ extension Note {
         case .votesAgain(let height, let recalled):
             return "voting resumes at height \(height); recovered \(recalled.counted("earlier vote")) from peers"
         case .halted(let why): return "node halted: \(why)"
-        case .continued(let height, let era): return "the chain resumes from block \(height) in era \(era)"
+        case .rolledBack(let height, let era): return "the chain resumes from block \(height) in era \(era)"
         case .stopped(let head, let stop):
             let signers = stop.guilty.map(\.hex).joined(separator: ", ")
             return """

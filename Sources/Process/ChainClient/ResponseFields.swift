@@ -42,7 +42,7 @@ extension JSONTree {
     }
 
     /// The result of `RPCRequest.latestRecovery`.
-    func recovery() throws(ChainError) -> Continuation? { try recoveryRecord()?.continuation }
+    func recovery() throws(ChainError) -> RecoveryRecord? { try recoveryRecord()?.recovery }
 
     func recoveryRecord() throws(ChainError) -> Decision? {
         isNull ? nil : (try decodedRLP("the recovery record") as Decision)

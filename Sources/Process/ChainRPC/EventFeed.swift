@@ -22,14 +22,14 @@ final class EventFeed: NotificationSource {
     private let sink: NotificationSink
     private let thread = NIOThreadPool(numberOfThreads: 1)
     /// The last head that was told of. Only the feed's thread changes it.
-    private let told: Mutex<(height: Height, rewindCount: Int)>
+    private let told: Mutex<(height: Height, rollbackCount: Int)>
     /// By subscription. Only the feed's thread uses it.
     private let delivered = Mutex(DeliveredLogs())
     private let source = Mutex<(hub: EventHub, reader: EventReader)?>(nil)
 
     init(context: RPCContext, sink: NotificationSink) {
         (self.context, subscriptions, self.sink) = (context, context.subscriptions, sink)
-        told = Mutex((context.chain.headHeight, context.chain.rewinds.count))
+        told = Mutex((context.chain.headHeight, context.chain.rollbacks.count))
         thread.start()
     }
 
@@ -84,13 +84,13 @@ final class EventFeed: NotificationSource {
     // MARK: Blocks
 
     private func heads(to announced: Height, _ subscribed: [Subscription<Topic>], _ piece: inout NotificationBatch) {
-        let rewinds = context.chain.rewinds
+        let rollbacks = context.chain.rollbacks
         // A rollback may have discarded the announced block while the event waited.
         let height = min(announced, context.chain.headHeight)
         let (last, isRolledBack) = told.withLock { told in
             // Where the chain has gone back, blocks that take the place of others are news.
-            let (before, kept) = (told.height, min(told.height, rewinds.lastKept(since: told.rewindCount) ?? .max))
-            told = (max(kept, height), rewinds.count)
+            let (before, kept) = (told.height, min(told.height, rollbacks.lastKept(since: told.rollbackCount) ?? .max))
+            told = (max(kept, height), rollbacks.count)
             return (kept, kept < before)
         }
         let listeners = subscribed.filter { if case .heads = $0.topic { true } else { false } }
@@ -117,9 +117,9 @@ final class EventFeed: NotificationSource {
                     height >= first
                     ? height + 1 : min(first, try context.heightWorthReading(after: block.header))
             } catch {
-                let latest = context.chain.rewinds
+                let latest = context.chain.rollbacks
                 // A rollback is taking the block away. It announces its head, and the feed continues from there.
-                if latest.isUnderWay || latest.count != rewinds.count {
+                if latest.isUnderWay || latest.count != rollbacks.count {
                     return told.withLock { $0.height = height - 1 }
                 }
                 // Whoever goes on without this block would not know that something is missing.

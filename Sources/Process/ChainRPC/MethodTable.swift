@@ -44,6 +44,6 @@ private func methodTable(_ context: RPCContext, testnet: (any TestnetService)?) 
 extension Dispatcher {
     /// Dispatches to all methods that exist for the chain of `context`.
     convenience init(_ context: RPCContext, testnet: (any TestnetService)?) {
-        self.init(methodTable(context, testnet: testnet), limits: context.limits) { context.chain.rewinds }
+        self.init(methodTable(context, testnet: testnet), limits: context.limits) { context.chain.rollbacks }
     }
 }

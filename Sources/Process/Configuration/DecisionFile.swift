@@ -29,10 +29,10 @@ public struct DecisionFile: Sendable {
     }
 
     private func json(of decision: Decision) -> JSONTree {
-        let continuation = decision.continuation
+        let recovery = decision.recovery
         return [
-            "from": .integer(Int64(clamping: continuation.height)), "block": .string(continuation.block.hex),
-            "council": .array(continuation.council.members.map { .string($0.address.hex) }),
+            "from": .integer(Int64(clamping: recovery.height)), "block": .string(recovery.block.hex),
+            "council": .array(recovery.council.members.map { .string($0.address.hex) }),
             "signed": .array(decision.seals.map { .string($0.validator.hex) }),
             "decision": .string(decision.rlp.hex),
         ]

@@ -157,7 +157,7 @@ final class BlockSource: Sendable {
         var decision = try await decision(behind: heights.lowerBound + Height(blocks.count) - 1)
         for (index, height) in zip(blocks.indices, heights).reversed() {
             guard let latest = decision else { break }
-            if latest.continuation.height >= height { decision = try await self.decision(behind: height) }
+            if latest.recovery.height >= height { decision = try await self.decision(behind: height) }
             blocks[index].decision = decision
         }
         return blocks

@@ -62,7 +62,7 @@ struct CouncilAudit: ChainAudit {
             throw .beyond(
                 "from block \(next) on it uses chain rules that this version does not support: upgrade Firetower")
         }
-        if let decision = prepared.decision { try goOn(by: decision) }
+        if let decision = prepared.decision { try rollBack(by: decision) }
         let ancestry = ancestry
         var seals: SealReport?
         do throws(CertificateError) {
@@ -81,20 +81,20 @@ struct CouncilAudit: ChainAudit {
 
     /// The next block came about by `decision`. Whoever seals it has signed for that as well, so that a council which
     /// stays as it was needs no other signature.
-    private mutating func goOn(by decision: Decision) throws(AuditFailure) {
-        let continuation = decision.continuation
-        guard chain.eras.latest != continuation else { return }
-        let council = councils.council(at: continuation.height + 1)
+    private mutating func rollBack(by decision: Decision) throws(AuditFailure) {
+        let recovery = decision.recovery
+        guard chain.eras.latest != recovery else { return }
+        let council = councils.council(at: recovery.height + 1)
         guard
-            continuation.council == council
+            recovery.council == council
                 || decision.isSigned(byOneOf: [], orBy: council, of: chain.genesis.identity, scheme: P256())
         else {
             throw .beyond(
-                "from block \(continuation.height + 1) on a different council seals the chain, and no quorum of the "
+                "from block \(recovery.height + 1) on a different council seals the chain, and no quorum of the "
                     + "previous council has signed the recovery record")
         }
         chain.eras.begin(decision)
-        if continuation.height + 1 == next { councils.begin(continuation) }
+        if recovery.height + 1 == next { councils.begin(recovery) }
     }
 
     /// Whoever prepares blocks of such a chain has their seals.

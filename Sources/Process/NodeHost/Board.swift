@@ -19,7 +19,7 @@ final class Board: Sendable {
     private struct State {
         var chain: ChainSpec
         var head: Height
-        var rewinds = Rewinds()
+        var rollbacks = RollbackHistory()
         var atHand: [BlockAtHand] = []
         var faults: [FaultRecord] = []
         var penalisedPeers = 0
@@ -88,23 +88,23 @@ final class Board: Sendable {
     }
 
     /// How often the chain has gone back since this node started.
-    var rewinds: Rewinds { state.withLock { $0.rewinds } }
+    var rollbacks: RollbackHistory { state.withLock { $0.rollbacks } }
 
     /// Does what takes blocks from the disk, so that whoever reads meanwhile reads again.
-    func goingBack<Left, Failure>(_ work: () throws(Failure) -> Left) throws(Failure) -> Left {
+    func rollingBack<Left, Failure>(_ work: () throws(Failure) -> Left) throws(Failure) -> Left {
         state.withLock {
-            $0.rewinds.begin()
+            $0.rollbacks.begin()
             $0.atHand = []
         }
-        defer { state.withLock { $0.rewinds.callOff() } }
+        defer { state.withLock { $0.rollbacks.callOff() } }
         return try work()
     }
 
     /// The chain goes on from `head`, by the latest of these decisions.
-    func wentBack(to head: Height, by eras: Eras) {
+    func rolledBack(to head: Height, by eras: Eras) {
         state.withLock { state in
             (state.chain.eras, state.head, state.trusted) = (eras, head, nil)
-            state.rewinds.add(to: head)
+            state.rollbacks.add(to: head)
             (state.overrides, state.applying, state.overrideVersion) = ([], [], state.overrideVersion + 1)
         }
         // Subscriptions report removed logs now: the next block may not come for a long time.

@@ -47,7 +47,7 @@ extension Host {
     private func finishStakingStep(_ agent: StakingAgent, _ entry: OfferedTransaction?, in era: ChainIdentity) {
         staking?.finishStep(agent)
         // The chain has gone back meanwhile: what it had in mind is about blocks that are gone.
-        guard node.eras.identity == era else { return staking?.goBack() ?? () }
+        guard node.eras.identity == era else { return staking?.rollBack() ?? () }
         if let (height, stateRoot) = agent.drill?.dueBlock, height > node.tail.height {
             hold(DrillOrder(height: height, stateRoot: stateRoot))
         }
@@ -75,7 +75,7 @@ extension Host {
     /// Keeps a fault for the staking agent.
     func claim(_ proof: FaultProof, showing fault: ProvenFault, isOwn: Bool) {
         guard staking != nil else { return }
-        let council = node.councils.inEra(of: proof.continuation).council(at: proof.height)
+        let council = node.councils.inEra(of: proof.recovery).council(at: proof.height)
         staking?.add(StakingDriver.Fault(proof: proof, fault: fault, council: council, isOwn: isOwn))
     }
 }

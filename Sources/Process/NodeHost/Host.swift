@@ -182,7 +182,7 @@ actor Host {
         case .record(let proof, let fault, let isOwn):
             record(proof, fault)
             claim(proof, showing: fault, isOwn: isOwn)
-        case .goOn(let eras): goOn(by: eras)
+        case .rollBack(let eras): rollBack(by: eras)
         case .setTimer(let timer, let after): set(timer, after: after)
         case .cancelTimer(let timer): timers.removeValue(forKey: timer)?.cancel()
         case .note(let note):
@@ -330,12 +330,12 @@ actor Host {
     /// Gives a client's transactions to the pool, in order, and tells what became of each once the journal has those that
     /// were taken: whoever is told so may rely on it, also if this process is killed.
     ///
-    /// - Parameter rewindCount: How often the chain had gone back when the senders' accounts were read.
+    /// - Parameter rollbackCount: How often the chain had gone back when the senders' accounts were read.
     /// - Returns: nil if it has gone back since.
     func submit(
-        _ entries: [OfferedTransaction], readAfter rewindCount: Int
+        _ entries: [OfferedTransaction], readAfter rollbackCount: Int
     ) async -> [Result<Hash32, PoolRefusal>]? {
-        guard board.rewinds.count == rewindCount else { return nil }
+        guard board.rollbacks.count == rollbackCount else { return nil }
         let fates = take(entries)
         await journal?.settled()
         return fates

@@ -20,10 +20,10 @@ struct HostService: NodeService {
     func submit(_ transactions: [SentTransaction]) async -> [Result<Hash32, TransactionRefusal>] {
         let unreadable = TransactionRefusal("the state cannot be read")
         while true {
-            let rewindCount = board.rewinds.count
+            let rollbackCount = board.rollbacks.count
             let entries = accounts.entries(for: transactions)
             // Where the chain has gone back meanwhile, the senders' accounts are others: they are read again.
-            guard let fates = await host.submit(entries.compactMap(\.self), readAfter: rewindCount) else { continue }
+            guard let fates = await host.submit(entries.compactMap(\.self), readAfter: rollbackCount) else { continue }
             return outcomes(refused: entries.map { $0 == nil ? unreadable : nil }, others: fates.map(\.asRefusal))
         }
     }
@@ -140,7 +140,7 @@ struct HostService: NodeService {
     func evidence(of fault: FaultRecord) async -> Bytes {
         // It was read when it was recorded.
         guard let proof = try? FaultProof(checking: fault.proof) else { return fault.proof }
-        let councils = await host.moment { $0.councils }.answer.inEra(of: proof.continuation)
+        let councils = await host.moment { $0.councils }.answer.inEra(of: proof.recovery)
         let history = councils.history.leading(to: proof.height)
         guard !history.steps.isEmpty else { return fault.proof }
         return FaultBundle(proof: proof, genesis: nil, history: history).rlp
@@ -161,7 +161,7 @@ struct HostService: NodeService {
         var explanation = explain(proof, showing: fault, on: board.chain, accessList: list)
         let eras = await host.moment { $0.eras }.answer
         if fault.isSealed,
-            let way = eras.decisions.map(\.continuation).first(where: {
+            let way = eras.decisions.map(\.recovery).first(where: {
                 $0.era > fault.era && $0.height < fault.height
             })
         {

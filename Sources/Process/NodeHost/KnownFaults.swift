@@ -55,7 +55,7 @@ struct KnownFaults {
             fault = try verify(proof, on: chain, councils: councils, scheme: P256())
         } catch {
             // Of an era that the chain has left, a council may not be known any more. The proof stays on disk.
-            guard proof.continuation != chain.eras.continuation(at: proof.height) else { throw error }
+            guard proof.recovery != chain.eras.recovery(at: proof.height) else { throw error }
             return nil
         }
         let record = FaultRecord(

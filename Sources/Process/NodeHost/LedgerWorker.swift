@@ -117,25 +117,25 @@ actor LedgerWorker {
     }
 
     /// Goes back to the last block that the chain shares with `eras`.
-    nonisolated func goOn(
-        by eras: Eras, then answer: @escaping @Sendable (Result<RewoundChain, StorageError>) -> Void
+    nonisolated func rollBack(
+        by eras: Eras, then answer: @escaping @Sendable (Result<RolledBackChain, StorageError>) -> Void
     ) {
-        enqueue { answer($0.rewound(by: eras)) }
+        enqueue { answer($0.rolledBack(by: eras)) }
     }
 
-    private func rewound(by eras: Eras) -> Result<RewoundChain, StorageError> {
+    private func rolledBack(by eras: Eras) -> Result<RolledBackChain, StorageError> {
         console?.drain()
         do throws(StorageError) {
-            let left = try board.goingBack { () throws(StorageError) in
-                let left = try store.goOn(by: eras)
-                board.wentBack(to: store.head.height, by: eras)
+            let left = try board.rollingBack { () throws(StorageError) in
+                let left = try store.rollBack(by: eras)
+                board.rolledBack(to: store.head.height, by: eras)
                 return left
             }
             unrepeatable = []
             console?.written(through: store.writtenHeight)
             let isKept = eras.latest?.keepsTransactions == true
             return .success(
-                RewoundChain(
+                RolledBackChain(
                     head: store.head, councils: try store.councils(since: board.chain.genesis),
                     transactions: isKept ? left.transactions : [], overrides: isKept ? left.overrides : [],
                     contracts: left.contracts))

@@ -75,8 +75,8 @@ package struct NodeDisk {
     }
 
     /// Takes the chain to the last of `eras`, while the node does not run. Its pending overrides stay pending.
-    package func goOn(by eras: Eras) throws {
-        _ = try store.goOn(by: eras)
+    package func rollBack(by eras: Eras) throws {
+        _ = try store.rollBack(by: eras)
         if let (file, pending) = overrides {
             let era = eras.identity.genesis
             // They came from this file, so they fit into it.
@@ -105,7 +105,7 @@ package struct NodeDisk {
         _ store: ChainStore, _ memory: NodeMemory, _ eras: Eras
     ) -> (height: Height, fault: Hash32)? {
         let next = store.head.height + 1
-        let era = eras.continuation(at: next)?.era ?? 0
+        let era = eras.recovery(at: next)?.era ?? 0
         return memory.faults.first { $0.fault.height == next && $0.fault.isSealed && $0.fault.era == era }
             .map { (next, $0.id) }
     }
@@ -140,7 +140,7 @@ package struct NodeDisk {
         let path = settings.dataDirectory + "/votes.log"
         let opening = try VoteLog.open(
             path: path, genesis: chain.eras.identity.genesis, validator: key.publicKey.address,
-            expectedAtHead: store.hasVoteLog ? store.head.height : nil, isContinued: chain.eras.latest != nil,
+            expectedAtHead: store.hasVoteLog ? store.head.height : nil, wasRolledBack: chain.eras.latest != nil,
             patience: patience)
         try store.rememberVoteLog()
         let mark = settings.dataDirectory + "/" + NodeConfiguration.neverVotedMark

@@ -59,7 +59,7 @@ package struct NodeContext: Sendable {
     let stored: StoredChain
 
     /// How often the chain was rolled back since the node started.
-    package var rollbackCount: Int { stored.rewinds.count }
+    package var rollbackCount: Int { stored.rollbacks.count }
 
     /// Reads a storage slot after the latest block. It costs far less than a JSON-RPC request.
     package func storage(of contract: Address, _ slot: UInt256) throws -> UInt256 {

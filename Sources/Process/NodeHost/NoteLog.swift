@@ -7,7 +7,7 @@ extension Logger {
         let level: Level =
             switch note {
             case .sealed, .contractSaid, .peerUp, .peerDown, .syncing: .info
-            case .roundChanged, .votesAgain, .continued: .notice
+            case .roundChanged, .votesAgain, .rolledBack: .notice
             case .proposalRefused, .conflict, .proofRefused, .peerPenalised, .votesLost, .keyClash, .remark: .warning
             case .blockRefused: .error
             case .fault, .halted, .stopped: .critical

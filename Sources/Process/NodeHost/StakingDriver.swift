@@ -60,5 +60,5 @@ struct StakingDriver {
     }
 
     /// The chain was rolled back. After a step that was running meanwhile, this must be called again.
-    mutating func goBack() { agent.goBack() }
+    mutating func rollBack() { agent.rollBack() }
 }

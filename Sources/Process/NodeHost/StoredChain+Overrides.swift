@@ -39,7 +39,7 @@ extension StoredChain {
             return overriddenStates.value(for: key) { OverriddenState(pending.overrides) }
         }
         guard height < headHeight else { return nil }
-        let key = OverrideKey(height: height, isPending: false, version: rewinds.count)
+        let key = OverrideKey(height: height, isPending: false, version: rollbacks.count)
         let state = try overriddenStates.value(for: key) { () throws(ChainReadError) in
             OverriddenState(try overrides(above: height))
         }

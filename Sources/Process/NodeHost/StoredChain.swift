@@ -26,7 +26,7 @@ struct StoredChain: FiledChain {
     }
 
     var headHeight: Height { head() }
-    var rewinds: Rewinds { board?.rewinds ?? Rewinds() }
+    var rollbacks: RollbackHistory { board?.rollbacks ?? RollbackHistory() }
     var atHand: [BlockAtHand] { board?.atHand ?? [] }
 
     func block(at height: Height) throws(ChainReadError) -> EthereumBlock? {

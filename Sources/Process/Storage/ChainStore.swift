@@ -162,7 +162,7 @@ public final class ChainStore {
     // MARK: Going back
 
     /// Takes back what blocks above `height` have done to the state, and with it whatever `writeMore` does.
-    func rewindState(
+    func rollBackState(
         to height: Height, with writeMore: () throws(StorageError) -> Void
     ) throws(StorageError) {
         try state.rewind(to: height, with: writeMore)

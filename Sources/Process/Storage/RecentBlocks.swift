@@ -101,7 +101,7 @@ final class RecentBlocks: Sendable {
         /// The last block whose state is known.
         var stateHeight: Height
         /// How often the chain has gone back.
-        var rewindCount = 0
+        var rollbackCount = 0
         /// Blocks above it are not in the file yet.
         var shownMax: Height = .max
     }
@@ -126,14 +126,14 @@ final class RecentBlocks: Sendable {
     func hide(above height: Height) { content.withLock { $0.shownMax = height } }
 
     /// How often the chain has gone back: a list from before says nothing of a file from after.
-    var rewindCount: Int { content.withLock { $0.rewindCount } }
+    var rollbackCount: Int { content.withLock { $0.rollbackCount } }
 
     /// To be called before the file goes back.
     func rewind(to height: Height) {
         content.withLock {
             $0.blocks = []
             $0.stateHeight = height
-            $0.rewindCount += 1
+            $0.rollbackCount += 1
         }
     }
 

@@ -212,7 +212,7 @@ final class StateStore {
             for (address, slot) in slots {
                 try tables.state.write(view.storage(address, slot, at: target), at: address, slot)
             }
-            try rewindTries(tries.nodes, to: target, at: newLead + target)
+            try rollBackTries(tries.nodes, to: target, at: newLead + target)
             try tables.history.forget(above: target)
             try tables.trieHistory.rewind(to: target, lead: newLead)
             try tables.trieHistory.writeCheckpoint(at: target, root: tries.root)
@@ -228,7 +228,7 @@ final class StateStore {
     }
 
     /// Puts the earlier nodes back, and keeps of their versions only what checkpoints up to `target` are told by.
-    private func rewindTries(
+    private func rollBackTries(
         _ nodes: [TrieKey: Bytes?], to target: Height, at moment: Height
     ) throws(StorageError) {
         let checkpoint = try tables.trieHistory.checkpoint(through: target)

@@ -41,10 +41,10 @@ public final class StoreReader: Sendable {
         try connection.withLock { (connection) throws(StorageError) in
             while true {
                 // First the list, then the file: the file then has at least what had left the list.
-                let (rewindCount, recent) = (self.recent.rewindCount, self.recent.shown)
+                let (rollbackCount, recent) = (self.recent.rollbackCount, self.recent.shown)
                 let answer = try connection.database.snapshot { () throws(StorageError) -> Answer? in
                     let flushedHeight = try connection.tables.meta.height(.stateHeight) ?? 0
-                    guard self.recent.rewindCount == rewindCount else { return nil }
+                    guard self.recent.rollbackCount == rollbackCount else { return nil }
                     return try body(
                         StoreView(tables: connection.tables, recent: recent, flushedHeight: flushedHeight))
                 }

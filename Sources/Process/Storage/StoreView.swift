@@ -106,7 +106,7 @@ public struct StoreView {
     /// that are only followed tell.
     func councils(since genesis: Genesis, _ eras: Eras) throws(StorageError) -> ProvenCouncils {
         var councils = ProvenCouncils(genesis)
-        var decisions = eras.decisions.map(\.continuation)[...]
+        var decisions = eras.decisions.map(\.recovery)[...]
         for change in try councilChanges(countMax: .max) where change.height <= headHeight {
             while let next = decisions.first, next.height < change.height { councils.begin(decisions.removeFirst()) }
             guard let head = try head(at: change.height) else { throw missing("block \(change.height)") }

@@ -65,15 +65,15 @@ struct ContinueCommand: AsyncParsableCommand {
         let disk = try NodeDisk.open(settings, chain: genesis.spec(features: InstalledFeatures.all), key: key, log: log)
         defer { try? disk.store.close() }
         if let from {
-            let made = Decision(try continuation(from: from, on: disk), of: genesis.identity, by: [key])
+            let made = Decision(try recovery(from: from, on: disk), of: genesis.identity, by: [key])
             try file.write(made)
-            let validators = made.continuation.council.members.count.counted("validator")
+            let validators = made.recovery.council.members.count.counted("validator")
             return say("wrote \(decision): the chain continues from block \(from) with \(validators)")
         }
         try take(try file.read(), on: disk, of: genesis)
     }
 
-    private func continuation(from height: Height, on disk: NodeDisk) throws -> Continuation {
+    private func recovery(from height: Height, on disk: NodeDisk) throws -> RecoveryRecord {
         guard let head = try disk.store.view.head(endingAt: height) else {
             throw ValidationError(
                 "--from: this node has no block \(height), or it is inside a run of derived blocks;"
@@ -89,23 +89,23 @@ struct ContinueCommand: AsyncParsableCommand {
     }
 
     private func take(_ decision: Decision, on disk: NodeDisk, of genesis: Genesis) throws {
-        let continuation = decision.continuation
+        let recovery = decision.recovery
         var eras = disk.chain.eras
-        guard eras.latest != continuation else { return say("this node has already applied the recovery record") }
-        guard eras.isOutdated(by: continuation), continuation.previous == eras.identity.genesis else {
+        guard eras.latest != recovery else { return say("this node has already applied the recovery record") }
+        guard eras.isOutdated(by: recovery), recovery.previous == eras.identity.genesis else {
             throw ValidationError("--decision: the record does not follow the last one that this node applied")
         }
-        guard try disk.store.view.head(endingAt: continuation.height)?.hash == continuation.block else {
+        guard try disk.store.view.head(endingAt: recovery.height)?.hash == recovery.block else {
             throw ValidationError(
-                "--decision: this node does not have the block that the record names: block \(continuation.height), "
-                    + "\(continuation.block)")
+                "--decision: this node does not have the block that the record names: block \(recovery.height), "
+                    + "\(recovery.block)")
         }
         eras.begin(decision)
-        try disk.goOn(by: eras)
-        let council = disk.memory.councils?.council(at: continuation.height + 1) ?? genesis.council
+        try disk.rollBack(by: eras)
+        let council = disk.memory.councils?.council(at: recovery.height + 1) ?? genesis.council
         let isSigned = decision.isSigned(byOneOf: [], orBy: council, of: genesis.identity, scheme: P256())
         say(
-            "rolled back to block \(continuation.height); now start the node. "
+            "rolled back to block \(recovery.height); now start the node. "
                 + (isSigned
                     ? "A quorum of the council has signed the record, so running nodes will adopt it."
                     : "The record is not signed by a quorum of the council, so it must be applied to each node."))
@@ -115,7 +115,7 @@ struct ContinueCommand: AsyncParsableCommand {
 extension Decision {
     /// With the signature of `key`, once.
     fileprivate func signed(by key: NodeKey, of chain: ChainIdentity) -> Decision {
-        let own = Decision(continuation, of: chain, by: [key]).seals
-        return Decision(continuation, seals: seals.filter { $0.validator != key.publicKey.address } + own)
+        let own = Decision(recovery, of: chain, by: [key]).seals
+        return Decision(recovery, seals: seals.filter { $0.validator != key.publicKey.address } + own)
     }
 }

@@ -55,15 +55,15 @@ struct NewEra {
         guard let last = source(among: disks.map(\.disk)) else { return 0 }
         let (chain, head) = (last.chain, last.store.head)
         let council = last.memory.councils?.council(at: head.height + 1) ?? chain.genesis.council
-        let continuation = chain.eras.next(
+        let recovery = chain.eras.next(
             from: head.height, head.hash, council, decidedAt: WallClock.milliseconds, keepsTransactions: false)
         let members = disks.map(\.key).filter { council.member($0.publicKey.address) != nil }
         // Whoever comes later knows the council of the genesis alone, but trusts the launcher.
         let launcher = configurations.compactMap(\.decider).first.map { [$0] } ?? []
         var eras = chain.eras
-        eras.begin(Decision(continuation, of: chain.genesis.identity, by: launcher + members))
+        eras.begin(Decision(recovery, of: chain.genesis.identity, by: launcher + members))
         for (disk, _) in disks {
-            try disk.goOn(by: eras)
+            try disk.rollBack(by: eras)
             try disk.store.close()
         }
         return head.height

@@ -33,7 +33,7 @@ struct FaultShowCommand: AsyncParsableCommand {
         say("fault \(id)")
         let text = (answer["text"]?.items ?? []).compactMap(\.text)
         for line in Reports.explanation(text, network) { say(line) }
-        if let advice = await WayBack(network).recoveryAdvice() { say("\n\(advice)") }
+        if let advice = await NetworkRollback(network).recoveryAdvice() { say("\n\(advice)") }
     }
 }
 

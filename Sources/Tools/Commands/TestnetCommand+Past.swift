@@ -23,7 +23,7 @@ struct RecoverCommand: AsyncParsableCommand {
 
     func run() async throws {
         let network = try options.network()
-        let way = WayBack(network)
+        let way = NetworkRollback(network)
         try way.requireOwnDecision()
         guard let fault = await way.fault() else {
             return say("nothing to recover from: no node has halted because of a fault")
@@ -44,7 +44,7 @@ struct RecoverCommand: AsyncParsableCommand {
         }
         guard !dryRun else { return }
         let outcome = try await interruptible { () throws(TestnetError) in
-            try await way.goOn(from: fault.lastGood, without: guilty, keepsTransactions: true)
+            try await way.rollBack(from: fault.lastGood, without: guilty, keepsTransactions: true)
         }
         say("block \(outcome.height + 1) reached \(outcome.nodes) after \(outcome.duration.seconds(digits: 2)) s")
         outcome.tellOfTransactions()
@@ -54,7 +54,7 @@ struct RecoverCommand: AsyncParsableCommand {
     }
 }
 
-struct RewindCommand: AsyncParsableCommand {
+struct RollbackCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rewind", abstract: "Roll back the chain to an earlier block and continue from there.",
         discussion: "Stopped nodes roll back when they start again.", aliases: ["rollback"])
@@ -66,10 +66,10 @@ struct RewindCommand: AsyncParsableCommand {
     @OptionGroup var options: FolderOptions
 
     func run() async throws {
-        let way = WayBack(try options.network())
+        let way = NetworkRollback(try options.network())
         let (height, keeps) = (height, keepTransactions)
         let outcome = try await interruptible { () throws(TestnetError) in
-            try await way.goOn(from: height, keepsTransactions: keeps)
+            try await way.rollBack(from: height, keepsTransactions: keeps)
         }
         say(
             "rolled back to block \(outcome.height) on \(outcome.nodes) in \(outcome.duration.seconds(digits: 2)) s")
@@ -77,7 +77,7 @@ struct RewindCommand: AsyncParsableCommand {
     }
 }
 
-extension WayBack.Outcome {
+extension NetworkRollback.Outcome {
     fileprivate var nodes: String {
         "every running node" + (lagging.isEmpty ? "" : " except \(lagging.joined(separator: ", "))")
     }

@@ -15,7 +15,7 @@ struct TestnetCommand: AsyncParsableCommand {
         [
             UpCommand.self, StatusCommand.self, WatchCommand.self, LogsCommand.self, TraceCommand.self,
             LoadCommand.self, FundCommand.self,
-            VoteCommand.self, DownCommand.self, RewindCommand.self, SnapshotCommand.self, ResetCommand.self,
+            VoteCommand.self, DownCommand.self, RollbackCommand.self, SnapshotCommand.self, ResetCommand.self,
             PrepareCommand.self,
         ] + Feature.commands(in: "Network")
     static let forNodes: [any ParsableCommand.Type] =

@@ -13,7 +13,7 @@ extension LabHands {
     private static let pollInterval = Duration.milliseconds(20)
 
     func recover(keepingValidators: Bool, _ step: Int) async throws(TestnetError) {
-        guard let fault = await WayBack(network).fault() else {
+        guard let fault = await NetworkRollback(network).fault() else {
             throw .operation("cannot recover", reason: "no node has halted because of a fault")
         }
         try await rollBack(
@@ -25,7 +25,8 @@ extension LabHands {
         to height: Height, without guilty: [NodeRecord] = [], keepsTransactions: Bool = false, _ step: Int
     ) async throws(TestnetError) {
         notebook.beginRollback()
-        _ = try await WayBack(network).goOn(from: height, without: guilty, keepsTransactions: keepsTransactions)
+        _ = try await NetworkRollback(network).rollBack(
+            from: height, without: guilty, keepsTransactions: keepsTransactions)
         let clients = network.record.nodes.map { network.client($0) }
         defer { for client in clients { client.close() } }
         try await network.wait(

@@ -64,7 +64,7 @@ extension ChainCondition {
 extension NodeStatus {
     /// When the newest block became the head, by the clocks of the nodes: when it was made, or when the chain went back.
     var headSince: UInt64? {
-        headTime.map { max(($0 - min($0, secondsAhead)) &+ secondsBehind, wentBackAt ?? 0) }
+        headTime.map { max(($0 - min($0, secondsAhead)) &+ secondsBehind, rolledBackAt ?? 0) }
     }
 
     /// Seconds since then.

@@ -76,7 +76,7 @@ package struct NetworkChecks {
     /// Nil for a ranger that has another finding to explain its lag.
     private func lag(of ranger: NodeStatus) -> RangerLag? {
         // A node that has yet to follow a rollback is not ahead of those that have.
-        let current = statuses.filter { ($0.wentBackAt ?? 0) >= (ranger.wentBackAt ?? 0) }
+        let current = statuses.filter { ($0.rolledBackAt ?? 0) >= (ranger.rolledBackAt ?? 0) }
         guard hindrances[ranger.node.name] == nil, let height = ranger.height, let since = ranger.headSince,
             let leader = current.max(by: { ($0.height ?? 0) < ($1.height ?? 0) }), let top = leader.height,
             let newest = leader.headSince

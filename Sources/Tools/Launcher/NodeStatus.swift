@@ -33,7 +33,7 @@ public struct NodeStatus: Sendable {
     /// The same if cheat codes have left the chain's clock behind.
     var secondsBehind: UInt64 = 0
     /// When the chain last went back to a block of its past, in seconds since 1970.
-    public var wentBackAt: UInt64?
+    public var rolledBackAt: UInt64?
     /// What the next block waits for, where none comes by itself: "a transaction", "an order".
     public var awaited: String?
     /// The council of the next height, as the node has it.
@@ -240,7 +240,7 @@ public final class StatusReader: Sendable {
             status.banned = (watch["banned"]?.items ?? []).compactMap(\.address)
             status.secondsAhead = (watch["clock"]?["aheadMilliseconds"]?.unsigned ?? 0) / 1_000
             status.secondsBehind = (watch["clock"]?["behindMilliseconds"]?.unsigned ?? 0) / 1_000
-            status.wentBackAt = watch["clock"]?["wentBackAt"]?.unsigned
+            status.rolledBackAt = watch["clock"]?["wentBackAt"]?.unsigned
             status.awaited = NodeStatus.awaited(watch)
             status.keyClashes = (watch["keyClashes"]?.items ?? []).compactMap { $0["node"]?.text }
         }

@@ -24,7 +24,7 @@ struct LoadGoal: Sendable {
         // The last transfer waits for its block, and the one after it where it just missed one.
         let taken = max(duration, report.elapsed - blockTime * 2 - .seconds(1))
         let reached = Double(report.included) / taken.inSeconds
-        guard reached < asked * Self.enough, !report.hasGoneBack else { return nil }
+        guard reached < asked * Self.enough, !report.hasRolledBack else { return nil }
         let goal = "than the requested \(Int(asked.rounded()).grouped) transfers/s: "
         let lasting = Double(perBlock) / max(blockTime, .milliseconds(1)).inSeconds
         // Who stays below what blocks hold for good was held up by something else.

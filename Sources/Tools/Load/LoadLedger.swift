@@ -19,7 +19,7 @@ package final class LoadLedger: Sendable {
         var refusals: [String: Int] = [:]
         var unreadable: [String: Int] = [:]
         var blocks: [Height: Hash32] = [:]
-        var hasGoneBack: Bool = false
+        var hasRolledBack: Bool = false
     }
 
     private let indexes: [Hash32: Int]
@@ -56,7 +56,9 @@ package final class LoadLedger: Sendable {
     /// A node has shown this block. Where another was seen at its height, the chain has gone back.
     func saw(_ block: Hash32, at height: Height) {
         state.withLock { state in
-            if let other = state.blocks.updateValue(block, forKey: height), other != block { state.hasGoneBack = true }
+            if let other = state.blocks.updateValue(block, forKey: height), other != block {
+                state.hasRolledBack = true
+            }
         }
     }
 
@@ -106,7 +108,7 @@ package final class LoadLedger: Sendable {
             return LoadReport(
                 sent: state.sentCount, included: state.sightedCount,
                 elapsed: (state.lastIncluded ?? start) - start, latencies: Percentiles(latencies),
-                refusals: state.refusals, failures: state.unreadable, hasGoneBack: state.hasGoneBack)
+                refusals: state.refusals, failures: state.unreadable, hasRolledBack: state.hasRolledBack)
         }
     }
 }
@@ -128,7 +130,7 @@ public struct LoadReport: Sendable {
     /// Requests that failed as a whole, by text.
     public let failures: [String: Int]
     /// Whether the chain has left blocks that the load had seen.
-    public let hasGoneBack: Bool
+    public let hasRolledBack: Bool
 
     public var transfersPerSecond: Double {
         let seconds = elapsed.inSeconds
@@ -145,7 +147,7 @@ public struct LoadReport: Sendable {
                 + "\(elapsed.seconds(digits: 1)) s",
             "latency   \(latencies.summary) (send to receipt at another node)",
         ]
-        if hasGoneBack {
+        if hasRolledBack {
             lines.append(
                 "rollback  the chain was rolled back during the run: transfers in discarded blocks count as included, "
                     + "and later transfers from their senders may be stuck behind a nonce gap")

@@ -30,7 +30,7 @@ public struct Accident: Sendable, Hashable {
         /// One machine tells its peers that the chain goes on from so many blocks below its head, as a stranger has decided.
         case usurped(machine: Int, blocks: Height)
         /// Whoever commands one machine decides that the chain goes on from so many blocks below its head.
-        case goneBack(machine: Int, blocks: Height)
+        case rollback(machine: Int, blocks: Height)
     }
 
     public let time: Duration
@@ -66,7 +66,7 @@ extension Accident: CustomStringConvertible {
         case .usurped(let machine, let blocks):
             "machine \(machine) announces an unauthorized rollback of \(blocks.counted("block")) \(when)"
         case .doubled(let machine): "machine \(machine) copied and started twice \(when)"
-        case .goneBack(let machine, let blocks):
+        case .rollback(let machine, let blocks):
             "machine \(machine) rolls the chain back by \(blocks.counted("block")) \(when)"
         case .clockSet(let machine, let milliseconds):
             "clock of machine \(machine) off by \(milliseconds.grouped) ms \(when)"

@@ -45,7 +45,7 @@ extension Message {
         case .getAccessList(let height, let block): 13 ^ height << 8 ^ block.word0
         case .accessList(let block, let list): 14 ^ block.word0 ^ UInt64(list.count) << 8
         case .decisions(let decisions, let areAll):
-            15 ^ (decisions.last?.continuation.era ?? 0) << 8 ^ (areAll ? 1 << 48 : 0)
+            15 ^ (decisions.last?.recovery.era ?? 0) << 8 ^ (areAll ? 1 << 48 : 0)
         case .getDecisions: 16
         case .overrides(let batch): 17 ^ batch.serial << 8 ^ UInt64(batch.overrides.count) << 48
         case .overridesReceived(let serial, let height): 18 ^ serial << 8 ^ height << 32

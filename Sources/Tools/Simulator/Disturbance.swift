@@ -86,7 +86,7 @@ extension World.Happening {
         switch self {
         case .event(_, let machine, _), .offer(_, _, _, let machine, _), .timer(_, _, let machine, _),
             .synced(_, _, let machine, _),
-            .dialled(_, let machine, _), .wentBack(_, let machine, _), .recall(let machine, _):
+            .dialled(_, let machine, _), .rolledBack(_, let machine, _), .recall(let machine, _):
             machine
         default: nil
         }

@@ -110,7 +110,7 @@ extension LabRun {
         else { return "the node has halted, or no validator would be left in the council" }
         world.plan(.decided(decision), for: index, at: world.now)
         func hasResumed(_ disk: SimulatedMachine.Disk) -> Bool {
-            disk.eras.latest == decision.continuation && disk.store.tail.height > height
+            disk.eras.latest == decision.recovery && disk.store.tail.height > height
         }
         while !indices.allSatisfy({ hasResumed(world.machines[$0].disk) }) {
             guard seen.now <= scenario.patience else { return "the nodes do not agree on block \(height + 1)" }

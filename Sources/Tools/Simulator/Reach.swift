@@ -62,7 +62,7 @@ extension Note {
         case .votesLost: .lostVotes
         case .votesAgain: .recollection
         case .stopped: .standstill
-        case .continued: .wayBack
+        case .rolledBack: .wayBack
         default: nil
         }
     }

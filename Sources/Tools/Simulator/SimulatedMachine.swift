@@ -109,7 +109,7 @@ public struct SimulatedMachine: Sendable {
         memory.archive = disk.archive
         memory.proofs = disk.proofs
         memory.seals = disk.seals
-        run(Node(settings: settings.continued(by: disk.eras), scheme: SimulatedScheme(), memory: memory))
+        run(Node(settings: settings.rolledBack(by: disk.eras), scheme: SimulatedScheme(), memory: memory))
     }
 
     /// Lets `node` run, which was not told to lie yet.
@@ -136,7 +136,7 @@ extension SimulatedMachine.Disk {
     /// What the host reads after a restart: a proof about the sealed block right above the head freezes it.
     var frozen: (height: Height, fault: Hash32)? {
         let next = store.tail.height + 1
-        let era = eras.continuation(at: next)?.era ?? 0
+        let era = eras.recovery(at: next)?.era ?? 0
         return faults.first { $0.fault.height == next && $0.fault.isSealed && $0.fault.era == era }.map {
             (next, $0.id)
         }
@@ -145,7 +145,7 @@ extension SimulatedMachine.Disk {
     /// As sealed blocks name them.
     func councils(since genesis: Genesis) -> ProvenCouncils {
         var councils = ProvenCouncils(genesis)
-        var decisions = eras.decisions.map(\.continuation)[...]
+        var decisions = eras.decisions.map(\.recovery)[...]
         for block in blocks + followed {
             while let next = decisions.first, next.height < block.block.number {
                 councils.begin(decisions.removeFirst())

@@ -75,7 +75,7 @@ enum SimulatedNetwork {
 
         /// The council of `height`, for a node with this disk.
         func council(at height: Height, on disk: SimulatedMachine.Disk) -> Council {
-            let recovery = rota.isSteady ? disk.eras.continuation(at: height) : nil
+            let recovery = rota.isSteady ? disk.eras.recovery(at: height) : nil
             if hasElectedCouncil, height > 0 {
                 let blocks = disk.blocks.prefix(Int(height) - 1).dropFirst(Int(recovery?.height ?? 0))
                 for block in blocks.reversed() {

@@ -25,7 +25,7 @@ extension SimulatedScenario {
                 time > .zero && generator.chance(50)
                 ? time + .milliseconds(generator.pick(0...40))
                 : .milliseconds(generator.pick(500...UInt64(safetyPhase.milliseconds)))
-            accidents.append(Accident(.goneBack(machine: machine, blocks: generator.pick(0...8)), at: time))
+            accidents.append(Accident(.rollback(machine: machine, blocks: generator.pick(0...8)), at: time))
         }
     }
 

@@ -30,7 +30,7 @@ extension World {
 
     /// A machine has heard of a fault, or found it by itself.
     mutating func claim(_ proof: FaultProof, _ fault: ProvenFault, of index: Int, isOwn: Bool) {
-        guard let council = machines[index].node?.councils.inEra(of: proof.continuation).council(at: proof.height)
+        guard let council = machines[index].node?.councils.inEra(of: proof.recovery).council(at: proof.height)
         else {
             return
         }

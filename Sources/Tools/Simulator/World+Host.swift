@@ -43,7 +43,7 @@ extension World {
         case .record(let proof, let fault, let isOwn):
             record(proof, fault, at: index)
             if origin.spec.rules.economy != nil { claim(proof, fault, of: index, isOwn: isOwn) }
-        case .goOn(let eras): goOn(by: eras, at: index)
+        case .rollBack(let eras): rollBack(by: eras, at: index)
         case .setTimer(let timer, let after): set(timer, after: after, at: index)
         case .cancelTimer(let timer): machines[index].timers[timer] = nil
         case .note(let note): take(note, of: index)

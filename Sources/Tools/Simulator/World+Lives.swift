@@ -74,7 +74,7 @@ extension World {
             machines[machine].clockError = milliseconds
             tellClock(to: machine)
         case .usurped(let machine, let blocks): usurp(at: machine, back: blocks)
-        case .goneBack(let machine, let blocks): decide(at: machine, back: blocks)
+        case .rollback(let machine, let blocks): decide(at: machine, back: blocks)
         }
     }
 

@@ -89,7 +89,7 @@ public struct World: Sendable {
         case synced([VoteRecord], era: Hash32, machine: Int, life: Int)
         case dialled(endpoint: String, machine: Int, life: Int)
         /// The disk has gone back to a block of the past; these transactions stood in later ones.
-        indirect case wentBack(leaving: [Transaction], machine: Int, life: Int)
+        indirect case rolledBack(leaving: [Transaction], machine: Int, life: Int)
         /// A machine takes up again what clients gave it before.
         case recall(machine: Int, life: Int)
         case accident(Accident.Kind)
@@ -229,7 +229,7 @@ public struct World: Sendable {
             deliver(.durable(records), to: machine)
         case .dialled(let endpoint, let machine, let life):
             if machines[machine].life == life { dialled(endpoint, by: machine) }
-        case .wentBack(let left, let machine, let life):
+        case .rolledBack(let left, let machine, let life):
             if machines[machine].life == life { beginEra(at: machine, leaving: left) }
         case .recall(let machine, let life):
             if machines[machine].life == life { recallDeposits(at: machine) }

@@ -138,7 +138,7 @@ final class TestChain: ChainReader {
         var certificates: [CommitCertificate?] = []
         var states: [TestState] = []
         var headHeight: Height = 0
-        var rewinds = Rewinds()
+        var rollbacks = RollbackHistory()
     }
 
     private let contents: Mutex<Contents>
@@ -220,7 +220,7 @@ final class TestChain: ChainReader {
             contents.certificates.removeLast(count)
             contents.states.removeLast(count)
             contents.headHeight = height
-            contents.rewinds.add(to: height)
+            contents.rollbacks.add(to: height)
         }
     }
 
@@ -235,7 +235,7 @@ final class TestChain: ChainReader {
     // MARK: ChainReader
 
     var headHeight: Height { contents.withLock { $0.headHeight } }
-    var rewinds: Rewinds { contents.withLock { $0.rewinds } }
+    var rollbacks: RollbackHistory { contents.withLock { $0.rollbacks } }
 
     private func at<Value>(_ height: Height, _ list: (borrowing Contents) -> [Value]) -> Value? {
         contents.withLock { contents in

@@ -36,7 +36,7 @@ extension ChainLineage {
     /// has no such block.
     ///
     /// It depends only on the chains, so all nodes of the child arrive at the same record.
-    package func requiredRollback(_ genesis: LineageGenesis) async throws(ChainError) -> Continuation? {
+    package func requiredRollback(_ genesis: LineageGenesis) async throws(ChainError) -> RecoveryRecord? {
         guard let recovery = try await root.latestRecovery() else { return nil }
         // Read first: if the node rolls back during the search, it rejects a record that follows this era.
         let own = try await child.latestRecovery()
@@ -58,13 +58,13 @@ extension ChainLineage {
 
     /// A record that ends the era of `own`, and keeps no transactions.
     func recoveryRecord(
-        after own: Continuation?, era: UInt64, keeping height: Height, council: Council, decidedAt: UInt64,
+        after own: RecoveryRecord?, era: UInt64, keeping height: Height, council: Council, decidedAt: UInt64,
         rootEra: UInt64?, _ genesis: LineageGenesis
-    ) async throws(ChainError) -> Continuation {
+    ) async throws(ChainError) -> RecoveryRecord {
         guard let block = try await child.summary(of: .height(height)) else {
             throw .failed("cannot roll back to block \(height)", reason: "this node does not have it yet")
         }
-        return Continuation(
+        return RecoveryRecord(
             era: era, height: height, block: block.hash, council: council, decidedAt: decidedAt,
             keepsTransactions: false, previous: genesis.childIdentity(in: own), rootEra: rootEra)
     }
@@ -80,7 +80,7 @@ extension ChainLineage {
     ///
     /// - Returns: Also whether the mailbox has followed `recovery`. Nil if the child knows no earlier era.
     private func inbox(
-        before recovery: Continuation, at head: Height, _ genesis: LineageGenesis
+        before recovery: RecoveryRecord, at head: Height, _ genesis: LineageGenesis
     ) async throws(ChainError) -> (Inbox, hasFollowed: Bool)? {
         guard recovery.identity(of: genesis.rootIdentity).genesis != genesis.terms.identity else { return nil }
         let slots = [RootRecoverySlots.era, RootRecoverySlots.received, RootRecoverySlots.receivedHash]
@@ -92,7 +92,8 @@ extension ChainLineage {
     }
 
     /// A block of the parent that has all messages that survived `recovery`. Nil while the parent's node is syncing.
-    private func referenceHeight(after recovery: Continuation, hasFollowed: Bool) async throws(ChainError) -> Height? {
+    private func referenceHeight(after recovery: RecoveryRecord, hasFollowed: Bool) async throws(ChainError) -> Height?
+    {
         // The parent may send the same messages again, which some nodes would see and others not.
         if !hasFollowed {
             if ancestors.count == 1 { return recovery.height }

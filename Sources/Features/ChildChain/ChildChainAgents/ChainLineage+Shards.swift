@@ -21,8 +21,8 @@ extension ChainLineage {
 
     /// Nil if the shard has rolled back with `recovery` already.
     func shardRollback(
-        with recovery: Continuation, after own: Continuation?, _ genesis: LineageGenesis
-    ) async throws(ChainError) -> Continuation? {
+        with recovery: RecoveryRecord, after own: RecoveryRecord?, _ genesis: LineageGenesis
+    ) async throws(ChainError) -> RecoveryRecord? {
         guard own?.rootEra ?? 0 < recovery.era, try await followedRootEra(at: .latest) < recovery.era else {
             return nil
         }

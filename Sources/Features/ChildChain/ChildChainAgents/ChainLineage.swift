@@ -90,7 +90,7 @@ package struct LineageGenesis: Sendable {
     }
 
     /// The hash that the child's votes are signed for in the era of `recovery`.
-    func childIdentity(in recovery: Continuation?) -> Hash32 {
+    func childIdentity(in recovery: RecoveryRecord?) -> Hash32 {
         (recovery?.identity(of: childIdentity) ?? childIdentity).genesis
     }
 }

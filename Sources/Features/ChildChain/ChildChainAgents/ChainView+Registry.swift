@@ -50,12 +50,12 @@ extension ChainView {
 
     /// The registry's rollback of a child, in a block up to `height`, whose recovery record meets `condition`.
     func verdict(
-        on child: UInt64, through height: Height, where condition: (Continuation) -> Bool
+        on child: UInt64, through height: Height, where condition: (RecoveryRecord) -> Bool
     ) async throws(ChainError) -> RegistryCall.Verdict? {
         let query = LogQuery(contract: Self.registry, topics: [[RegistryCall.wentBackTopic], [UInt256(child).hash]])
         var found: RegistryCall.Verdict?
         try await readLogs(matching: query, in: 0...height, backwards: true) { logs in
-            found = logs.compactMap { RegistryCall.verdict(in: $0.data) }.first { condition($0.continuation) }
+            found = logs.compactMap { RegistryCall.verdict(in: $0.data) }.first { condition($0.recovery) }
             return found == nil
         }
         return found

@@ -8,7 +8,7 @@ package struct ParentFollower: Sendable {
     package enum Instruction: Sendable {
         /// The parent does not know the chain yet, so there is nothing to relay.
         case waitForRegistration
-        case rollBack(Continuation)
+        case rollBack(RecoveryRecord)
         /// - Parameter published: The node's next block, if only the parent chain has it.
         case proceed(published: CertifiedBlock?)
         /// The parent accepts no more checkpoints, but the withdrawals in the last good one are still due.
@@ -47,7 +47,7 @@ package struct ParentFollower: Sendable {
     /// - Throws: If it needs one, and the parent's registry would not accept it.
     package static func rollbackWithRoot(
         on chains: ChainLineage<some ChainView>, _ genesis: LineageGenesis
-    ) async throws(ChainError) -> Continuation? {
+    ) async throws(ChainError) -> RecoveryRecord? {
         guard let next = try await chains.requiredRollback(genesis) else { return nil }
         guard genesis.tree?.recoveryKey != nil else {
             throw .failed(
@@ -59,7 +59,7 @@ package struct ParentFollower: Sendable {
 
     private static func rollbackByVerdict(
         on chains: ChainLineage<some ChainView>, _ genesis: LineageGenesis
-    ) async throws(ChainError) -> Continuation? {
+    ) async throws(ChainError) -> RecoveryRecord? {
         let (parent, id) = (chains.parent, chains.child.chainID)
         let own = try await chains.child.latestRecovery()
         let identity = genesis.childIdentity(in: own)
@@ -71,9 +71,9 @@ package struct ParentFollower: Sendable {
             // Usually a relayer is about to report this era.
             let verdict = try await parent.verdict(on: id, through: final) {
                 genesis.childIdentity(in: $0) == judged.identity
-            }?.continuation
+            }?.recovery
             guard let verdict, verdict.height < own.height,
-                case let next = try await chains.child.recoveryRecord(at: .height(verdict.height + 1))?.continuation,
+                case let next = try await chains.child.recoveryRecord(at: .height(verdict.height + 1))?.recovery,
                 next != verdict, next?.era ?? 0 <= verdict.era
             else { return nil }
             // A rollback of the root has replaced the verdict that this chain followed, so the registry rejects the
@@ -83,12 +83,12 @@ package struct ParentFollower: Sendable {
                 decidedAt: verdict.decidedAt, rootEra: own.rootEra, genesis)
         }
         if let verdict = try await parent.verdict(on: id, ending: identity, through: final) {
-            return verdict.continuation
+            return verdict.recovery
         }
         // The chain followed its root while the registry gave a verdict. A further era keeps only what both keep.
         if let own, genesis.tree?.recoveryKey != nil, judged.era == own.era,
             let verdict = try await parent.verdict(
-                on: id, through: final, where: { genesis.childIdentity(in: $0) == judged.identity })?.continuation
+                on: id, through: final, where: { genesis.childIdentity(in: $0) == judged.identity })?.recovery
         {
             let lower = verdict.height <= own.height ? verdict : own
             return try await chains.recoveryRecord(

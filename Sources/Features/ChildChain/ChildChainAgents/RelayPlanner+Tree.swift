@@ -52,14 +52,14 @@ extension RelayPlanner {
     /// when it follows a rollback, and the parent forgets one when it rolls back itself.
     func resumption(after registered: UInt64) async throws(ChainError) -> RelayAction? {
         guard genesis.parentHasTreeRules, var record = try await child.recoveryRecord(at: .pending),
-            record.continuation.era > registered
+            record.recovery.era > registered
         else { return nil }
-        while let earlier = try await child.recoveryRecord(at: .height(record.continuation.height)),
-            earlier.continuation.era > registered, earlier.continuation.era < record.continuation.era
+        while let earlier = try await child.recoveryRecord(at: .height(record.recovery.height)),
+            earlier.recovery.era > registered, earlier.recovery.era < record.recovery.era
         {
             record = earlier
         }
-        let (last, height) = (try await parent.checkpointHeight(of: id), record.continuation.height)
+        let (last, height) = (try await parent.checkpointHeight(of: id), record.recovery.height)
         guard last >= height else { return try await checkpoint(after: last, through: height) }
         return RelayAction(
             duty: .checkpoint, position: last, call: .registry(RegistryABI.resume.data((id, record.rlp))),
@@ -68,7 +68,7 @@ extension RelayPlanner {
 
     /// Tells the child about the root's latest rollback. Until then it accepts no header of the new era.
     func rootRecovery(_ record: Decision) async throws(ChainError) -> RelayAction? {
-        let next = record.continuation
+        let next = record.recovery
         guard try await chains.knownRootEra(genesis) < next.era else { return nil }
         // Without the recovery key, the record needs a quorum of the council that the child knows.
         let known = try await knownRootCouncil().hash

@@ -42,7 +42,7 @@ struct RelayPlanner<View: ChainView> {
             !registration.isFrozen
         else { return nil }
         // Otherwise the parent has judged it already, and the child's nodes have yet to follow.
-        guard genesis.childIdentity(in: proof.continuation) == registration.identity else { return nil }
+        guard genesis.childIdentity(in: proof.recovery) == registration.identity else { return nil }
         guard try await parent.finalizedHeight(of: id) < proof.height else {
             throw .failed(
                 "invalid block \(proof.height) is finalized and can no longer be refuted",
@@ -143,7 +143,7 @@ struct RelayPlanner<View: ChainView> {
     func councilUpdate() async throws(ChainError) -> RelayAction? {
         let root = chains.root
         if let record = try await root.recoveryRecord(at: .pending),
-            record.continuation.identity(of: genesis.rootIdentity).genesis != genesis.terms.identity
+            record.recovery.identity(of: genesis.rootIdentity).genesis != genesis.terms.identity
         {
             guard genesis.tree != nil else {
                 throw .failed(

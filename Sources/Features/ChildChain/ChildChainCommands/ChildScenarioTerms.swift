@@ -182,7 +182,7 @@ struct RefutedCheckpointCondition: ScenarioCondition {
         }
         guard !isFrozen else { return "it was rolled back" }
         let own = try await network.trustedClient(of: child.name)
-        guard try await own.latestRecovery()?.era ?? 0 >= verdict.continuation.era else {
+        guard try await own.latestRecovery()?.era ?? 0 >= verdict.recovery.era else {
             return "its nodes have not rolled back"
         }
         // The rollback may reach below deposits, which later steps want to spend.

@@ -116,7 +116,7 @@ struct ServiceChainDemo: Sendable {
         narrator.say(
             "On game, \(names.joined(separator: ", ")) sealed block \(height), which creates KLAY out of nothing. A "
                 + "ranger submitted the fault proof to main, and main rolled game back to block "
-                + "\(verdict.continuation.height). The guilty validators were removed from the council and slashed by "
+                + "\(verdict.recovery.height). The guilty validators were removed from the council and slashed by "
                 + "\((verdict.toFinder &+ verdict.toFinder).formattedKLAY): half went to the reporter and half was "
                 + "burned. The game chain is live again without them.")
     }

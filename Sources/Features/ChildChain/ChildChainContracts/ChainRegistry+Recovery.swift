@@ -29,7 +29,7 @@ extension ChainRegistry {
         var child = try ChildChain(id, &call)
         try call.require(!child.terms.isFrozen, "chain \(id) is frozen")
         let record = try call.recoveryRecord(encoded)
-        let (next, key) = (record.continuation, try child.recoveryKey(&call))
+        let (next, key) = (record.recovery, try child.recoveryKey(&call))
         let genesis = ChainIdentity(chainID: id, genesis: try call.storage(child.slot(.genesis)).hash)
         try call.require(
             record.isSigned(byOneOf: key.map { [$0] } ?? [], of: genesis, scheme: scheme),
@@ -50,7 +50,7 @@ extension ChainRegistry {
             try call.require(kept.index + 1 < child.terms.count, "block \(next.height) needs a checkpoint first")
             return try child.discard(after: kept.index, under: rules, &call)
         }
-        try child.goOn(by: next, of: genesis, after: kept.index, under: rules, &call)
+        try child.rollBack(by: next, of: genesis, after: kept.index, under: rules, &call)
         try call.emit(Self.resumed, id, next.era, next.height)
     }
 }
@@ -80,7 +80,7 @@ extension SystemCall {
     mutating func recoveryRecord(_ encoded: Bytes) throws(Failure) -> Decision {
         try charge(SystemGas.hashing(encoded.count))
         guard let record = try? Decision(rlp: encoded) else { throw reverted("this is not a recovery record") }
-        try charge(Gas(record.seals.count + record.continuation.council.members.count) * LightClient.sealGas)
+        try charge(Gas(record.seals.count + record.recovery.council.members.count) * LightClient.sealGas)
         return record
     }
 }

@@ -18,7 +18,7 @@ extension ChainRegistry {
             try call.require(claim.isSealed, "only a sealed block refutes a chain")
             var child = try ChildChain(claim.chain.chainID, &call)
             try requireAnnouncement(of: claim.evidenceID, &call)
-            let cast = claim.continuation?.identity(of: claim.chain) ?? claim.chain
+            let cast = claim.recovery?.identity(of: claim.chain) ?? claim.chain
             let (judged, good) = try checkpoint(
                 below: claim.height, castFor: cast, by: claim.council.rlp, of: child, &call)
             _ = try call.verifyStagedProof()

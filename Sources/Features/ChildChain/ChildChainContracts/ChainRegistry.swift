@@ -16,7 +16,8 @@ struct ChainRegistry: SystemContract {
     static let name = "ChainRegistry"
     static let address = SystemAddress.chainRegistry
     static let events = [
-        registered.declaration, committed.declaration, announced.declaration, wentBack.declaration, frozen.declaration,
+        registered.declaration, committed.declaration, announced.declaration, rolledBack.declaration,
+        frozen.declaration,
         demanded.declaration, shown.declaration, transactionsShown.declaration, closed.declaration,
     ]
 
@@ -25,8 +26,8 @@ struct ChainRegistry: SystemContract {
     private static let committed = ContractEvent<UInt64, UInt64, Hash32>(
         "Committed", .indexed("child"), .plain("height"), .plain("block"))
     private static let announced = ContractEvent<Address, Hash32>("Announced", .indexed("finder"), .plain("hash"))
-    /// With what a node of the child needs to follow: the RLP of a `Continuation`.
-    static let wentBack = ContractEvent<UInt64, Address, UInt64, [Address], UInt256, Bytes>(
+    /// With what a node of the child needs to follow: the RLP of a `RecoveryRecord`.
+    static let rolledBack = ContractEvent<UInt64, Address, UInt64, [Address], UInt256, Bytes>(
         "WentBack", .indexed("child"), .indexed("finder"), .plain("height"), .plain("guilty"), .plain("toFinder"),
         .plain("continuation"))
     static let frozen = ContractEvent<UInt64, UInt64>("Frozen", .indexed("child"), .plain("height"))
@@ -265,13 +266,13 @@ struct ChainRegistry: SystemContract {
         of child: inout ChildChain, _ chain: ChainIdentity, after good: ChildChain.Found, council next: Council,
         guilty: [Address], reward: UInt256, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) {
-        let continuation = Continuation(
+        let recovery = RecoveryRecord(
             era: child.terms.era + 1, height: good.commitment.height, block: good.commitment.block, council: next,
             decidedAt: call.block.timestamp &* 1_000, keepsTransactions: true,
             previous: try call.storage(child.slot(.identity)).hash)
-        try child.goOn(by: continuation, of: chain, after: good.index, under: rules, &call)
+        try child.rollBack(by: recovery, of: chain, after: good.index, under: rules, &call)
         try call.emit(
-            Self.wentBack, child.id, call.caller, good.commitment.height, guilty, reward, continuation.rlp)
+            Self.rolledBack, child.id, call.caller, good.commitment.height, guilty, reward, recovery.rlp)
     }
 
     /// What a proof shows of a chain that had sealed something wrong, and the last commitment below that.
@@ -285,11 +286,11 @@ struct ChainRegistry: SystemContract {
         } catch {
             throw call.reverted(error.revertText)
         }
-        let cast = proof.continuation?.identity(of: genesis.identity) ?? genesis.identity
+        let cast = proof.recovery?.identity(of: genesis.identity) ?? genesis.identity
         let (judged, good) = try checkpoint(below: proof.height, castFor: cast, by: council, of: child, &call)
         let outcome = try call.verify(
             proof, on: context.replayedChain(of: genesis, verifying: scheme),
-            councils: ProvenCouncils(of: judged, in: proof.continuation),
+            councils: ProvenCouncils(of: judged, in: proof.recovery),
             scheme: scheme)
         switch outcome {
         case .failure(let reason): throw call.reverted("the proof shows nothing: \(reason.revertText)")

@@ -267,14 +267,14 @@ struct ChildChain {
         try write(&call)
     }
 
-    /// Forgets what came after the commitment at `index`: the child goes on from there by `continuation`.
-    mutating func goOn<State: StateReader>(
-        by continuation: Continuation, of genesis: ChainIdentity, after index: UInt64, under rules: ChainRules,
+    /// Forgets what came after the commitment at `index`: the child goes on from there by `recovery`.
+    mutating func rollBack<State: StateReader>(
+        by recovery: RecoveryRecord, of genesis: ChainIdentity, after index: UInt64, under rules: ChainRules,
         _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) {
-        let identity = UInt256(continuation.identity(of: genesis).genesis)
-        terms.era = continuation.era
-        try call.setStorage(slot(ofCommitment: index, 2), to: UInt256(continuation.council.hash))
+        let identity = UInt256(recovery.identity(of: genesis).genesis)
+        terms.era = recovery.era
+        try call.setStorage(slot(ofCommitment: index, 2), to: UInt256(recovery.council.hash))
         try call.setStorage(rules.hasTreeRules ? slot(ofCommitment: index, 3) : slot(.identity), to: identity)
         try discard(after: index, under: rules, &call)
     }

@@ -56,7 +56,7 @@ extension Mailbox {
             throw call.reverted("there is no chain above this one")
         }
         let record = try call.recoveryRecord(encoded)
-        let next = record.continuation
+        let next = record.recovery
         let era = try knownRootEra(&call)
         try call.require(next.era > era, "chain \(terms.chainID) is known to be in era \(era) already")
         // A shard's nodes read here whether it has rolled back with the root, so this must not come first.

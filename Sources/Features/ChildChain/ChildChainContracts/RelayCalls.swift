@@ -110,7 +110,7 @@ public enum RegistryCall {
     }
 
     /// By which logs the registry tells how a child that had sealed something wrong goes on.
-    public static let wentBackTopic = ChainRegistry.wentBack.topic
+    public static let wentBackTopic = ChainRegistry.rolledBack.topic
 
     /// What the registry has decided about a child that had sealed something wrong.
     public struct Verdict: Hashable, Sendable {
@@ -119,15 +119,15 @@ public enum RegistryCall {
         /// In peb: half of what they had at stake.
         public let toFinder: UInt256
         /// How the child goes on.
-        public let continuation: Continuation
+        public let recovery: RecoveryRecord
     }
 
     /// What the data of such a log says; nil where that is something else.
     public static func verdict(in data: Bytes) -> Verdict? {
-        guard let (_, _, _, guilty, reward, encoded) = try? ChainRegistry.wentBack.decode(data: data),
-            let continuation = try? Continuation(rlp: encoded)
+        guard let (_, _, _, guilty, reward, encoded) = try? ChainRegistry.rolledBack.decode(data: data),
+            let recovery = try? RecoveryRecord(rlp: encoded)
         else { return nil }
-        return Verdict(guilty: guilty, toFinder: reward, continuation: continuation)
+        return Verdict(guilty: guilty, toFinder: reward, recovery: recovery)
     }
 
     /// The height that either names; nil where the answer is none.

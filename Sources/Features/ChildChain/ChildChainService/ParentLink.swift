@@ -126,7 +126,7 @@ package final class ParentLink: Sendable {
     }
 
     /// Returns when the node has rolled back, by this record or by a peer's.
-    private func rollBack(by next: Continuation) async throws(ChainError) {
+    private func rollBack(by next: RecoveryRecord) async throws(ChainError) {
         host.log.warning("following the parent chain: rolling back to block \(next.height)")
         // Signed if possible, for the parent's registry and for peers that have not asked the parent yet.
         let decision = host.settings.decider.map { Decision(next, of: chain, by: [$0]) }

@@ -24,7 +24,7 @@ struct AgentCall {
         AgentCall(contract: SystemAddress.rangers, data: RangerCall.claim(proof, council: council))
     }
 
-    static func recordRecovery(_ record: Continuation) -> AgentCall {
+    static func recordRecovery(_ record: RecoveryRecord) -> AgentCall {
         AgentCall(contract: SystemAddress.rangers, data: RangersABI.recordRecovery.data(record.rlp))
     }
 

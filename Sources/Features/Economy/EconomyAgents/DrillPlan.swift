@@ -41,7 +41,7 @@ struct DrillSecret: Hashable, Sendable {
 
     /// - Parameter era: The recovery record in force at `height`. A rollback repeats heights, but must not repeat a
     ///   secret that is public.
-    init(of key: NodeKey, at height: Height, in era: Continuation?) {
+    init(of key: NodeKey, at height: Height, in era: RecoveryRecord?) {
         self.height = height
         value = keccak256(
             Bytes("firetower/drill-secret".utf8) + key.secret.bytes + UInt256(height).bigEndianBytes + (era?.rlp ?? []))

@@ -42,7 +42,7 @@ extension StakingAgent {
         }
         drill?.since = since
         guard let height = DrillPlan.height(for: key, after: head, in: council, economy) else { return nil }
-        let secret = DrillSecret(of: key, at: height, in: chain.eras.continuation(at: height))
+        let secret = DrillSecret(of: key, at: height, in: chain.eras.recovery(at: height))
         let commitment = secret.commitment(under: chain.rules)
         let signature = sign(Drill.digest(commitment, on: chain.genesis.identity), key)
         let order = AgentCall.announceDrill(commitment, by: key.publicKey.address, signature)

@@ -72,7 +72,7 @@ public struct StakingAgent: Sendable {
         if let nodeKey {
             guard case .execution(let evidence) = proof.evidence else { return }
             let header = evidence.block.header
-            return keep(header, ifMadeWith: DrillSecret(of: nodeKey, at: header.number, in: proof.continuation))
+            return keep(header, ifMadeWith: DrillSecret(of: nodeKey, at: header.number, in: proof.recovery))
         }
         let isFirst = isOwn || fault.isSealed
         let find = ClaimableFind(
@@ -116,7 +116,7 @@ public struct StakingAgent: Sendable {
     static let claimBytesMax = 120_000
 
     /// The chain has gone back: what was sent is gone with its blocks.
-    public mutating func goBack() {
+    public mutating func rollBack() {
         (pending, outbid, drill) = (nil, nil, nil)
         for index in finds.indices { finds[index].beginAgain() }
     }

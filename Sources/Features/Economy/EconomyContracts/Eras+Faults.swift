@@ -16,16 +16,16 @@ extension Eras {
     /// rollback has undone the fault.
     public func discardedRecoveries(
         keeping fault: ProvenFault, among known: some Sequence<ProvenFault>
-    ) -> [Continuation]? {
-        guard var record = decisions.first(where: { $0.continuation.era > fault.era })?.continuation,
+    ) -> [RecoveryRecord]? {
+        guard var record = decisions.first(where: { $0.recovery.era > fault.era })?.recovery,
             fault.height > record.height
         else { return [] }
         let sealed = known.filter { $0.isSealed && $0.height == fault.height }
-        var discarded: [Continuation] = []
+        var discarded: [RecoveryRecord] = []
         while record.keepsTransactions, record.height + 1 == fault.height,
             let cause = sealed.first(where: { $0.era + 1 == record.era })
         {
-            guard cause.era > fault.era, let earlier = cause.continuation else { return discarded }
+            guard cause.era > fault.era, let earlier = cause.recovery else { return discarded }
             discarded.append(earlier)
             record = earlier
         }

@@ -20,7 +20,7 @@ extension Rangers {
         _ call: inout SystemCall<State>, _ encoded: Bytes
     ) throws(NativeFailure<State.Failure>) {
         try call.charge(SystemGas.hashing(encoded.count))
-        guard let record = try? Continuation(rlp: encoded), record.keepsTransactions,
+        guard let record = try? RecoveryRecord(rlp: encoded), record.keepsTransactions,
             try keepsFaults(at: record.height + 1, inEraOf: record, &call)
         else { throw call.reverted("this is not a recovery whose first block a further recovery has discarded") }
         let slot = CouncilVotes.keptHeightSlot(ofEra: record.previous)
@@ -32,7 +32,7 @@ extension Rangers {
 
     /// Whether recoveries have kept the faults at `height` of an era that the council's history does not show them for.
     func keepsFaults<State: StateReader>(
-        at height: Height, inEraOf record: Continuation?, _ call: inout SystemCall<State>
+        at height: Height, inEraOf record: RecoveryRecord?, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) -> Bool {
         let identity = record?.identity(of: genesis.identity) ?? genesis.identity
         let kept = try call.storage(CouncilVotes.keptHeightSlot(ofEra: identity.genesis), of: SystemAddress.council)
@@ -49,7 +49,7 @@ extension Rangers {
         guard let next = try call.firstEra(after: fault.era), fault.height >= next.first else { return }
         if next.isRecovery, next.era == fault.era + 1, fault.height == next.first { return }
         try call.require(
-            try keepsFaults(at: fault.height, inEraOf: fault.continuation, &call),
+            try keepsFaults(at: fault.height, inEraOf: fault.recovery, &call),
             "this fault was undone by the rollback to block \(next.first - 1)")
     }
 

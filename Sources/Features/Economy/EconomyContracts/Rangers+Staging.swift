@@ -24,9 +24,9 @@ extension Rangers {
             _ = try active(call.caller, &call)
             _ = try commitment(to: claim.evidenceID, &call)
             try call.require(claim.chain == genesis.identity, "the statement is about another chain")
-            let judged = try council(claim.council.rlp, at: claim.height, inEraOf: claim.continuation, &call)
+            let judged = try council(claim.council.rlp, at: claim.height, inEraOf: claim.recovery, &call)
             let conviction = Conviction(
-                rule: try call.verifyStagedProof(), height: claim.height, continuation: claim.continuation,
+                rule: try call.verifyStagedProof(), height: claim.height, recovery: claim.recovery,
                 guilty: claim.guilty)
             try slash(for: conviction, in: judged, &call)
         }

@@ -144,7 +144,7 @@ struct Rangers: SystemContract {
         try requireNoDrill(of: fault, &call)
         if rules.hasSafeSlashing { try requireNoUnrevealedDrill(in: proof, showing: fault, &call) }
         let conviction = Conviction(
-            rule: fault.rule, height: fault.height, continuation: fault.continuation, guilty: fault.guilty)
+            rule: fault.rule, height: fault.height, recovery: fault.recovery, guilty: fault.guilty)
         try slash(for: conviction, in: judged, &call)
     }
 
@@ -196,8 +196,8 @@ struct Rangers: SystemContract {
         } catch {
             throw call.reverted(error.revertText)
         }
-        let judged = try self.council(council, at: proof.height, inEraOf: proof.continuation, &call)
-        let councils = ProvenCouncils(of: judged, in: proof.continuation)
+        let judged = try self.council(council, at: proof.height, inEraOf: proof.recovery, &call)
+        let councils = ProvenCouncils(of: judged, in: proof.recovery)
         let replayed = context.replayedChain(of: genesis, verifying: scheme)
         switch try call.verify(proof, on: replayed, councils: councils, scheme: scheme) {
         case .success(let fault): return (fault, proof, judged)
@@ -207,7 +207,7 @@ struct Rangers: SystemContract {
 
     /// Reverts unless `encoded` is the council that this chain had at `height` in the era of `record`.
     func council<State: StateReader>(
-        _ encoded: Bytes, at height: Height, inEraOf record: Continuation?, _ call: inout SystemCall<State>
+        _ encoded: Bytes, at height: Height, inEraOf record: RecoveryRecord?, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) -> Council {
         if let record {
             let known = try call.storage(CouncilTerms.identitySlot(ofEra: record.era), of: SystemAddress.council)
@@ -232,10 +232,10 @@ struct Conviction {
     let rule: String
     let height: Height
     /// The recovery record of the fault's era; nil in the era of the genesis.
-    let continuation: Continuation?
+    let recovery: RecoveryRecord?
     let guilty: [Address]
 
-    var era: UInt64 { continuation?.era ?? 0 }
+    var era: UInt64 { recovery?.era ?? 0 }
 }
 
 /// A ranger as its contract keeps it.

@@ -92,12 +92,12 @@ struct ReserveDemo {
         // The node that is asked may halt instead of responding. The rangers' proof shows that there was a block.
         let mining = Task { try await chain.requestOnce(RPCRequest("evm_mine")) }
         defer { mining.cancel() }
-        var found: WayBack.Fault?
+        var found: NetworkRollback.Fault?
         try await network.wait(
             within: Self.timeout, every: .milliseconds(50), orSay: "no ranger has caught the forgery", "see the logs"
         ) {
             () async throws(TestnetError) in
-            found = await WayBack(network).fault()
+            found = await NetworkRollback(network).fault()
             return try await !lab.flags().isEmpty && found?.signers.count ?? 0 >= 3
         }
         guard let fault = found else { return }
@@ -110,8 +110,9 @@ struct ReserveDemo {
         try await recover(from: fault)
     }
 
-    private func recover(from fault: WayBack.Fault) async throws {
-        _ = try await WayBack(network).goOn(from: fault.lastGood, without: fault.signers, keepsTransactions: true)
+    private func recover(from fault: NetworkRollback.Fault) async throws {
+        _ = try await NetworkRollback(network).rollBack(
+            from: fault.lastGood, without: fault.signers, keepsTransactions: true)
         _ = try await reserve.chain.requestOnce(RPCRequest("evm_setIntervalMining", 250))
         try await network.wait(
             within: Self.timeout, every: .milliseconds(50), orSay: "Alice's transfer was not included again",

@@ -87,7 +87,7 @@ package struct ShardAgent: Sendable {
     ) async throws(ChainError) -> Bool {
         let (chains, root, own) = (world.chains, world.chains.root, world.chains.child)
         // Read before any block: those are then of this era or a later one.
-        let recovery: Continuation? = try await root.latestRecovery()
+        let recovery: RecoveryRecord? = try await root.latestRecovery()
         if let recovery, try await chains.followedRootEra() != recovery.era { return false }
         guard try await own.haltProof() == nil, let position = try await position(on: root, at: now) else {
             return false

@@ -87,6 +87,6 @@ struct ShardDemo {
             "The committee sealed block \(height), which creates KLAY out of nothing. No ranger endorsed it, so nothing in it "
                 + "reached another shard. A ranger proved the fault on the root, which slashed \(verdict?.guilty.count ?? 0) "
                 + "validators and called the reserve: \(names.joined(separator: ", ")) continue from block "
-                + "\(verdict?.continuation.height ?? 0).")
+                + "\(verdict?.recovery.height ?? 0).")
     }
 }

@@ -8,7 +8,7 @@ extension Parameter.Kind {
     static let accountKey = Self("object: keyType, key")
     static let fault = Self("fault request object")
     static let links = Self("array of link objects")
-    static let continuation = Self("object: block, without, keepTransactions")
+    static let recovery = Self("object: block, without, keepTransactions")
     static let rangerSubscription = Self("faults or verdicts")
     static let councilSubscription = Self("rounds or votes")
 }

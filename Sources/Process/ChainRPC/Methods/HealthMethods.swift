@@ -52,7 +52,7 @@ extension RPCContext {
             // While a block is being stored, the offset may include a time jump that this header lacks.
             let offset: Int64 = watch.headHeight > head ? min(0, watch.clockOffset) : watch.clockOffset
             let made = UInt64(clamping: Int64(clamping: header.timestamp) &- offset / 1_000)
-            let (since, now) = (max(made, watch.wentBackAt ?? 0), rhythm.clock() / 1_000)
+            let (since, now) = (max(made, watch.rolledBackAt ?? 0), rhythm.clock() / 1_000)
             observation.headAge = now - min(now, since)
             if !watch.clock.rhythm.waits {
                 let round = await node.rounds(at: head + 1)?.currentRound

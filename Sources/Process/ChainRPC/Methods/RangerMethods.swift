@@ -99,7 +99,7 @@ extension RPCContext {
             let known = sealed + [fault]
             // A parent that punishes a child rolls it back to a checkpoint, which can be far below the invalid block.
             // Unlike a restored snapshot or a rollback with the root, that keeps the transactions.
-            let next = eras.decisions.first { $0.continuation.era > fault.era }?.continuation
+            let next = eras.decisions.first { $0.recovery.era > fault.era }?.recovery
             let isPunished =
                 isChild && next?.keepsTransactions == true
                 && known.contains { $0.isSealed && ($0.era, $0.height) == (fault.era, fault.height) }

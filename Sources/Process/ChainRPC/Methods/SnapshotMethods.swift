@@ -10,7 +10,7 @@ import RPCServer
 import Synchronization
 
 /// evm_snapshot and evm_revert: back to a moment of the past, with the whole network.
-func snapshotMethods(_ context: RPCContext, _ eras: any EraService) -> [RPCMethod] {
+func snapshotMethods(_ context: RPCContext, _ eras: any RollbackService) -> [RPCMethod] {
     let serial = Serial()
     // Another node may have confirmed a transaction in a block that this one is about to get.
     let snapshot = RPCMethod.Body.asking { _, writer throws(RPCError) in
@@ -109,7 +109,7 @@ extension RPCContext {
     }
 
     /// Returns false if the chain no longer has the snapshot's block, or no running node its pending work.
-    fileprivate func revert(to snapshot: ChainMoment, by eras: any EraService) async throws(RPCError) -> Bool {
+    fileprivate func revert(to snapshot: ChainMoment, by eras: any RollbackService) async throws(RPCError) -> Bool {
         await node.catchUp()
         guard let block = try hash(at: snapshot.height) else { return false }
         var work: PendingWork?
@@ -119,8 +119,8 @@ extension RPCContext {
         } else if ChainMoment(height: snapshot.height, hash: block, serial: 0).key != snapshot.key {
             return false
         }
-        let order = ContinuationOrder(height: snapshot.height, block: block, keepsTransactions: false)
-        _ = try await eras.goOn(by: order).orRPCError()
+        let order = RollbackRequest(height: snapshot.height, block: block, keepsTransactions: false)
+        _ = try await eras.rollBack(by: order).orRPCError()
         if let work { try await restore(work) }
         return true
     }

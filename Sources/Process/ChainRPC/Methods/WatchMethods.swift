@@ -69,7 +69,7 @@ extension JSONWriter {
             writer.name("blocks")
             writer.string(report.clock.rhythm.name)
             writer.name("wentBackAt")
-            writer.optionalQuantity(report.wentBackAt)
+            writer.optionalQuantity(report.rolledBackAt)
         }
     }
 

@@ -107,12 +107,14 @@ extension RPCContext {
 
     /// - Returns: The height of the block that applies the last change.
     private func mine(by changes: [Override.Change], _ service: any OverrideService) async throws(RPCError) -> Height {
-        let rewindCount = chain.rewinds.count
+        let rollbackCount = chain.rollbacks.count
         guard let id = try await submit(changes, to: service).last else { throw .internalError("nothing to mine") }
         while true {
             let head = chain.headHeight
             if let height = await service.height(ofOverride: id), height <= head { return height }
-            guard chain.rewinds.count == rewindCount else { throw .server("the chain was rolled back while mining") }
+            guard chain.rollbacks.count == rollbackCount else {
+                throw .server("the chain was rolled back while mining")
+            }
             try await waitForBlock(head + 1)
         }
     }

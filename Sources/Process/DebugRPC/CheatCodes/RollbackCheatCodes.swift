@@ -7,7 +7,7 @@ import Primitives
 import RPCServer
 
 /// The cheat codes that roll the whole network back without a snapshot.
-func rollbackCheatCodes(_ context: RPCContext, _ eras: any EraService) -> [RPCMethod] {
+func rollbackCheatCodes(_ context: RPCContext, _ eras: any RollbackService) -> [RPCMethod] {
     var table = context.cheatCode(
         bothTools("reset"), "Rolls the whole network back to block 0. Forking is not supported.",
         [.optional("options", Parameter.Kind("empty object"))]
@@ -67,16 +67,16 @@ extension RPCContext {
     }
 
     /// Rolls back, and restores the cheat codes that were used while that block was the head.
-    fileprivate func returnToState(at height: Height, by eras: any EraService) async throws(RPCError) {
+    fileprivate func returnToState(at height: Height, by eras: any RollbackService) async throws(RPCError) {
         let kept = try reading { () throws(ChainReadError) in try chain.overrides(above: height) }.filter(\.isLasting)
         try await rollBack(to: height, by: eras)
         if !kept.isEmpty { try await apply(kept.map(\.change)) }
     }
 
     /// Discards the later blocks and the pending transactions.
-    fileprivate func rollBack(to height: Height, by eras: any EraService) async throws(RPCError) {
+    fileprivate func rollBack(to height: Height, by eras: any RollbackService) async throws(RPCError) {
         guard let block = try blocks.block(at: height) else { throw .headerNotFound }
-        let order = ContinuationOrder(height: height, block: block.hash, keepsTransactions: false)
-        if case .failure(let refusal) = await eras.goOn(by: order) { throw .server(refusal.message) }
+        let order = RollbackRequest(height: height, block: block.hash, keepsTransactions: false)
+        if case .failure(let refusal) = await eras.rollBack(by: order) { throw .server(refusal.message) }
     }
 }

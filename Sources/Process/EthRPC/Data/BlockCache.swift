@@ -84,18 +84,18 @@ package final class BlockCache: Sendable {
         var order: [Height] = []
         var transactionCount = 0
         /// How often the chain had gone back when they were read.
-        var rewindCount = 0
+        var rollbackCount = 0
 
         /// Forgets what the chain has left behind since.
-        mutating func heed(_ rewinds: Rewinds) {
-            guard rewinds.count != rewindCount else { return }
-            if let last = rewinds.lastKept(since: rewindCount) {
+        mutating func heed(_ rollbacks: RollbackHistory) {
+            guard rollbacks.count != rollbackCount else { return }
+            if let last = rollbacks.lastKept(since: rollbackCount) {
                 for height in order where height > last {
                     transactionCount -= blocks.removeValue(forKey: height)?.block.transactions.count ?? 0
                 }
                 order.removeAll { $0 > last }
             }
-            rewindCount = rewinds.count
+            rollbackCount = rollbacks.count
         }
     }
 
@@ -110,17 +110,17 @@ package final class BlockCache: Sendable {
 
     /// The block at that height, or nil above the head.
     package func block(at height: Height) throws(RPCError) -> LoadedBlock? {
-        let rewinds = chain.rewinds
-        if let known = find(height, rewinds) { return known }
+        let rollbacks = chain.rollbacks
+        if let known = find(height, rollbacks) { return known }
         guard let block = try reading({ () throws(ChainReadError) in try chain.block(at: height) }) else { return nil }
         let loaded = LoadedBlock(block, chain: chain, profile: profile)
-        keep(loaded, readAt: rewinds.count)
+        keep(loaded, readAt: rollbacks.count)
         return loaded
     }
 
-    private func find(_ height: Height, _ rewinds: Rewinds) -> LoadedBlock? {
+    private func find(_ height: Height, _ rollbacks: RollbackHistory) -> LoadedBlock? {
         state.withLock { state in
-            state.heed(rewinds)
+            state.heed(rollbacks)
             guard let known = state.blocks[height] else { return nil }
             if state.order.last != height, let place = state.order.firstIndex(of: height) {
                 state.order.remove(at: place)
@@ -130,11 +130,11 @@ package final class BlockCache: Sendable {
         }
     }
 
-    private func keep(_ block: LoadedBlock, readAt rewindCount: Int) {
+    private func keep(_ block: LoadedBlock, readAt rollbackCount: Int) {
         let height = block.header.number
         state.withLock { state in
-            guard state.blocks[height] == nil, state.rewindCount == rewindCount,
-                chain.rewinds.count == rewindCount
+            guard state.blocks[height] == nil, state.rollbackCount == rollbackCount,
+                chain.rollbacks.count == rollbackCount
             else { return }
             state.blocks[height] = block
             state.order.append(height)

@@ -8,7 +8,7 @@ struct LatestAccounts: Sendable {
     private struct Question: Hashable {
         let address: Address
         let height: Height
-        let rewindCount: Int
+        let rollbackCount: Int
         let overrideVersion: Int
     }
 
@@ -30,7 +30,8 @@ struct LatestAccounts: Sendable {
 
     /// The count comes first: what is read while the chain goes back stands under one that nobody asks for again.
     private func question(about address: Address) -> Question {
-        let (rewindCount, version) = (chain.rewinds.count, chain.overrideVersion)
-        return Question(address: address, height: chain.headHeight, rewindCount: rewindCount, overrideVersion: version)
+        let (rollbackCount, version) = (chain.rollbacks.count, chain.overrideVersion)
+        return Question(
+            address: address, height: chain.headHeight, rollbackCount: rollbackCount, overrideVersion: version)
     }
 }

@@ -17,7 +17,7 @@ struct FilterBook {
         /// Transactions that became pending, from the one with a number of `EventHub` on.
         case pending(next: UInt64, hydrated: Bool)
 
-        fileprivate mutating func goBack(to height: Height) {
+        fileprivate mutating func rollBack(to height: Height) {
             switch self {
             case .blocks(let next): self = .blocks(next: min(next, height))
             case .logs(let filter, let next) where next.height >= height:
@@ -37,7 +37,7 @@ struct FilterBook {
         let owner: UInt64?
         var lastAsked: Instant
         /// How often the chain had gone back then.
-        var rewindCount: Int
+        var rollbackCount: Int
         /// How many polls for logs have been finished.
         var pollCount = 0
     }
@@ -50,7 +50,7 @@ struct FilterBook {
         let start: LogPlace
         /// Delivered logs that rollbacks have discarded since, oldest first.
         let removed: [PlacedLog]
-        fileprivate let rewindCount: Int
+        fileprivate let rollbackCount: Int
         fileprivate let pollCount: Int
     }
 
@@ -70,7 +70,7 @@ struct FilterBook {
     /// - Parameter owner: The connection that asks, where it is known: it may have only some of all.
     /// - Throws: What a client is told that has, or where all together have, too many.
     mutating func insert(
-        _ subject: Subject, as id: UInt256, of owner: UInt64?, at now: Instant, rewindCount: Int = 0
+        _ subject: Subject, as id: UInt256, of owner: UInt64?, at now: Instant, rollbackCount: Int = 0
     ) throws(RPCError) {
         precondition(entries[id] == nil, "the id of a filter is drawn from 2^128")
         expire(at: now)
@@ -87,7 +87,7 @@ struct FilterBook {
                 "too many addresses and topics across all filters: the limit is \(limits.filterTermsMax.grouped)")
         }
         termCount += subject.terms
-        entries[id] = Entry(subject: subject, owner: owner, lastAsked: now, rewindCount: rewindCount)
+        entries[id] = Entry(subject: subject, owner: owner, lastAsked: now, rollbackCount: rollbackCount)
     }
 
     /// Whether there was one.
@@ -100,14 +100,16 @@ struct FilterBook {
     }
 
     /// What the filter is about, which lives on since somebody asks.
-    mutating func ask(_ id: UInt256, at now: Instant, _ rewinds: Rewinds = Rewinds()) throws(RPCError) -> Subject {
+    mutating func ask(_ id: UInt256, at now: Instant, _ rollbacks: RollbackHistory = RollbackHistory()) throws(RPCError)
+        -> Subject
+    {
         guard var entry = entries[id], !isOver(entry, at: now) else {
             remove(id)
             throw .filterNotFound
         }
         // Blocks that have taken the place of others are told of like new ones.
-        if let last = rewinds.lastKept(since: entry.rewindCount) { entry.subject.goBack(to: last + 1) }
-        (entry.lastAsked, entry.rewindCount) = (now, rewinds.count)
+        if let last = rollbacks.lastKept(since: entry.rollbackCount) { entry.subject.rollBack(to: last + 1) }
+        (entry.lastAsked, entry.rollbackCount) = (now, rollbacks.count)
         entries[id] = entry
         return entry.subject
     }
@@ -130,20 +132,22 @@ struct FilterBook {
             throw .filterNotFound
         }
         return LogPoll(
-            id: id, filter: filter, start: next, removed: removed, rewindCount: entry.rewindCount,
+            id: id, filter: filter, start: next, removed: removed, rollbackCount: entry.rollbackCount,
             pollCount: entry.pollCount)
     }
 
     /// Whether no rollback and no other poll of the same filter has happened since `poll` began.
-    func isCurrent(_ poll: LogPoll, _ rewinds: Rewinds) -> Bool {
-        entries[poll.id]?.pollCount == poll.pollCount && rewinds.count == poll.rewindCount && !rewinds.isUnderWay
+    func isCurrent(_ poll: LogPoll, _ rollbacks: RollbackHistory) -> Bool {
+        entries[poll.id]?.pollCount == poll.pollCount && rollbacks.count == poll.rollbackCount && !rollbacks.isUnderWay
     }
 
     /// Records that the client gets the removed logs of `poll` and then `logs`, and that it continues at `next`.
     ///
     /// - Returns: False if the poll is not current. Nothing has changed then, and nothing may be delivered.
-    mutating func finish(_ poll: LogPoll, delivering logs: [PlacedLog], next: LogPlace, _ rewinds: Rewinds) -> Bool {
-        guard isCurrent(poll, rewinds) else { return false }
+    mutating func finish(_ poll: LogPoll, delivering logs: [PlacedLog], next: LogPlace, _ rollbacks: RollbackHistory)
+        -> Bool
+    {
+        guard isCurrent(poll, rollbacks) else { return false }
         entries[poll.id]?.pollCount += 1
         move(poll.id, to: .logs(poll.filter, next: next))
         delivered.retract(from: poll.start, of: poll.id)

@@ -7,10 +7,13 @@ final class Filters: Sendable {
     private let limits: RPCLimits
     private let events: EventHub
     private let book: Mutex<FilterBook>
-    private let rewinds: @Sendable () -> Rewinds
+    private let rollbacks: @Sendable () -> RollbackHistory
 
-    init(limits: RPCLimits, events: EventHub, rewinds: @escaping @Sendable () -> Rewinds = { Rewinds() }) {
-        (self.limits, self.events, self.rewinds) = (limits, events, rewinds)
+    init(
+        limits: RPCLimits, events: EventHub,
+        rollbacks: @escaping @Sendable () -> RollbackHistory = { RollbackHistory() }
+    ) {
+        (self.limits, self.events, self.rollbacks) = (limits, events, rollbacks)
         book = Mutex(FilterBook(limits: limits))
     }
 
@@ -27,7 +30,7 @@ final class Filters: Sendable {
     func install(_ subject: FilterBook.Subject, of owner: UInt64?) throws(RPCError) -> UInt256 {
         let id = UInt256(limbs: .random(in: 0...(.max)), .random(in: 1...(.max)), 0, 0)
         try book.withLock { book throws(RPCError) in
-            try book.insert(subject, as: id, of: owner, at: .now, rewindCount: rewinds().count)
+            try book.insert(subject, as: id, of: owner, at: .now, rollbackCount: rollbacks().count)
         }
         return id
     }
@@ -44,7 +47,7 @@ final class Filters: Sendable {
     /// The criteria of a filter of logs.
     func logFilter(_ id: UInt256) throws(RPCError) -> LogFilter {
         try book.withLock { book throws(RPCError) in
-            guard case .logs(let filter, _) = try book.ask(id, at: .now, rewinds()) else { throw .filterNotFound }
+            guard case .logs(let filter, _) = try book.ask(id, at: .now, rollbacks()) else { throw .filterNotFound }
             return filter
         }
     }
@@ -55,7 +58,7 @@ final class Filters: Sendable {
     /// - Parameter headHeight: Read after the rollbacks are applied, so that it is never the head from before them.
     func take(_ id: UInt256, headHeight: () -> Height) throws(RPCError) -> Changes {
         try book.withLock { book throws(RPCError) in
-            let subject = try book.ask(id, at: .now, rewinds())
+            let subject = try book.ask(id, at: .now, rollbacks())
             let head = headHeight()
             switch subject {
             case .blocks(let next):
@@ -81,18 +84,18 @@ final class Filters: Sendable {
     }
 
     func isCurrent(_ poll: FilterBook.LogPoll) -> Bool {
-        book.withLock { $0.isCurrent(poll, rewinds()) }
+        book.withLock { $0.isCurrent(poll, rollbacks()) }
     }
 
     /// See `FilterBook.finish`.
     func finish(_ poll: FilterBook.LogPoll, delivering logs: [PlacedLog], next: LogPlace) -> Bool {
-        book.withLock { $0.finish(poll, delivering: logs, next: next, rewinds()) }
+        book.withLock { $0.finish(poll, delivering: logs, next: next, rollbacks()) }
     }
 
     /// A block filter continues at `height`, because the blocks from there on could not be delivered.
     func giveBack(_ id: UInt256, from height: Height) {
         book.withLock { book in
-            guard case .blocks(let next)? = try? book.ask(id, at: .now, rewinds()) else { return }
+            guard case .blocks(let next)? = try? book.ask(id, at: .now, rollbacks()) else { return }
             book.move(id, to: .blocks(next: min(next, height)))
         }
     }

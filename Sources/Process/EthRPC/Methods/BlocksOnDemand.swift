@@ -43,7 +43,7 @@ final class BlocksOnDemand: Sendable {
     /// A state that cannot be read is an error of the next question that needs it.
     func isOnDemand(_ context: RPCContext) -> Bool {
         let height = context.chain.headHeight
-        let moment = (height, context.chain.rewinds.count, context.chain.overrideVersion)
+        let moment = (height, context.chain.rollbacks.count, context.chain.overrideVersion)
         if let known = known.withLock({ $0 }), known.moment == moment { return known.isOnDemand }
         let isOnDemand = (try? context.miningMode(at: height)) == .onDemand
         known.withLock { $0 = (moment, isOnDemand) }

@@ -23,7 +23,7 @@ package final class RPCContext: Sendable {
     package let identity: NodeIdentity?
     package let network: (any NetworkService)?
     package let rhythm: BlockRhythm?
-    package let eras: (any EraService)?
+    package let eras: (any RollbackService)?
     package let impersonation: Impersonation
     private let demand: BlocksOnDemand
     private let configuration: RPCConfiguration
@@ -47,7 +47,7 @@ package final class RPCContext: Sendable {
         (self.chain, self.node, self.events) = (chain, node, events)
         blocks = BlockCache(chain: chain, profile: configuration.profile, limits: configuration.limits)
         tips = base?.tips ?? TipOracle(usualTip: configuration.limits.usualTip)
-        filters = base?.filters ?? Filters(limits: configuration.limits, events: events) { chain.rewinds }
+        filters = base?.filters ?? Filters(limits: configuration.limits, events: events) { chain.rollbacks }
         accounts =
             base?.accounts ?? DevelopmentAccounts(configuration.developmentAccounts, rewardKey: configuration.rewardKey)
         checksOthers = configuration.checksOthers

@@ -18,7 +18,7 @@ final class TipOracle: Sendable {
 
     private struct State {
         var head: Height?
-        var rewindCount = 0
+        var rollbackCount = 0
         var suggestion: UInt256
         /// What each block in the window gives.
         var tips: [Height: [UInt256]] = [:]
@@ -34,9 +34,11 @@ final class TipOracle: Sendable {
     }
 
     func suggestion(_ context: RPCContext) throws(RPCError) -> UInt256 {
-        let (head, rewindCount) = (context.chain.headHeight, context.chain.rewinds.count)
+        let (head, rollbackCount) = (context.chain.headHeight, context.chain.rollbacks.count)
         let known = state.withLock { state in
-            if state.rewindCount != rewindCount { state = State(rewindCount: rewindCount, suggestion: usualTip) }
+            if state.rollbackCount != rollbackCount {
+                state = State(rollbackCount: rollbackCount, suggestion: usualTip)
+            }
             return state.head == head ? state.suggestion : nil
         }
         if let known { return known }
@@ -50,7 +52,7 @@ final class TipOracle: Sendable {
         let suggestion =
             examples.isEmpty ? usualTip : examples[(examples.count - 1) * Self.percentile / 100]
         let window = tips
-        state.withLock { $0 = State(head: head, rewindCount: rewindCount, suggestion: suggestion, tips: window) }
+        state.withLock { $0 = State(head: head, rollbackCount: rollbackCount, suggestion: suggestion, tips: window) }
         return suggestion
     }
 

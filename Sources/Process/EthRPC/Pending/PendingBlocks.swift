@@ -12,7 +12,7 @@ final class PendingBlocks: Sendable {
     private struct View {
         let context: RPCContext
         let head: Hash32
-        let overrideVersion, rewindCount: Int
+        let overrideVersion, rollbackCount: Int
         let poolVersion: UInt64
         let madeAt: ContinuousClock.Instant
         /// What it took to make.
@@ -25,12 +25,12 @@ final class PendingBlocks: Sendable {
 
     /// `context` over a chain whose head is the pending block; nil where the node has no pool.
     func view(over context: RPCContext) async throws(RPCError) -> RPCContext? {
-        let moment = (overrides: context.chain.overrideVersion, rewinds: context.chain.rewinds.count)
+        let moment = (overrides: context.chain.overrideVersion, rollbacks: context.chain.rollbacks.count)
         let head = try context.head()
         let start = ContinuousClock.now
         let (known, mayMake) = latest.withLock { latest in
             guard let known = latest, known.head == head.hash, known.overrideVersion == moment.overrides,
-                known.rewindCount == moment.rewinds
+                known.rollbackCount == moment.rollbacks
             else { return (View?.none, true) }
             guard start >= known.restsUntil else { return (known, false) }
             // Others go on with the last one while this caller makes the next.
@@ -56,7 +56,7 @@ final class PendingBlocks: Sendable {
     }
 
     private func make(
-        _ next: NextBlock, after head: LoadedBlock, at moment: (overrides: Int, rewinds: Int), in context: RPCContext
+        _ next: NextBlock, after head: LoadedBlock, at moment: (overrides: Int, rollbacks: Int), in context: RPCContext
     ) throws(RPCError) -> RPCContext {
         let start = ContinuousClock.now
         let pending = try build(next, after: head, in: context)
@@ -66,7 +66,7 @@ final class PendingBlocks: Sendable {
         let rest = time > context.limits.pendingBlockShortTime ? time * context.limits.pendingBlockRestFactor : .zero
         latest.withLock {
             $0 = View(
-                context: view, head: head.hash, overrideVersion: moment.overrides, rewindCount: moment.rewinds,
+                context: view, head: head.hash, overrideVersion: moment.overrides, rollbackCount: moment.rollbacks,
                 poolVersion: next.poolVersion, madeAt: end, time: time,
                 restsUntil: end + rest)
         }

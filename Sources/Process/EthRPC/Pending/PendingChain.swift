@@ -12,7 +12,7 @@ struct PendingChain: ChainReader {
 
     var headHeight: Height { pending.height }
 
-    var rewinds: Rewinds { base.rewinds }
+    var rollbacks: RollbackHistory { base.rollbacks }
 
     private func isPending(_ height: Height) -> Bool { height == pending.height }
 

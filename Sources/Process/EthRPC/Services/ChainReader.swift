@@ -49,7 +49,7 @@ public protocol ChainReader: StateHistory {
     var oldestState: Height { get }
 
     /// How often the chain has gone back since this node started. From memory, as `headHeight`.
-    var rewinds: Rewinds { get }
+    var rollbacks: RollbackHistory { get }
 
     /// Changes whenever the pending overrides do. From memory, as `headHeight`.
     var overrideVersion: Int { get }
@@ -116,7 +116,7 @@ extension ChainReader {
     public func milliseconds(at height: Height) throws(ChainReadError) -> UInt64? { nil }
 
     /// What a reader of a chain says that never goes back.
-    public var rewinds: Rewinds { Rewinds() }
+    public var rollbacks: RollbackHistory { RollbackHistory() }
 
     public var overrideVersion: Int { 0 }
     public var withoutOverrides: any ChainReader { self }

@@ -25,7 +25,7 @@ public struct WatchReport: Sendable {
     /// The decisions by which the chain has gone on from blocks of its past; nil where it never does.
     public var eras: Eras?
     /// When the chain last went on from a block of its past, in seconds since 1970: its head may be older.
-    package var wentBackAt: UInt64? { eras?.latest.map { $0.decidedAt / 1_000 } }
+    package var rolledBackAt: UInt64? { eras?.latest.map { $0.decidedAt / 1_000 } }
     /// How time passes, and when blocks come: on a chain for development.
     public var clock = ChainClock()
     /// Milliseconds by which the chain's clock was ahead of the wall clock at the head. Negative if it was behind.

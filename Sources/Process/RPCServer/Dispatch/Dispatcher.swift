@@ -46,13 +46,14 @@ package final class Dispatcher: Sendable {
     let limits: RPCLimits
     let metrics: RequestMetrics
     private let places: [String: Int]
-    private let rewinds: @Sendable () -> Rewinds
+    private let rollbacks: @Sendable () -> RollbackHistory
 
-    /// - Parameter rewinds: How often the chain has gone back by now.
+    /// - Parameter rollbacks: How often the chain has gone back by now.
     package init(
-        _ table: [RPCMethod], limits: RPCLimits, rewinds: @escaping @Sendable () -> Rewinds = { Rewinds() }
+        _ table: [RPCMethod], limits: RPCLimits,
+        rollbacks: @escaping @Sendable () -> RollbackHistory = { RollbackHistory() }
     ) {
-        self.rewinds = rewinds
+        self.rollbacks = rollbacks
         self.table = table.sorted { $0.name < $1.name }
         self.limits = limits
         metrics = RequestMetrics(methodCount: table.count)
@@ -243,12 +244,12 @@ package final class Dispatcher: Sendable {
     /// While the chain goes back, blocks vanish under the eyes of whoever reads them. Then all is read again.
     private func steadily(_ writer: inout JSONWriter, _ read: (inout JSONWriter) -> Void) async {
         let start = writer.mark
-        let patience = ContinuousClock.now + Self.rewindPatience
+        let patience = ContinuousClock.now + Self.rollbackTimeout
         while true {
-            let before = rewinds()
+            let before = rollbacks()
             if !before.isUnderWay {
                 read(&writer)
-                let after = rewinds()
+                let after = rollbacks()
                 if after.count == before.count, !after.isUnderWay { return }
             }
             guard ContinuousClock.now < patience, !Task.isCancelled else { break }
@@ -261,7 +262,7 @@ package final class Dispatcher: Sendable {
     }
 
     /// Going back takes milliseconds, and longer only where thousands of blocks go.
-    private static let rewindPatience = Duration.seconds(5)
+    private static let rollbackTimeout = Duration.seconds(5)
     private static let rewindInterval = Duration.milliseconds(1)
 
     private func body(of call: RPCCall) -> RPCMethod.Body? { call.place.map { table[$0].body } }

@@ -38,10 +38,10 @@ final class EraTable {
     func replace(_ known: [Decision], by decisions: [Decision]) throws(StorageError) {
         // A network of tests goes back thousands of times: only what differs is written.
         let shared = zip(known, decisions).prefix { $0 == $1 }.count
-        if shared < known.count { try forgetDecisions.bind(1, known[shared].continuation.height).run() }
+        if shared < known.count { try forgetDecisions.bind(1, known[shared].recovery.height).run() }
         for decision in decisions[shared...] {
             let encoded = decision.rlp
-            writeDecision.bind(1, decision.continuation.height).bind(2, encoded)
+            writeDecision.bind(1, decision.recovery.height).bind(2, encoded)
             try writeDecision.bind(3, UInt64(Checksum.of(encoded))).run()
         }
     }

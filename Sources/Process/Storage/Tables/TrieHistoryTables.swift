@@ -18,7 +18,7 @@ final class TrieHistoryTables {
 
     private let readRun, writeNode, readNodes: Statement
     private let writeCheckpoint, nextCheckpoint, lastCheckpoint: Statement
-    private let forgetNodes, forgetCheckpoints, forgetRewinds, writeRewind, readLead: Statement
+    private let forgetNodes, forgetCheckpoints, forgetRollbacks, writeRollback, readLead: Statement
 
     init(_ database: Database) throws(StorageError) {
         readRun = try database.prepare(
@@ -40,8 +40,8 @@ final class TrieHistoryTables {
             "SELECT height, root, \(Self.lead) FROM trie_checkpoints WHERE height <= ?1 ORDER BY height DESC LIMIT 1")
         forgetNodes = try database.prepare("DELETE FROM trie_history WHERE owner = ?1 AND path = ?2 AND height > ?3")
         forgetCheckpoints = try database.prepare("DELETE FROM trie_checkpoints WHERE height > ?1")
-        forgetRewinds = try database.prepare("DELETE FROM rewinds WHERE height >= ?1")
-        writeRewind = try database.prepare("INSERT INTO rewinds(height, lead) VALUES (?1, ?2)")
+        forgetRollbacks = try database.prepare("DELETE FROM rewinds WHERE height >= ?1")
+        writeRollback = try database.prepare("INSERT INTO rewinds(height, lead) VALUES (?1, ?2)")
         readLead = try database.prepare("SELECT lead FROM rewinds WHERE height <= ?1 ORDER BY height DESC LIMIT 1")
     }
 
@@ -127,7 +127,7 @@ final class TrieHistoryTables {
     /// Forgets the checkpoints above `height`; from there on, those to come stand higher by `lead`.
     func rewind(to height: Height, lead: Height) throws(StorageError) {
         try forgetCheckpoints.bind(1, height).run()
-        try forgetRewinds.bind(1, height).run()
-        try writeRewind.bind(1, height).bind(2, lead).run()
+        try forgetRollbacks.bind(1, height).run()
+        try writeRollback.bind(1, height).bind(2, lead).run()
     }
 }

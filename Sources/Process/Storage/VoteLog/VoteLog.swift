@@ -87,11 +87,11 @@ public final class VoteLog {
     /// - Parameter expectedAtHead: The height of the chain's head if the chain remembers that a log was made
     ///   (`ChainStore.hasVoteLog`), nil otherwise. If the log is gone then, the new one stays silent through the
     ///   height after it, where the lost votes may be.
-    /// - Parameter isContinued: Whether the chain has gone on from a block of its past. A log of another era is then one
+    /// - Parameter wasRolledBack: Whether the chain has gone on from a block of its past. A log of another era is then one
     ///   that the chain has left, and nothing was signed in this one yet: the log begins anew.
     /// - Parameter patience: Waits, once the log is open, where the disk refuses for now; without it that is an error.
     public static func open(
-        path: String, genesis: Hash32, validator: Address, expectedAtHead: Height?, isContinued: Bool = false,
+        path: String, genesis: Hash32, validator: Address, expectedAtHead: Height?, wasRolledBack: Bool = false,
         patience: DiskPatience<VoteLogError>? = nil
     ) throws(VoteLogError) -> Opening {
         do {
@@ -113,7 +113,7 @@ public final class VoteLog {
                     bytesCut: 0)
             }
             return try openExisting(
-                path: path, genesis: genesis, validator: validator, isContinued: isContinued, lock: lock,
+                path: path, genesis: genesis, validator: validator, wasRolledBack: wasRolledBack, lock: lock,
                 patience: patience)
         } catch {
             throw VoteLogError(any: error)
@@ -121,7 +121,7 @@ public final class VoteLog {
     }
 
     private static func openExisting(
-        path: String, genesis: Hash32, validator: Address, isContinued: Bool, lock: File,
+        path: String, genesis: Hash32, validator: Address, wasRolledBack: Bool, lock: File,
         patience: DiskPatience<VoteLogError>?
     ) throws -> Opening {
         let file = try File(path, .existing)
@@ -137,7 +137,7 @@ public final class VoteLog {
         guard let header = VoteLogFormat.Header(Bytes(bytes.prefix(VoteLogFormat.headerBytes))) else {
             throw VoteLogError.damaged(path: path, offset: 0, reason: "the header has a wrong checksum")
         }
-        guard header.genesis == genesis || isContinued, header.validator == validator else {
+        guard header.genesis == genesis || wasRolledBack, header.validator == validator else {
             throw VoteLogError.otherOwner(
                 path: path, expected: "chain \(genesis.short) validator \(validator)",
                 found: "chain \(header.genesis.short) validator \(header.validator)")

@@ -69,7 +69,7 @@ struct ChainTotals: Sendable {
         if log.address == SystemAddress.chainRegistry, log.topics.first == RegistryCall.wentBackTopic,
             let verdict = RegistryCall.verdict(in: log.data)
         {
-            let (guilty, others) = (UInt64(verdict.guilty.count), UInt64(verdict.continuation.council.members.count))
+            let (guilty, others) = (UInt64(verdict.guilty.count), UInt64(verdict.recovery.council.members.count))
             let child: UInt64 = UInt256(log.topics[1]).truncatedToUInt64
             let stake: UInt256 = childStakes[child] ?? TreeAccounts.childStake
             // A shard continues with its reserve, not with the rest of its committee.

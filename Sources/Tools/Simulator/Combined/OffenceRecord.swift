@@ -14,7 +14,7 @@ struct OffenceRecord: Sendable {
 
     /// Those that no rollback has undone.
     private var offences: [Offence] = []
-    private var lastRecovery: Continuation?
+    private var lastRecovery: RecoveryRecord?
 
     mutating func add(at height: Height, by offenders: [Address]) {
         offences.append(Offence(era: lastRecovery?.era ?? 0, height: height, offenders: offenders))

@@ -76,7 +76,7 @@ extension World {
                 eras.next(
                     from: height, hash(at: height, of: source), council(at: height + 1, of: source),
                     decidedAt: wallClock, keepsTransactions: false)))
-        for index in machines.indices { goOn(by: eras, at: index) }
+        for index in machines.indices { rollBack(by: eras, at: index) }
         for index in machines.indices { boot(index) }
     }
 }

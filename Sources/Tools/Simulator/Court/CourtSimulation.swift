@@ -46,7 +46,7 @@ struct CourtSimulation: Sendable {
         scenario.accidents = (0..<generator.pick(0...3)).map { _ in scenario.drawAccident(&generator) }
         if generator.chance(30) {
             let time = Duration.milliseconds(generator.pick(3_000...15_000))
-            scenario.accidents.append(Accident(.goneBack(machine: 0, blocks: generator.pick(1...4)), at: time))
+            scenario.accidents.append(Accident(.rollback(machine: 0, blocks: generator.pick(1...4)), at: time))
         }
         return scenario
     }

@@ -37,7 +37,7 @@ extension ShardRouter {
     }
 
     private func catchUp(_ rebuild: inout Rebuild?) async throws {
-        let recovery: Continuation? = try await root.latestRecovery()
+        let recovery: RecoveryRecord? = try await root.latestRecovery()
         let (era, head) = (recovery?.era ?? 0, try await root.height())
         let (indexedEra, hasIndex) = state.withLock { state in
             state.rootHead = head

@@ -2,13 +2,13 @@ public import Chain
 public import Primitives
 
 /// A chain's way back: for nodes that may decide it for their whole network.
-public protocol EraService: Sendable {
+public protocol RollbackService: Sendable {
     /// Lets the chain go on from a block of its past. Returns once this node has gone back, and all that it is connected to.
-    func goOn(by order: ContinuationOrder) async -> Result<Continuation, FaultRefusal>
+    func rollBack(by order: RollbackRequest) async -> Result<RecoveryRecord, FaultRefusal>
 }
 
 /// From where a chain is to go on, and how.
-public struct ContinuationOrder: Hashable, Sendable {
+public struct RollbackRequest: Hashable, Sendable {
     /// The last block that stays.
     public var height: Height
     /// Its hash.

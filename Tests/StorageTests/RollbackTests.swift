@@ -18,7 +18,7 @@ struct `A chain that goes on from a block of its past` {
     /// The decision to go on from block `height` of `chain`.
     private func decision(_ era: UInt64, _ chain: TestChain, from height: Height, after eras: Eras) -> Decision {
         Decision(
-            Continuation(
+            RecoveryRecord(
                 era: era, height: height, block: chain.blocks.prefix(Int(height)).last?.hash ?? chain.genesis.hash,
                 council: chain.genesis.council, decidedAt: era, keepsTransactions: false,
                 previous: eras.identity.genesis),
@@ -26,12 +26,12 @@ struct `A chain that goes on from a block of its past` {
     }
 
     /// Both go on from `height`.
-    private func goBack(
+    private func rollBack(
         _ store: ChainStore, _ chain: inout TestChain, to height: Height, _ eras: inout Eras
-    ) throws -> ChainStore.LeftBlocks {
+    ) throws -> ChainStore.DiscardedBlocks {
         eras.begin(decision((eras.latest?.era ?? 0) + 1, chain, from: height, after: eras))
-        let left = try store.goOn(by: eras)
-        try chain.goBack(to: height)
+        let left = try store.rollBack(by: eras)
+        try chain.rollBack(to: height)
         return left
     }
 
@@ -47,7 +47,7 @@ struct `A chain that goes on from a block of its past` {
                 if Int.random(in: 0..<5, using: &dice) == 0 { try store.flush() }
             }
             let (height, old) = (Height.random(in: 0...chain.head.number, using: &dice), chain)
-            let left = try goBack(store, &chain, to: height, &eras)
+            let left = try rollBack(store, &chain, to: height, &eras)
             #expect(store.head.hash == chain.head.hash)
             #expect(left.transactions == old.blocks.dropFirst(Int(height)).flatMap(\.block.transactions))
             for block in old.blocks.dropFirst(Int(height)) {
@@ -86,7 +86,7 @@ struct `A chain that goes on from a block of its past` {
         var sizes: [Int] = []
         for number in 0..<400 {
             try store.append(chain.grow(transfers: 2))
-            _ = try goBack(store, &chain, to: 20, &eras)
+            _ = try rollBack(store, &chain, to: 20, &eras)
             if number % 200 == 199 { sizes.append(try rows()) }
         }
         #expect(try store.database.text("SELECT count(*) FROM left_blocks") == "400")
@@ -102,7 +102,7 @@ struct `A chain that goes on from a block of its past` {
         for _ in 0..<9 { try ahead.grow(transfers: 1) }
         var eras = Eras(chain.genesis.identity)
         eras.begin(decision(1, ahead, from: 7, after: eras))
-        #expect(try store.goOn(by: eras).transactions.isEmpty)
+        #expect(try store.rollBack(by: eras).transactions.isEmpty)
         #expect(store.head.height == 3)
         #expect(try store.eras(of: chain.genesis.identity) == eras)
     }
@@ -113,7 +113,7 @@ struct `A chain that goes on from a block of its past` {
         var eras = Eras(chain.genesis.identity)
         for _ in 0..<6 { try store.append(chain.grow(transfers: 1)) }
         for height in [2, 5] as [Height] { try store.tables.councils.insert(chain.genesis.council, after: height) }
-        _ = try goBack(store, &chain, to: 4, &eras)
+        _ = try rollBack(store, &chain, to: 4, &eras)
         for _ in 0..<3 { try store.append(chain.grow(transfers: 1)) }
         #expect(try store.view.councilChanges(countMax: 9).map(\.height) == [2])
     }
@@ -127,11 +127,11 @@ struct `A chain that goes on from a block of its past` {
         eras.begin(decision(1, chain, from: 4, after: eras))
         eras.begin(
             Decision(
-                Continuation(
+                RecoveryRecord(
                     era: 2, height: 6, block: Hash32.zero, council: chain.genesis.council, decidedAt: 2,
                     keepsTransactions: false, previous: eras.identity.genesis),
                 seals: []))
-        _ = try store.goOn(by: eras)
+        _ = try store.rollBack(by: eras)
         #expect(store.head.height == 4)
     }
 }

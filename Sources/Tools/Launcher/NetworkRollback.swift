@@ -4,7 +4,7 @@ internal import JSON
 public import Primitives
 
 /// Takes a running network back to a block of its past, from which all nodes go on together.
-public struct WayBack: Sendable {
+public struct NetworkRollback: Sendable {
     private let network: LocalNetwork
 
     public init(_ network: LocalNetwork) {
@@ -80,7 +80,7 @@ public struct WayBack: Sendable {
     /// - Parameters:
     ///   - guilty: Who loses its seat in the council.
     ///   - keepsTransactions: Whether what the left blocks held waits for a block again.
-    public func goOn(
+    public func rollBack(
         from height: Height, without guilty: [NodeRecord] = [], keepsTransactions: Bool
     ) async throws(TestnetError) -> Outcome {
         let start = ContinuousClock.now
@@ -160,7 +160,7 @@ public struct WayBack: Sendable {
     }
 }
 
-extension WayBack.Fault {
+extension NetworkRollback.Fault {
     /// - Parameter command: Turns arguments into a command that the user can paste.
     func recoveryAdvice(command: (String) -> String) -> String {
         let (start, keep) = ("To roll back to block \(lastGood)", command("recover --keep"))

@@ -5,7 +5,7 @@ public import Primitives
 // The chain goes on from a block of its past.
 extension ChainStore {
     /// What a chain has left behind.
-    public struct LeftBlocks: Sendable {
+    public struct DiscardedBlocks: Sendable {
         /// The transactions of those blocks in their order, as many as `transactionsMax`.
         public var transactions: [Transaction] = []
         public static let transactionsMax = 16_384
@@ -20,7 +20,7 @@ extension ChainStore {
     ///
     /// Blocks above are kept aside, the latest `EraTable.leftBlocksMax` of them. Proven faults stay. It takes time and room
     /// by what those blocks have changed; a crash leaves the chain as it was or as it shall be.
-    public func goOn(by eras: Eras) throws(StorageError) -> LeftBlocks {
+    public func rollBack(by eras: Eras) throws(StorageError) -> DiscardedBlocks {
         // The rewind folds the write-ahead log into the file.
         try writeHeld()
         try flushState(isMoreComing: true)
@@ -33,12 +33,12 @@ extension ChainStore {
         var contracts: Set<Address> = []
         if eras.latest?.keepsTransactions == true {
             let changed: [Address] = try tables.history.accountsChanged(
-                above: target, through: head.height, countMax: LeftBlocks.changedAccountsMax)
+                above: target, through: head.height, countMax: DiscardedBlocks.changedAccountsMax)
             for address in changed where try tables.state.account(address)?.hasCode == true {
                 contracts.insert(address)
             }
         }
-        try rewindState(to: target) { () throws(StorageError) in
+        try rollBackState(to: target) { () throws(StorageError) in
             for block in left {
                 if let encoded = block.encoded {
                     try tables.eras.keep(encoded, hash: block.block.hash, at: block.block.number)
@@ -56,9 +56,9 @@ extension ChainStore {
         }
         knownEras = eras
         went(backTo: newHead)
-        let transactions = left.lazy.flatMap(\.block.transactions).prefix(LeftBlocks.transactionsMax)
+        let transactions = left.lazy.flatMap(\.block.transactions).prefix(DiscardedBlocks.transactionsMax)
         let overrides = left.flatMap(\.block.extension.cheats.overrides).filter(\.isLasting)
-        return LeftBlocks(transactions: Array(transactions), overrides: overrides, contracts: contracts)
+        return DiscardedBlocks(transactions: Array(transactions), overrides: overrides, contracts: contracts)
     }
 
     /// The decisions that the chain has gone on by.

@@ -34,7 +34,7 @@ extension World {
             let decision = decision(
                 at: index, back: blocks, by: Self.decider, without: guilty, keepsTransactions: keepsTransactions)
         else { return false }
-        if keepsTrace { record("\(name(index)) rolls the chain back to block \(decision.continuation.height)") }
+        if keepsTrace { record("\(name(index)) rolls the chain back to block \(decision.recovery.height)") }
         plan(.decided(decision), for: index, at: now)
         return true
     }
@@ -69,20 +69,20 @@ extension World {
         height == 0 ? genesis.hash : machines[index].disk.blocks[Int(height) - 1].block.hash
     }
 
-    func signed(_ continuation: Continuation, by key: NodePublicKey = decider) -> Decision {
-        let digest = continuation.identity(of: genesis.identity).genesis
+    func signed(_ recovery: RecoveryRecord, by key: NodePublicKey = decider) -> Decision {
+        let digest = recovery.identity(of: genesis.identity).genesis
         return Decision(
-            continuation, seals: [Seal(validator: key.address, signature: SimulatedScheme().sign(digest, by: key))])
+            recovery, seals: [Seal(validator: key.address, signature: SimulatedScheme().sign(digest, by: key))])
     }
 
-    /// Carries out `Action.goOn`.
-    mutating func goOn(by eras: Eras, at index: Int) {
+    /// Carries out `Action.rollBack`.
+    mutating func rollBack(by eras: Eras, at index: Int) {
         // Whoever passes a decision on can add seals to it. They neither help nor harm.
         let strange = eras.decisions.first { decision in
             !decision.seals.contains { $0.validator == Self.decider.address }
         }
         if let decision = strange {
-            return oracle.report(.usurped(machine: name(index), height: decision.continuation.height))
+            return oracle.report(.usurped(machine: name(index), height: decision.recovery.height))
         }
         let blocks = machines[index].disk.blocks
         let height = machines[index].disk.eras.lastShared(with: eras, head: Height(blocks.count)) {
@@ -94,14 +94,14 @@ extension World {
         if !keepsTransactions { machines[index].disk.journal = [] }
         let kept = left + (machines[index].node?.pool.content.flatMap { $0.pending + $0.queued } ?? [])
         calledContracts.formUnion(kept.compactMap(\.to).filter { hasCode($0, at: index) })
-        machines[index].disk.goBack(to: state(after: height, at: index), by: eras, at: now)
+        machines[index].disk.rollBack(to: state(after: height, at: index), by: eras, at: now)
         machines[index].unsynced = []
         milestones += 1
         if let node = machines[index].node { machines[index].run(node) }
         corrupt([index])
         // The thread that rolls back first finishes the blocks that it was asked to build in the old era.
         agenda.plan(
-            .wentBack(leaving: left, machine: index, life: machines[index].life),
+            .rolledBack(leaving: left, machine: index, life: machines[index].life),
             at: max(now, machines[index].ledgerFree) + .milliseconds(generator.pick(1...20)))
     }
 
@@ -113,10 +113,10 @@ extension World {
     /// The disk has gone back: the node begins anew, and what stood in blocks waits again.
     mutating func beginEra(at index: Int, leaving transactions: [Transaction]) {
         let waiting = transactions + (machines[index].node?.transactionsToKeep ?? [])
-        machines[index].stakingAgent?.goBack()
+        machines[index].stakingAgent?.rollBack()
         let known = Set(machines[index].disk.journal)
         machines[index].disk.journal += waiting.map(\.envelope).filter { !known.contains($0) }
-        deliver(.continued(machines[index].disk.store.tail, machines[index].disk.councils(since: genesis)), to: index)
+        deliver(.rolledBack(machines[index].disk.store.tail, machines[index].disk.councils(since: genesis)), to: index)
         guard machines[index].isOn else { return }
         agenda.plan(.recall(machine: index, life: machines[index].life), at: now + .milliseconds(10))
     }
@@ -157,7 +157,7 @@ extension World {
 }
 
 extension SimulatedMachine.Disk {
-    mutating func goBack(to store: SimulatedMachine.Store, by eras: Eras, at now: Duration) {
+    mutating func rollBack(to store: SimulatedMachine.Store, by eras: Eras, at now: Duration) {
         (self.store, self.eras) = (store, eras)
         blocks.removeSubrange(store.blockCount...)
         (followed, votes, safe, silentThrough) = ([], [], [(now, store)], nil)

@@ -1,7 +1,7 @@
 public import Primitives
 
 /// How often the chain has gone back, and how far: whoever remembers blocks by their height asks what still holds.
-public struct Rewinds: Sendable {
+public struct RollbackHistory: Sendable {
     /// Counts them.
     public private(set) var count = 0
     /// Whether blocks are going at this moment.

@@ -6,7 +6,7 @@ import Primitives
 import Ranger
 import Validation
 
-// The chain may go on from a block of its past (`Continuation`). A node that trusts the decision goes back there, begins
+// The chain may go on from a block of its past (`RecoveryRecord`). A node that trusts the decision goes back there, begins
 // anew with the peers that it has, and tells them. Whoever has not followed, or has gone on already, signs for something
 // else: until both say the same, the two do not listen to each other.
 extension Node {
@@ -27,7 +27,7 @@ extension Node {
 
     /// Whether a proven fault is one of this era: of another, it stops nobody.
     func isOfOurEra(_ fault: ProvenFault) -> Bool {
-        fault.era == eras.continuation(at: fault.height)?.era ?? 0
+        fault.era == eras.recovery(at: fault.height)?.era ?? 0
     }
 
     /// Whether this message means something here, whatever era its sender is in.
@@ -51,10 +51,10 @@ extension Node {
 
     /// Whoever commands this node has decided.
     mutating func decided(_ decision: Decision) {
-        guard runState.isRunning, decision.continuation.previous == eras.identity.genesis else { return }
+        guard runState.isRunning, decision.recovery.previous == eras.identity.genesis else { return }
         var next = eras
         next.begin(decision)
-        goOn(by: next)
+        rollBack(by: next)
     }
 
     /// Whoever is in another era may have missed what it was told.
@@ -73,7 +73,7 @@ extension Node {
 
     /// A peer goes on by these decisions; by none where it is in the era of the genesis.
     mutating func heard(_ decisions: [Decision], areAll: Bool, from number: PeerNumber) {
-        let latest = decisions.last?.continuation
+        let latest = decisions.last?.recovery
         let identity = latest?.identity(of: genesis.identity).genesis ?? genesis.hash
         let isNews = table[number]?.era != identity
         if isNews { table.update(number) { ($0.era, $0.head) = (identity, 0) } }
@@ -96,24 +96,24 @@ extension Node {
             guard isTrusted(decision) else {
                 return note(
                     .remark(
-                        "a peer rolled back to block \(decision.continuation.height), but no key that this node trusts "
+                        "a peer rolled back to block \(decision.recovery.height), but no key that this node trusts "
                             + "signed the recovery record: see \"deciders\" in this node's configuration"))
             }
         }
         for decision in decisions { next.begin(decision) }
-        goOn(by: next)
+        rollBack(by: next)
     }
 
     private func isTrusted(_ decision: Decision) -> Bool {
         decision.isSigned(
-            byOneOf: settings.deciders, orBy: councils.council(at: decision.continuation.height + 1),
+            byOneOf: settings.deciders, orBy: councils.council(at: decision.recovery.height + 1),
             of: genesis.identity, scheme: scheme)
     }
 
     /// Clocks tell whole milliseconds, and no two agree. What a test has sent just before it goes back must not come again.
     private static var clockTolerance: Duration { .milliseconds(50) }
 
-    /// What waits here and shall do so in the next era: read before `Event.continued`.
+    /// What waits here and shall do so in the next era: read before `Event.rolledBack`.
     public var transactionsToKeep: [Transaction] {
         guard let decision = runState.pendingEras?.latest else { return [] }
         if decision.keepsTransactions { return pool.content.flatMap { $0.pending + $0.queued } + runState.heldBack }
@@ -122,16 +122,16 @@ extension Node {
         return pool.transactions(arrivedAfter: decided + Self.clockTolerance)
     }
 
-    private mutating func goOn(by eras: Eras) {
+    private mutating func rollBack(by eras: Eras) {
         runState.beginRollback(to: eras)
         voteQueue.dropUnstored()
         mempool.dropPostponed()
         for timer in NodeTimer.allCases where timer != .maintenance { emit(.cancelTimer(timer)) }
-        emit(.goOn(by: eras))
+        emit(.rollBack(by: eras))
     }
 
     /// The disk has gone back: this node begins anew after `tail`, with its peers and the faults that it knows.
-    mutating func continued(after tail: ChainHead, _ councils: ProvenCouncils) {
+    mutating func rolledBack(after tail: ChainHead, _ councils: ProvenCouncils) {
         guard let eras = runState.pendingEras else { return }
         var memory = NodeMemory(tail: tail)
         memory.councils = councils
@@ -140,7 +140,7 @@ extension Node {
         let wasOnDemand: Bool = clock.rhythm.waits
         reset(to: memory, in: eras)
         if wasOnDemand { awaitMiningMode() }
-        note(.continued(height: tail.height, era: eras.latest?.era ?? 0))
+        note(.rolledBack(height: tail.height, era: eras.latest?.era ?? 0))
         for message in greeting(isFirst: false) { send(message, to: table.numbers) }
         start()
     }
@@ -151,7 +151,7 @@ extension Event {
     var outlivesEra: Bool {
         switch self {
         case .peerUp, .peerDown, .connectFailed, .reached, .received, .heard, .keyClash, .clockSet, .storageFailed,
-            .continued, .admitted, .verified, .survey, .dropped, .timer(.maintenance):
+            .rolledBack, .admitted, .verified, .survey, .dropped, .timer(.maintenance):
             true
         case .started, .validated, .built, .durable, .signed, .proved, .timer, .decided, .found, .overridden: false
         }

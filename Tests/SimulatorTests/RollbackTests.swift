@@ -11,7 +11,7 @@ import Validation
 @testable import Simulator
 
 /// The chain goes on from a block of its past while messages get lost and machines lag behind.
-@Suite struct GoneBackTests {
+@Suite struct RollbackTests {
     @Test(arguments: 1...SearchSize.of(40 as UInt64))
     func `where several decide at once all agree in the end, and nobody is taken for a liar`(seed: UInt64) {
         var scenario = SimulatedScenario(seed: Seed(seed))
@@ -20,7 +20,7 @@ import Validation
             let machine = (Int(seed) + turn) % scenario.council
             let moment = 1_500 + (Int(seed) * 137 + turn * 211) % 1_000
             return Accident(
-                .goneBack(machine: machine, blocks: (seed * 5 + UInt64(turn)) % 6), at: .milliseconds(moment))
+                .rollback(machine: machine, blocks: (seed * 5 + UInt64(turn)) % 6), at: .milliseconds(moment))
         }
         let report = Simulation.run(scenario)
         #expect(report.violation == nil, "\(scenario)")
@@ -35,7 +35,7 @@ import Validation
                 from: 0, Loner.genesis.hash, Loner.genesis.council, decidedAt: 1, keepsTransactions: true),
             seals: [])
         validator.handle(.decided(decision))
-        validator.handle(.continued(ChainHead(Loner.genesis.block(), certificate: nil), ProvenCouncils(Loner.genesis)))
+        validator.handle(.rolledBack(ChainHead(Loner.genesis.block(), certificate: nil), ProvenCouncils(Loner.genesis)))
         validator.hear(.decisions([decision], areAll: false), from: 1)
         for _ in 0..<3 {
             validator.sent = []
@@ -55,7 +55,7 @@ import Validation
         var councils = ProvenCouncils(Loner.genesis)
         councils.begin(record)
         late.handle(.decided(Decision(record, seals: [])))
-        late.handle(.continued(ChainHead(Loner.genesis.block(), certificate: nil), councils))
+        late.handle(.rolledBack(ChainHead(Loner.genesis.block(), certificate: nil), councils))
         late.hear(.decisions([Decision(record, seals: [])], areAll: false), from: 1)
         let certificate = Loner.certificate(block, by: [1, 2, 3])
         late.hear(.sealed(certificate), from: 1)
@@ -79,10 +79,10 @@ import Validation
         node.now = .seconds(3)
         node.handle(.admitted([offered[2]], from: .client(ticket: 2)))
         #expect(node.node.pool.count == 3)
-        let continuation = node.node.eras.next(
+        let recovery = node.node.eras.next(
             from: 0, Loner.genesis.hash, Loner.genesis.council, decidedAt: World.epoch + 2_000, keepsTransactions: false
         )
-        node.handle(.decided(Decision(continuation, seals: [])))
+        node.handle(.decided(Decision(recovery, seals: [])))
         #expect(node.node.transactionsToKeep == [offered[2].sent.transaction])
     }
 
@@ -93,9 +93,9 @@ import Validation
         let transaction = SimulatedNetwork.transfer(from: 0, nonce: 0)
         let offered = OfferedTransaction(
             SentTransaction(transaction, from: SimulatedNetwork.wallet(0).address), account: nil)
-        let continuation = validator.node.eras.next(
+        let recovery = validator.node.eras.next(
             from: 0, Loner.genesis.hash, Loner.genesis.council, decidedAt: 1, keepsTransactions: keeps)
-        validator.handle(.decided(Decision(continuation, seals: [])))
+        validator.handle(.decided(Decision(recovery, seals: [])))
         validator.handle(.admitted([offered, nil], from: .journal))
         #expect(validator.node.transactionsToKeep == (keeps ? [transaction] : []))
     }

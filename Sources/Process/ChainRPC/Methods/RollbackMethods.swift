@@ -7,15 +7,15 @@ import Primitives
 import RPCServer
 
 /// debug_setHead and testnet_goOn: back to a block of the past, with the whole network.
-func eraMethods(_ context: RPCContext, _ eras: any EraService) -> [RPCMethod] {
+func eraMethods(_ context: RPCContext, _ eras: any RollbackService) -> [RPCMethod] {
     [
         RPCMethod(
             "debug_setHead", "Rolls the whole network back to the given block.",
             [.required("block", .block)], result: "null",
             .asking { arguments, writer throws(RPCError) in
                 guard let head = try context.block(arguments.block(0)) else { throw context.noBlock }
-                let order = ContinuationOrder(height: head.header.number, block: head.hash, keepsTransactions: false)
-                if case .failure(let refusal) = await eras.goOn(by: order) { throw .server(refusal.message) }
+                let order = RollbackRequest(height: head.header.number, block: head.hash, keepsTransactions: false)
+                if case .failure(let refusal) = await eras.rollBack(by: order) { throw .server(refusal.message) }
                 writer.null()
             }),
         RPCMethod(
@@ -23,18 +23,18 @@ func eraMethods(_ context: RPCContext, _ eras: any EraService) -> [RPCMethod] {
             "Rolls the whole network back to a block and resumes from there: {block, without?, keepTransactions?}. "
                 + "Validators listed in without are removed from the council. keepTransactions returns the "
                 + "transactions of the discarded blocks to the pool.",
-            [.required("order", .continuation)], result: "object: era, height, hash",
+            [.required("order", .recovery)], result: "object: era, height, hash",
             .asking { arguments, writer throws(RPCError) in
-                switch await eras.goOn(by: try context.order(arguments)) {
+                switch await eras.rollBack(by: try context.order(arguments)) {
                 case .failure(let refusal): throw .server(refusal.message)
-                case .success(let continuation):
+                case .success(let recovery):
                     writer.object { writer in
                         writer.name("era")
-                        writer.quantity(continuation.era)
+                        writer.quantity(recovery.era)
                         writer.name("height")
-                        writer.quantity(continuation.height)
+                        writer.quantity(recovery.height)
                         writer.name("hash")
-                        writer.hex(continuation.block)
+                        writer.hex(recovery.block)
                     }
                 }
             }),
@@ -44,15 +44,15 @@ func eraMethods(_ context: RPCContext, _ eras: any EraService) -> [RPCMethod] {
 extension RPCContext {
     fileprivate var noBlock: RPCError { .server("block not found: the latest block is \(chain.headHeight)") }
 
-    fileprivate func order(_ arguments: Arguments) throws(RPCError) -> ContinuationOrder {
-        let (reference, without, keepsTransactions) = try arguments.read(0, continuationOrder)
+    fileprivate func order(_ arguments: Arguments) throws(RPCError) -> RollbackRequest {
+        let (reference, without, keepsTransactions) = try arguments.read(0, rollbackRequest)
         guard let found = try block(reference) else { throw noBlock }
-        return ContinuationOrder(
+        return RollbackRequest(
             height: found.header.number, block: found.hash, without: without, keepsTransactions: keepsTransactions)
     }
 }
 
-private func continuationOrder(
+private func rollbackRequest(
     _ value: JSONValue
 ) throws(ArgumentError) -> (block: BlockReference, without: [Address], keepsTransactions: Bool) {
     let object = try objectArgument(value)

@@ -5,7 +5,7 @@ public import Primitives
 ///
 /// Whoever votes from there on signs for this decision, as votes before the first were for the genesis. So nobody is
 /// accused of signing one height in two eras, and what is proven of an earlier era stays true.
-public struct Continuation: Hashable, Sendable {
+public struct RecoveryRecord: Hashable, Sendable {
     /// That of the genesis is 0. Of two decisions the one with the greater number holds.
     public let era: UInt64
     /// The last block that stays.
@@ -63,7 +63,7 @@ public struct Continuation: Hashable, Sendable {
     }
 }
 
-extension Continuation: RLPEncodable, RLPDecodable {
+extension RecoveryRecord: RLPEncodable, RLPDecodable {
     public func encode(into encoder: inout RLPEncoder) {
         encoder.list { list in
             list.append(era)
@@ -95,19 +95,19 @@ extension Continuation: RLPEncodable, RLPDecodable {
 
 /// A continuation with the signatures of those who decided it. Nothing is checked yet.
 public struct Decision: Hashable, Sendable {
-    public let continuation: Continuation
+    public let recovery: RecoveryRecord
     /// Signatures of the identity that it gives to its era.
     public let seals: [Seal]
 
-    public init(_ continuation: Continuation, seals: [Seal]) {
-        (self.continuation, self.seals) = (continuation, seals)
+    public init(_ recovery: RecoveryRecord, seals: [Seal]) {
+        (self.recovery, self.seals) = (recovery, seals)
     }
 
     /// - Parameter keys: Of those who decide it.
-    public init(_ continuation: Continuation, of chain: ChainIdentity, by keys: [NodeKey]) {
-        let digest = continuation.identity(of: chain).genesis
+    public init(_ recovery: RecoveryRecord, of chain: ChainIdentity, by keys: [NodeKey]) {
+        let digest = recovery.identity(of: chain).genesis
         self.init(
-            continuation,
+            recovery,
             seals: keys.map { Seal(validator: $0.publicKey.address, signature: $0.sign(digest)) })
     }
 
@@ -116,7 +116,7 @@ public struct Decision: Hashable, Sendable {
         byOneOf trusted: [NodePublicKey], orBy council: Council? = nil, of chain: ChainIdentity,
         scheme: some SignatureScheme
     ) -> Bool {
-        let digest = continuation.identity(of: chain).genesis
+        let digest = recovery.identity(of: chain).genesis
         func holds(_ seal: Seal, by key: NodePublicKey?) -> Bool {
             key.map { scheme.verify(seal.signature, of: digest, by: $0) } ?? false
         }
@@ -133,14 +133,14 @@ public struct Decision: Hashable, Sendable {
 extension Decision: RLPEncodable, RLPDecodable {
     public func encode(into encoder: inout RLPEncoder) {
         encoder.list { list in
-            list.append(continuation)
+            list.append(recovery)
             list.append(list: seals)
         }
     }
 
     public init(from decoder: inout RLPDecoder) throws(RLPError) {
         var list = try decoder.list()
-        continuation = try Continuation(from: &list)
+        recovery = try RecoveryRecord(from: &list)
         seals = try list.array(of: Seal.self, max: Council.memberMax)
         try list.finish()
     }

@@ -46,7 +46,7 @@ extension Processes {
                 try await network.advance(1, network.record.nodes)
                 let run = try await NodeProgram.run("partition", "cn1", "/", "rn1", "--dir", network.folder.path)
                 try #require(run.succeeded, "\(run.testDescription)")
-                let outcome = try await WayBack(network.network).goOn(from: 0, keepsTransactions: false)
+                let outcome = try await NetworkRollback(network.network).rollBack(from: 0, keepsTransactions: false)
                 #expect(outcome.lagging == ["rn1"])
             }
         }

@@ -12,9 +12,9 @@ import Validation
 
 // The chain goes on from a block of its past: the disk first, then the node.
 extension Host {
-    /// Carries out `Action.goOn`.
-    func goOn(by eras: Eras) {
-        ledger.goOn(by: eras) { result in
+    /// Carries out `Action.rollBack`.
+    func rollBack(by eras: Eras) {
+        ledger.rollBack(by: eras) { result in
             switch result {
             case .failure(let failure): self.post(.storageFailed("the rollback failed: \(failure)"))
             case .success(let end): self.beginVotes(of: eras, after: end)
@@ -23,18 +23,18 @@ extension Host {
     }
 
     /// Nothing is signed in the new era before its vote log has begun.
-    private nonisolated func beginVotes(of eras: Eras, after end: RewoundChain) {
-        let goOn = { @Sendable in self.loop.execute { self.assumeIsolated { $0.continued(after: end) } } }
-        guard let votes else { return goOn() }
+    private nonisolated func beginVotes(of eras: Eras, after end: RolledBackChain) {
+        let rollBack = { @Sendable in self.loop.execute { self.assumeIsolated { $0.rolledBack(after: end) } } }
+        guard let votes else { return rollBack() }
         votes.begin(era: eras.identity.genesis) { failure in
-            if let failure { self.post(.storageFailed(failure)) } else { goOn() }
+            if let failure { self.post(.storageFailed(failure)) } else { rollBack() }
         }
     }
 
     /// The orders that this node was given to misbehave are forgotten with the blocks.
-    private func continued(after end: RewoundChain) {
+    private func rolledBack(after end: RolledBackChain) {
         forgetMisconduct()
-        staking?.goBack()
+        staking?.rollBack()
         // What was in blocks comes first: what waited may follow on its nonces.
         let waiting = end.transactions + node.transactionsToKeep
         let isKept = board.chain.eras.latest?.keepsTransactions == true
@@ -42,7 +42,7 @@ extension Host {
             blocksLeft: StrandedTransactions.blocksMax, contracts: isKept ? end.contracts.union(stranded.contracts) : []
         )
         let overrides = end.overrides + (isKept ? node.pendingOverrides : [])
-        handle(.continued(end.head, end.councils))
+        handle(.rolledBack(end.head, end.councils))
         if !overrides.isEmpty { handle(.overridden(overrides)) }
         rewriteOverrides()
         guard !waiting.isEmpty else { return rewriteJournal() }
@@ -53,7 +53,7 @@ extension Host {
 }
 
 /// Where a chain has gone back to.
-struct RewoundChain: Sendable {
+struct RolledBackChain: Sendable {
     let head: ChainHead
     let councils: ProvenCouncils
     /// What waits for a block again.
@@ -64,7 +64,7 @@ struct RewoundChain: Sendable {
 }
 
 /// Takes the whole network back, as JSON-RPC asks for it, in the name of whoever launched it.
-struct HostEras: EraService {
+struct HostEras: RollbackService {
     let host: Host
     let board: Board
     let readers: StoreReaderPool
@@ -78,7 +78,7 @@ struct HostEras: EraService {
     private static let patience = Duration.seconds(5)
     private static let interval = Duration.milliseconds(1)
 
-    func goOn(by order: ContinuationOrder) async -> Result<Continuation, FaultRefusal> {
+    func rollBack(by order: RollbackRequest) async -> Result<RecoveryRecord, FaultRefusal> {
         if let reason = problem(endingAt: order.height) { return .failure(FaultRefusal(reason)) }
         let proposal: ProposedRollback = ProposedRollback(
             height: order.height, keepsTransactions: order.keepsTransactions,
@@ -107,7 +107,7 @@ struct HostEras: EraService {
         }
     }
 
-    private func rollBack(by order: ContinuationOrder) async -> Result<Continuation, FaultRefusal> {
+    private func rollBack(by order: RollbackRequest) async -> Result<RecoveryRecord, FaultRefusal> {
         let council = await host.moment { $0.council(at: order.height + 1) }.answer
         let without = order.without + (await gone(from: council))
         let staying = council.members.filter { !without.contains($0.address) }
@@ -116,27 +116,27 @@ struct HostEras: EraService {
                 FaultRefusal("the council would be empty: use `recover --keep` to keep all validators"))
         }
         let genesis = board.chain.genesis.identity
-        let continuation = await host.moment { node in
+        let recovery = await host.moment { node in
             node.eras.next(
                 from: order.height, order.block, next, decidedAt: order.decidedAt ?? WallClock.milliseconds,
                 keepsTransactions: order.keepsTransactions)
         }.answer
-        await host.handle(.decided(Decision(continuation, of: genesis, by: [key])))
+        await host.handle(.decided(Decision(recovery, of: genesis, by: [key])))
         let end = ContinuousClock.now + Self.patience
         while ContinuousClock.now < end, !Task.isCancelled {
             let (latest, isOfOneEra) = await host.moment { ($0.eras.latest, $0.isOfOneEra) }.answer
-            if latest == continuation, isOfOneEra { return .success(continuation) }
-            if let latest, latest.era >= continuation.era, latest != continuation {
+            if latest == recovery, isOfOneEra { return .success(recovery) }
+            if let latest, latest.era >= recovery.era, latest != recovery {
                 return .failure(FaultRefusal("another rollback happened at the same time: try again"))
             }
             // It fails only where this task is cancelled, which ends the loop.
             try? await Task.sleep(for: Self.interval)
         }
         let latest = await host.moment { $0.eras.latest }.answer
-        guard latest == continuation else {
+        guard latest == recovery else {
             return .failure(FaultRefusal("this node could not roll back: see its log"))
         }
-        return .success(continuation)
+        return .success(recovery)
     }
 }
 
@@ -173,10 +173,10 @@ struct SelfRecovery {
         do {
             let found = try eras.readers.read { (view) throws(StorageError) in try view.head(endingAt: height) }
             guard let head = found else { return }
-            var order = ContinuationOrder(
+            var order = RollbackRequest(
                 height: height, block: head.hash, without: stop.guilty, keepsTransactions: true)
             order.decidedAt = head.extension.timestampMilliseconds
-            let outcome = await eras.goOn(by: order)
+            let outcome = await eras.rollBack(by: order)
             // Another node may know of more guilty ones: one of the two decisions holds for all.
             guard await eras.host.moment({ $0.standstill }).answer != nil else {
                 return log.notice("the network recovered automatically from block \(height)")
