@@ -88,7 +88,7 @@ swift_build() {
         printf '\r\033[K' >&2
     fi
     [ "$status" -eq 0 ] || cat "$log" >&2
-    warnings=$(awk '/^\/.*: .*warning: / && !seen[$0]++ { count++ } END { print count + 0 }' "$log")
+    warnings=$(awk '/^\/.*:[0-9]+:[0-9]+: .*warning: / && !seen[$0]++ { count++ } END { print count + 0 }' "$log")
     mv "$log" "$build_log"
     [ "$status" -eq 0 ] || die "$title: failed with exit code $status; the output above is also in $PWD/$build_log"
     say "$title: done in $(minutes_and_seconds $((SECONDS - start)))"
