@@ -16,6 +16,8 @@ let basics: [Target] = [
     .systemLibrary(name: "CMachine"),
     // Everything that differs between Linux and macOS. It exports the C library and Foundation.
     shell("Platform", uses: []),
+    // The only ways to wait: for a signal, or by polling what cannot send one.
+    shell("Waiting", uses: []),
     // The sample files and the dashboard, as text in the program.
     pure("EmbeddedFiles"),
     pure("Primitives"),
@@ -45,7 +47,8 @@ let blocks: [Target] = [
     // How the validators of other people's permissioned networks seal their blocks.
     pure("Seals", uses: ["Primitives", "Crypto", "EthereumChain"]),
     // What would come of a transaction, or came of one: calls, simulated blocks, traces.
-    pure("Calls", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain"]),
+    pure(
+        "Calls", uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain"]),
 ]
 
 // What can be proven to anybody, and the contracts of the chain, which can check such a proof.
@@ -115,9 +118,15 @@ let assembly: [Target] = [
 
 // How nodes agree on blocks and watch each other: one whole node as a value.
 let node: [Target] = [
+    // Positions, barriers and rollbacks across the processes of a network.
+    pure("Coordination", uses: ["Primitives", "Chain"]),
     pure("Consensus", uses: ["Primitives", "Crypto", "Chain"]),
     pure("Ranger", uses: ["Primitives", "Chain", "FaultProofs"]),
-    pure("Node", uses: ["Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "Consensus", "Ranger"]),
+    pure(
+        "Node",
+        uses: [
+            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "Coordination", "Consensus", "Ranger",
+        ]),
     // Nodes that break the rules on purpose.
     pure(
         "Misconduct",
@@ -138,7 +147,7 @@ let process: [Target] = [
     shell(
         "RPCServer",
         uses: [
-            "Primitives", "Compression", "Crypto", "JSON", "Page", "HTTPHeads", .nio, .nioPosix, .nioHTTP1,
+            "Waiting", "Primitives", "Compression", "Crypto", "JSON", "Page", "HTTPHeads", .nio, .nioPosix, .nioHTTP1,
             .nioWebSocket,
         ]),
     // Reads blocks, transactions and receipts from the JSON of other nodes.
@@ -149,15 +158,15 @@ let process: [Target] = [
     shell(
         "EthRPC",
         uses: [
-            "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
+            "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
             "FaultProofs", "Governance", "Consensus", "Ranger", "RPCServer",
         ]),
     // Methods for developers' tools: debug_, trace_, txpool_, ots_, anvil_, eth_simulateV1.
     shell(
         "DebugRPC",
         uses: [
-            "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
-            "Governance", "RPCServer", "EthRPC", .nio,
+            "Waiting", "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain",
+            "Calls", "Governance", "Coordination", "RPCServer", "EthRPC", .nio,
         ]),
     // council_, ranger_, klay_, testnet_. Assembles the method table and starts the server.
     shell(
@@ -171,7 +180,7 @@ let process: [Target] = [
     shell(
         "Follower",
         uses: [
-            "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
+            "Waiting", "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
             "FaultProofs", "Storage", "EthJSON",
         ]),
     shell(
@@ -180,26 +189,26 @@ let process: [Target] = [
     shell(
         "ChainClient",
         uses: [
-            "Platform", "Primitives", "Compression", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess", "Network",
-            "HTTPHeads", "Configuration", .nio, .nioPosix, .nioHTTP1,
+            "Platform", "Waiting", "Primitives", "Compression", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess",
+            "Coordination", "Network", "HTTPHeads", "Configuration", .nio, .nioPosix, .nioHTTP1,
         ]),
     // A running node: performs the decisions of `Node` on sockets, disk and clock.
     shell(
         "NodeHost",
         uses: [
-            "CMachine", "Platform", "Primitives", "Health", "Journals", "Crypto", "Trie", "JSON", "EVM", "Chain",
-            "Validation",
-            "EthereumChain", "Calls", "FaultProofs", "NativeCalls", "EconomyAgents", "SystemContracts", "Consensus",
-            "Ranger", "Node", "Misconduct", "Network", "Storage", "RPCServer", "CallDecoding", "EthRPC", "ChainRPC",
-            "Configuration", "ChainClient", .nio, .nioPosix, .logging,
+            "CMachine", "Platform", "Waiting", "Primitives", "Health", "Journals", "Crypto", "Trie", "JSON", "EVM",
+            "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs", "ChainAccess", "NativeCalls",
+            "EconomyAgents", "SystemContracts", "Coordination", "Consensus", "Ranger", "Node", "Misconduct", "Network",
+            "Storage", "RPCServer", "CallDecoding", "EthRPC", "ChainRPC", "Configuration", "ChainClient", .nio,
+            .nioPosix, .logging,
         ]),
     // What the processes of off-chain protocols share: directory, records on disk, HTTP API, health, rollbacks.
     shell(
         "ServiceHost",
         uses: [
-            "Platform", "Primitives", "Health", "Crypto", "JSON", "Chain", "Validation", "ChainAccess", "OffChain",
-            "Storage",
-            "RPCServer", "EthRPC", "Configuration", "ChainClient", "NodeHost", .nio, .nioPosix, .nioHTTP1, .logging,
+            "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "Chain", "Validation", "ChainAccess",
+            "OffChain", "Coordination", "Storage", "RPCServer", "EthRPC", "Configuration", "ChainClient", "NodeHost",
+            .nio, .nioPosix, .nioHTTP1, .logging,
         ]),
 ]
 
@@ -208,8 +217,8 @@ let featureServices: [Target] = [
     shell(
         "CourtService",
         uses: [
-            "Primitives", "Health", "Crypto", "EVM", "Chain", "Validation", "ChainAccess", "CourtContracts",
-            "CourtAgents", "EthRPC", "Configuration", "ChainClient", "NodeHost", .logging,
+            "Waiting", "Primitives", "Health", "Crypto", "EVM", "Chain", "Validation", "ChainAccess", "CourtContracts",
+            "CourtAgents", "Coordination", "EthRPC", "Configuration", "ChainClient", "NodeHost", .logging,
         ]),
     shell(
         "EconomyService",
@@ -220,35 +229,37 @@ let featureServices: [Target] = [
     shell(
         "ChildChainService",
         uses: [
-            "Platform", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "Calls", "ChainAccess",
-            "ChildChainContracts", "ChildChainAgents", "RPCServer", "EthRPC", "ChainRPC",
+            "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "Calls",
+            "ChainAccess", "ChildChainContracts", "ChildChainAgents", "Coordination", "RPCServer", "EthRPC", "ChainRPC",
             "Configuration", "ChainClient", "NodeHost", .logging,
         ]),
     shell(
         "ChannelService",
         uses: [
-            "Platform", "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "OffChain", "ChannelAgents",
-            "Network",
-            "Configuration", "ChainClient", "NodeHost", "ServiceHost", .nio, .nioPosix, .nioHTTP1,
+            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "OffChain",
+            "ChannelAgents", "Coordination", "Network", "Configuration", "ChainClient", "NodeHost", "ServiceHost", .nio,
+            .nioPosix, .nioHTTP1,
         ]),
     shell(
         "PlasmaService",
         uses: [
             "Primitives", "Crypto", "JSON", "Chain", "Validation", "ChainAccess", "OffChain", "PlasmaAgents",
-            "RPCServer", "Configuration", "ChainClient", "NodeHost", "ServiceHost", .nio, .nioPosix, .nioHTTP1,
+            "Coordination", "RPCServer", "Configuration", "ChainClient", "NodeHost", "ServiceHost", .nio, .nioPosix,
+            .nioHTTP1,
         ]),
     shell(
         "ShardService",
         uses: [
-            "Primitives", "Health", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "ChainAccess", "OffChain",
-            "ChildChainAgents", "ShardContracts", "ShardAgents", "RPCServer", "EthRPC", "Configuration", "ChainClient",
-            "NodeHost", "ServiceHost", "ChildChainService", .logging,
+            "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "ChainAccess",
+            "OffChain", "ChildChainAgents", "ShardContracts", "ShardAgents", "Coordination", "RPCServer", "EthRPC",
+            "Configuration", "ChainClient", "NodeHost", "ServiceHost", "ChildChainService", .logging,
         ]),
     shell(
         "GatewayService",
         uses: [
-            "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "HTTPHeads", "RPCServer", "EthRPC", "Configuration",
-            "ChainClient", "NodeHost", "ServiceHost", .nio, .nioPosix, .nioHTTP1, .nioWebSocket,
+            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "Coordination", "HTTPHeads",
+            "RPCServer", "EthRPC", "Configuration", "ChainClient", "NodeHost", "ServiceHost", .nio, .nioPosix,
+            .nioHTTP1, .nioWebSocket,
         ]),
 ]
 
@@ -262,7 +273,8 @@ let tools: [Target] = [
             "Primitives", "Health", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs",
             "Wasm", "ChainAccess", "OffChain", "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents",
             "ChildChainContracts", "ChildChainAgents", "CourtContracts", "CourtAgents", "ChannelAgents", "PlasmaAgents",
-            "ShardContracts", "ShardAgents", "SystemContracts", "Consensus", "Ranger", "Node", "Misconduct", "Lab",
+            "ShardContracts", "ShardAgents", "SystemContracts", "Coordination", "Consensus", "Ranger", "Node",
+            "Misconduct", "Lab",
         ]),
     // Reads the scenario files of the lab.
     shell("Scenarios", uses: ["Platform", "Primitives", "JSON", "FaultProofs", "Configuration", "Lab"]),
@@ -276,36 +288,34 @@ let tools: [Target] = [
     shell(
         "Launcher",
         uses: [
-            "Platform", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "NativeCalls",
-            "Governance",
-            "CourtAgents", "Configuration", "ChainClient",
+            "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess",
+            "NativeCalls", "Governance", "CourtAgents", "Coordination", "Configuration", "ChainClient",
         ]),
     // The load generator: signs and sends thousands of transactions a second, and measures their inclusion.
     shell(
         "Load",
         uses: [
-            "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "Configuration", "ChainClient", "Launcher",
+            "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "Configuration", "ChainClient",
+            "Launcher",
         ]),
     // Runs the lab's scenarios and the benchmarks on real processes.
     shell(
         "LabRunner",
         uses: [
-            "Platform", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "Network", "Configuration",
-            "ChainClient", "Lab",
-            "Scenarios", "Launcher", "Load", .nioPosix,
+            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "Network", "Configuration",
+            "ChainClient", "Lab", "Scenarios", "Launcher", "Load", .nioPosix,
         ]),
     // The sample programs and contracts that `firetower example` gives.
     shell("Examples", uses: ["Platform", "EmbeddedFiles"]),
     shell(
         "Commands",
         uses: [
-            "Platform", "EmbeddedFiles", "Primitives", "Health", "Crypto", "Trie", "JSON", "EVM", "Chain", "Validation",
-            "EthereumChain",
-            "Seals",
-            "Calls", "FaultProofs", "ChainAccess", "NativeCalls", "SystemContracts", "Node", "Misconduct", "Storage",
-            "Page", "RPCServer", "CallDecoding", "EthRPC", "ChainRPC", "Follower", "Configuration", "ChainClient",
-            "NodeHost", "ServiceHost", "Lab", "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Load",
-            "LabRunner", "Examples", .nio, .nioPosix, .logging, .arguments,
+            "Platform", "Waiting", "EmbeddedFiles", "Primitives", "Health", "Crypto", "Trie", "JSON", "EVM", "Chain",
+            "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs", "ChainAccess", "NativeCalls",
+            "SystemContracts", "Coordination", "Node", "Misconduct", "Storage", "Page", "RPCServer", "CallDecoding",
+            "EthRPC", "ChainRPC", "Follower", "Configuration", "ChainClient", "NodeHost", "ServiceHost", "Lab",
+            "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix,
+            .logging, .arguments,
         ]),
 ]
 
@@ -323,7 +333,7 @@ let featureCommands: [Target] = [
     shell(
         "ChildChainCommands",
         uses: [
-            "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "ChainAccess",
+            "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "ChainAccess",
             "ChildChainContracts", "ChildChainAgents", "Misconduct", "Configuration", "ChainClient", "NodeHost",
             "ChildChainService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
         ], excluding: ["Dashboard"]),
@@ -339,23 +349,25 @@ let featureCommands: [Target] = [
     shell(
         "CourtCommands",
         uses: [
-            "Primitives", "Crypto", "JSON", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts", "CourtAgents",
-            "Configuration", "ChainClient", "NodeHost", "CourtService", "Scenarios", "Launcher", "LabRunner",
-            "Commands", .arguments,
+            "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts",
+            "CourtAgents", "Configuration", "ChainClient", "NodeHost", "CourtService", "Scenarios", "Launcher",
+            "LabRunner", "Commands", .arguments,
         ], excluding: ["Dashboard"]),
 
     shell(
         "ChannelCommands",
         uses: [
-            "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "ChannelAgents", "Configuration", "ChainClient",
-            "ServiceHost", "ChannelService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
+            "Waiting", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "ChannelAgents", "Configuration",
+            "ChainClient", "ServiceHost", "ChannelService", "Scenarios", "Launcher", "LabRunner", "Commands",
+            .arguments,
         ], excluding: ["Dashboard"]),
 
     shell(
         "PlasmaCommands",
         uses: [
-            "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "OffChain", "PlasmaAgents", "Configuration",
-            "ChainClient", "ServiceHost", "PlasmaService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
+            "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "OffChain", "PlasmaAgents",
+            "Configuration", "ChainClient", "ServiceHost", "PlasmaService", "Scenarios", "Launcher", "LabRunner",
+            "Commands", .arguments,
         ], excluding: ["Dashboard"]),
     shell(
         "ReserveCommands",
@@ -366,17 +378,15 @@ let featureCommands: [Target] = [
     shell(
         "GatewayCommands",
         uses: [
-            "Primitives", "JSON", "RPCServer", "Configuration", "ChainClient", "NodeHost", "ServiceHost",
-            "GatewayService", "Launcher",
-            "Commands", .arguments,
+            "Waiting", "Primitives", "JSON", "RPCServer", "Configuration", "ChainClient", "NodeHost", "ServiceHost",
+            "GatewayService", "Launcher", "Commands", .arguments,
         ], excluding: ["Dashboard"]),
     shell(
         "ShardCommands",
         uses: [
-            "Platform", "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess", "NativeCalls",
-            "ChildChainContracts",
-            "ChildChainAgents", "ShardContracts", "ShardAgents", "Configuration", "ChainClient", "NodeHost",
-            "ServiceHost", "ShardService", "Launcher", "Load", "Commands", .arguments,
+            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess", "NativeCalls",
+            "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents", "Coordination", "Configuration",
+            "ChainClient", "NodeHost", "ServiceHost", "ShardService", "Launcher", "Load", "Commands", .arguments,
         ], excluding: ["Dashboard"]),
 ]
 
@@ -426,8 +436,8 @@ let sampleFeature: [Target] = [
     shell(
         "HeartbeatService",
         uses: [
-            "Crypto", "JSON", "ABI", "Chain", "Validation", "ChainAccess", "NativeCalls", "RPCServer", "EthRPC",
-            "Configuration", "ChainClient", "NodeHost", "HeartbeatContracts", "HeartbeatAgents", .logging,
+            "Waiting", "Crypto", "JSON", "ABI", "Chain", "Validation", "ChainAccess", "NativeCalls", "RPCServer",
+            "EthRPC", "Configuration", "ChainClient", "NodeHost", "HeartbeatContracts", "HeartbeatAgents", .logging,
         ]),
     shell(
         "HeartbeatCommands",
@@ -530,8 +540,8 @@ let tests: [Target] = [
     tests(
         "NodeTests",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts", "Consensus",
-            "Ranger", "Node", "Misconduct", "SampleChain",
+            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts", "Coordination",
+            "Consensus", "Ranger", "Node", "Misconduct", "SampleChain",
         ]),
     tests("NetworkTests", uses: ["Primitives", "Crypto", "Network", .nio, .nioPosix, .nioEmbedded]),
     tests(
@@ -576,19 +586,18 @@ let tests: [Target] = [
     tests(
         "LauncherTests",
         uses: [
-            "COpenSSL", "Platform", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "ChainAccess",
-            "NativeCalls", "Node",
-            "Network", "RPCServer", "Configuration", "ChainClient", "Lab", "Launcher", "Load", "LabRunner", .nio,
-            .nioPosix, .nioHTTP1,
+            "COpenSSL", "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "ChainAccess",
+            "NativeCalls", "Node", "Network", "RPCServer", "Configuration", "ChainClient", "Lab", "Launcher", "Load",
+            "LabRunner", .nio, .nioPosix, .nioHTTP1,
         ]),
     tests(
         "ProcessTests",
         uses: [
             "Primitives", "Compression", "Crypto", "JSON", "ABI", "Chain", "Validation", "EthereumChain", "Calls",
             "FaultProofs", "ChainAccess", "EconomyContracts", "ChildChainContracts", "ChildChainAgents", "CourtAgents",
-            "SystemContracts", "Node", "Misconduct", "Storage", "RPCServer", "EthJSON", "EthRPC", "Configuration",
-            "ChainClient", "NodeHost", "ChildChainService", "ClientProfiles", "Launcher", "Load", "Commands",
-            "EconomyCommands", "ChildChainCommands", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
+            "SystemContracts", "Coordination", "Node", "Misconduct", "Storage", "RPCServer", "EthJSON", "EthRPC",
+            "Configuration", "ChainClient", "NodeHost", "ChildChainService", "ClientProfiles", "Launcher", "Load",
+            "Commands", "EconomyCommands", "ChildChainCommands", "SampleChain", "RPCCases", .nio, .nioPosix, .nioHTTP1,
             .nioWebSocket, .logging,
         ]),
     tests("TidyTests", uses: []),

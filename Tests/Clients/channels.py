@@ -148,7 +148,7 @@ def deposit_sees_the_latest_balance(channels):
 
 
 def unfunded_deposit_is_reported(channels):
-    """Kept cheat codes come before kept transactions, so the second one takes the KLAY for the deposit."""
+    """A kept deposit comes before a later cheat code that takes the KLAY, but one that is sent again comes after it."""
     def codes():
         return [one["code"] for one in channels.nodes()["bob"]["status"]["findings"]]
 
@@ -157,6 +157,15 @@ def unfunded_deposit_is_reported(channels):
     channels.run("deposit", "bob", "hub2", 20_000)
     channels.network.set_balance(account, KLAY)
     expect(rolls_back(channels, before, keeps=True), "the rollback was refused")
+    expect(codes() == [], f"after the rollback: {codes()}")
+    channels.chain.ask("evm_setAutomine", False)
+    channels.network.set_balance(account, 30_000 * KLAY)
+    manual = channels.chain.eth.block_number
+    channels.chain.ask("evm_setIntervalMining", 250)
+    channels.run("deposit", "bob", "hub2", 20_000)
+    expect(rolls_back(channels, manual), "the second rollback was refused")
+    channels.chain.ask("anvil_setBalance", account, hex(KLAY))
+    channels.chain.ask("evm_setIntervalMining", 250)
     channels.chain.wait("the finding", lambda: codes() == ["channel.depositUnfunded"])
     advice = next(text for text in channels.network.run("channel", "status").split("`")[1::2] if " fund " in text)
     subprocess.run(advice.replace("AMOUNT", "30000"), shell=True, check=True, cwd=channels.network.directory)

@@ -221,7 +221,7 @@ class Faults(unittest.TestCase):
             self.assertGreater(self.eth.block_number, first + 2)
             now = [(log["blockNumber"] - first, hashes.index(log["transactionHash"])) for log in self.logs(first)]
             if handling == "keep":
-                self.assertEqual(sorted(index for _, index in now), [0, 1, 2])
+                self.assertEqual(now, [(0, 0), (1, 1), (2, 2)])
             elif handling == "reorder":
                 self.assertTrue([index for _, index in now] != [0, 1, 2] == sorted(index for _, index in now), now)
             else:
@@ -251,6 +251,17 @@ class Faults(unittest.TestCase):
         self.assertEqual(watched.get_new_entries(), watched.get_all_entries())
         self.client.ask("gateway_reorg", 1, "drop")
         self.assertEqual([(log["transactionHash"], log["removed"]) for log in watched.get_new_entries()], [(sent, True)])
+
+    def test_reorganizations_keep_cheat_codes_in_their_places(self):
+        self.client.ask("evm_setAutomine", True)
+        account = "0x" + "00" * 19 + "77"
+        for amount, handling in ((100, "keep"), (200, "reorder")):
+            payment = {"from": self.accounts[0], "to": account, "value": 1}
+            self.client.receipt(self.eth.send_transaction(payment))
+            self.client.ask("anvil_setBalance", account, hex(amount))
+            self.client.receipt(self.eth.send_transaction(payment))
+            self.client.ask("gateway_reorg", 2, handling)
+            self.assertEqual(self.eth.get_balance(account), amount + 1, handling)
 
     def test_random_reorganizations_spare_finalized_blocks(self):
         self.faults("reorg depth=5 rate=50%", "finality-lag blocks=2")

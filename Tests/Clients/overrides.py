@@ -4,18 +4,15 @@
     overrides.py --program PATH [TEST ...]
 """
 
-import argparse
 import concurrent.futures
 import gzip
 import json
-import pathlib
 import subprocess
-import sys
 import unittest
 
-from anvil import CONTRACT, DEADLINE, DEV0, DEV1, STRANGER, Client, temporary_folder, wait_until
+from anvil import CONTRACT, DEADLINE, DEV0, DEV1, STRANGER, temporary_folder, wait_until
+from network import Network, main
 
-PROGRAM = None
 # Returns slot 0.
 READER = "0x5f545f5260205ff3"
 # Stores the hash of the block that the calldata names in slot 0, and logs.
@@ -25,32 +22,6 @@ REWARDS, DEVELOPMENT, STAKING = (f"0x{number:040x}" for number in range(0x401, 0
 
 def word(number):
     return f"0x{number:064x}"
-
-
-class Network:
-    def __init__(self, add_cleanup, *options):
-        self.folder = temporary_folder(add_cleanup) / "net"
-        add_cleanup(self.command, "reset", "--force")
-        self.succeed("up", "--base-port", "0", *options)
-
-    def command(self, *words):
-        return subprocess.run([PROGRAM, *words, "--dir", self.folder], capture_output=True, text=True, timeout=2 * DEADLINE)
-
-    def succeed(self, *words):
-        done = self.command(*words)
-        if done.returncode != 0:
-            raise AssertionError(f"{words}: {done.stdout}{done.stderr}")
-
-    @property
-    def nodes(self):
-        return [Client(node["rpcUrl"]) for node in json.loads((self.folder / "network.json").read_text("utf-8"))["nodes"]]
-
-    def everywhere(self, method, *parameters):
-        """The distinct answers of all nodes."""
-        return {json.dumps(node(method, *parameters)) for node in self.nodes}
-
-    def faults(self):
-        return [fault for node in self.nodes for fault in node("ranger_getFaults")]
 
 
 def block(rpc, number="latest"):
@@ -322,7 +293,7 @@ class Together(unittest.TestCase):
         rpc("anvil_mine", 10_000_000)
         self.assertEqual([rpc.head("number"), supply(rpc) - minted(rpc)], [start + 10_000_000, unminted])
         self.assertEqual([int(block(rpc, height)["gasLimit"], 16) for height in (8_999, 9_000)], [30_000_000, 20_000_000])
-        follow = [PROGRAM, "follow", rpc.url, "--genesis", network.folder / "genesis.json", "--until", "6000", "--rpc", "none"]
+        follow = [Network.program, "follow", rpc.url, "--genesis", network.folder / "genesis.json", "--until", "6000", "--rpc", "none"]
         done = subprocess.run([*follow, "--dir", network.folder.parent / "audit"], capture_output=True, timeout=2 * DEADLINE)
         self.assertEqual(done.returncode, 2, done.stdout + done.stderr)
         sent = rpc.pay()
@@ -362,8 +333,4 @@ class Together(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--program", required=True, type=pathlib.Path)
-    arguments, tests = parser.parse_known_args()
-    PROGRAM = arguments.program.resolve()
-    unittest.main(argv=[sys.argv[0], *tests])
+    main(__doc__)

@@ -19,7 +19,7 @@ struct `The progress of a node` {
                 : .ok(#"{"jsonrpc":"2.0","id":1,"result":{"stopped":\#(stopped),"followedHeight":"0x5"}}"#)
         }
         let network = server.network(of: "cn1", .council)
-        #expect(await network.progress(of: network.record.nodes[0], at: 5) == words)
+        #expect(try await network.progress(of: network.record.nodes[0], at: 5) == words)
         try await server.stop()
     }
 }

@@ -6,6 +6,7 @@ import Primitives
 import RPCServer
 import Synchronization
 import Testing
+import Waiting
 
 @testable import ChainClient
 @testable import Launcher

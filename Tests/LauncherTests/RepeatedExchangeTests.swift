@@ -2,6 +2,7 @@ import Configuration
 import NIOHTTP1
 import Primitives
 import Testing
+import Waiting
 
 @testable import ChainClient
 

@@ -42,9 +42,9 @@ import Validation
     @Test mutating func `a silent peer is waited for once, and gets everything again`() throws {
         let serial = try #require(batches(node.handle(.overridden([gift]), at: .zero))[1]?.serial)
         _ = node.handle(.heard(.overridesReceived(serial: serial, height: 0), from: 1), at: .zero)
-        #expect(!node.havePeersConfirmed(serial, at: .zero))
+        #expect(node.expectsConfirmation(of: serial, at: .zero))
         let (later, second) = (OverrideGossip.timeout, Override(id: 6, .nonce(.zero, 1)))
-        #expect(node.havePeersConfirmed(serial, at: later))
+        #expect(!node.expectsConfirmation(of: serial, at: later))
         #expect(batches(node.handle(.overridden([second]), at: later)).mapValues(\.overrides) == [1: [second]])
         #expect(batches(node.handle(.timer(.maintenance), at: later)).mapValues(\.overrides) == [2: [gift, second]])
     }

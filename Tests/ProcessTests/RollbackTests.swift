@@ -1,6 +1,7 @@
 import Chain
 import ChainAccess
 import Configuration
+import Coordination
 import Crypto
 import JSON
 import Primitives
@@ -47,7 +48,7 @@ extension Processes {
                 let run = try await NodeProgram.run("partition", "cn1", "/", "rn1", "--dir", network.folder.path)
                 try #require(run.succeeded, "\(run.testDescription)")
                 let outcome = try await NetworkRollback(network.network).rollBack(from: 0, keepsTransactions: false)
-                #expect(outcome.lagging == ["rn1"])
+                #expect(outcome.absent.map(\.name) == ["rn1"])
             }
         }
 

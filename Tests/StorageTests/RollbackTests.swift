@@ -49,7 +49,8 @@ struct `A chain that goes on from a block of its past` {
             let (height, old) = (Height.random(in: 0...chain.head.number, using: &dice), chain)
             let left = try rollBack(store, &chain, to: height, &eras)
             #expect(store.head.hash == chain.head.hash)
-            #expect(left.transactions == old.blocks.dropFirst(Int(height)).flatMap(\.block.transactions))
+            #expect(
+                left.blocks.flatMap(\.transactions) == old.blocks.dropFirst(Int(height)).flatMap(\.block.transactions))
             for block in old.blocks.dropFirst(Int(height)) {
                 #expect(try store.leftBlock(block.hash) != nil)
                 for transaction in block.block.transactions {
@@ -102,7 +103,7 @@ struct `A chain that goes on from a block of its past` {
         for _ in 0..<9 { try ahead.grow(transfers: 1) }
         var eras = Eras(chain.genesis.identity)
         eras.begin(decision(1, ahead, from: 7, after: eras))
-        #expect(try store.rollBack(by: eras).transactions.isEmpty)
+        #expect(try store.rollBack(by: eras).blocks.isEmpty)
         #expect(store.head.height == 3)
         #expect(try store.eras(of: chain.genesis.identity) == eras)
     }

@@ -11,6 +11,7 @@ FEATURES = {
     ],
     "cheat-codes": ["anvil", "overrides"],
     "chain-trees": ["ProcessTests.Processes/`A chain tree`"],
+    "coordination": ["SimulatorTests.CoordinationTests", "NodeTests.NetworkOperationTests", "barriers"],
     "consensus": [
         "ConsensusTests", "NodeTests", "SimulatorTests.ChangingCouncilTests", "SimulatorTests.HealingTests",
         "ProcessTests.Processes/`A council that votes`", "ProcessTests.Processes/`A network that goes back`",

@@ -57,6 +57,10 @@ public struct BlockExecution<State: StateReader>: ~Copyable {
         try journal.peek(sender)?.nonce ?? 0
     }
 
+    mutating func hasCode(_ account: Address) throws(State.Failure) -> Bool {
+        try journal.peek(account)?.hasCode == true
+    }
+
     // MARK: Steps of the chain
 
     /// What Osaka does before the first transaction: tells the beacon roots contract its root (EIP-4788), and from

@@ -20,6 +20,8 @@ public struct BuildRequest: Sendable {
     public var overrides: [Override] = []
     /// `BlockCheats.clockOffset`.
     public var clockOffset: Int64 = 0
+    /// A candidate that calls one of these accounts is left out while the account has no code.
+    public var requiredCode: Set<Address> = []
 
     public init(
         ancestry: Ancestry, beneficiary: Address, timestampMilliseconds: UInt64, candidates: [SentTransaction] = [],
@@ -121,6 +123,11 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
     /// Appends the candidate, or leaves it and all later ones of its sender out.
     mutating func appendIfPossible(_ candidate: SentTransaction) throws(Ledger.Failure) {
         guard !stopped.contains(candidate.sender) else { return }
+        if let callee = candidate.transaction.to, request.requiredCode.contains(callee), try !execution.hasCode(callee)
+        {
+            stopped.insert(candidate.sender)
+            return
+        }
         do throws(ValidationFailure<Ledger.Failure>) {
             try append(candidate)
         } catch .unreadable(let failure) {

@@ -29,6 +29,11 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
 
     /// What its transactions have cost, without those that a rollback has discarded.
     package var gasSpent: UInt256 { costs.total }
+    /// Whether a call is pending, or due and not known to keep failing.
+    package var isSending: Bool {
+        attempts.values.contains { !$0.transactions.isEmpty || $0.failures < Self.failuresUntilWarning }
+    }
+
     private var costs = TransactionCosts()
 
     private let proxy: DeploymentProxy

@@ -39,12 +39,16 @@ public enum Event: Sendable {
     case timer(NodeTimer)
     /// The disk refuses to take blocks or votes: say nothing more that others would rely on.
     case storageFailed(String)
-    /// Whoever commands this node has decided that the chain goes on from a block of its past.
-    indirect case decided(Decision)
+    /// The node's operator has decided on a rollback, after which these cheat codes are pending.
+    indirect case decided(Decision, restoring: [Override.Change] = [])
     /// The disk has gone back as it was told to (`Action.rollBack`): this is the last block there, and who was in the council.
     indirect case rolledBack(ChainHead, ProvenCouncils)
-    /// Somebody must know the newest block that any peer has by now: see `Node.hasCaughtUp`.
+    /// What a rollback has kept, directly after `rolledBack` or at the start.
+    indirect case replay(ReplayQueue)
+    /// Asks all peers for a response, which follows everything that they have sent before: see `Node.silentPeers`.
     case survey
+    /// A barrier has found this node behind. On an idle chain, nothing else repeats a lost announcement.
+    case foundBehind
     /// A cheat code removes these transactions from the pool.
     case dropped([Hash32])
     /// Overrides from a client or from the disk. All peers are asked to confirm, even if there are none.

@@ -176,7 +176,7 @@ extension Node {
 
     /// Whether somebody has ordered a block.
     var hasOrder: Bool {
-        clock.blocksDue > 0 || (overrides.hasMining && overrideGossip.mayMine)
+        clock.blocksDue > 0 || isReplayDue || (overrides.hasMining && overrideGossip.mayMine)
             || mempool.pool.hasOrder(baseFee: nextBaseFee)
     }
 

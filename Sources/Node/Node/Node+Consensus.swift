@@ -131,6 +131,11 @@ extension Node {
             rulesVersion: dueRulesVersion)
         (request.overrides, request.clockOffset) = (cheats.overrides, cheats.clockOffset)
         guard !next.isFull, cheats.run == nil else { return request }
+        if let batch = nextReplay {
+            // They have fitted into a block before, and leaving one out would change the order.
+            (request.candidates, request.requiredCode, request.timeMax) = (batch.transactions, replay.contracts, nil)
+            return request
+        }
         let baseFee = cheats.settings.baseFee ?? chain.baseFee(after: tail.header)
         request.candidates = orders?.transactions ?? mempool.pool.candidates(baseFee: baseFee, max: candidatesMax)
         return request
@@ -204,6 +209,7 @@ extension Node {
         tail = ChainHead(validated.block, certificate: certificate)
         let (height, hash) = (validated.number, validated.hash)
         overrides.sealed(tail.extension.cheats.overrides, at: height)
+        if !replay.isEmpty { replay.sealed(validated.block, firstPendingOverride: overrides.all.first?.id) }
         heedCouncil(after: tail)
         time.sealed(hash, blockTime: blockTime)
         ranger.sealed(SealedHeader(tail.header, hash: hash, certificate: certificate))

@@ -26,11 +26,15 @@ extension Node {
     /// Whether a rollback is in progress, which discards whatever clients send meanwhile.
     public var isRollingBack: Bool { runState.isRollingBack }
 
-    /// Whether every responsive peer has the overrides up to `serial`, and the blocks that this node had then.
-    public func havePeersConfirmed(_ serial: UInt64, at now: Duration) -> Bool {
-        overridePeers.allSatisfy {
-            let link = overrideGossip[$0.number]
-            return link.confirmed >= serial || link.isOverdue(at: now)
+    /// The peers that have the overrides up to `serial`, and the blocks that this node had then.
+    package func peers(confirming serial: UInt64) -> [Address] {
+        overridePeers.filter { overrideGossip[$0.number].confirmed >= serial }.map(\.address)
+    }
+
+    /// Whether a peer that has responded lately has yet to confirm `serial`.
+    package func expectsConfirmation(of serial: UInt64, at now: Duration) -> Bool {
+        overridePeers.contains {
+            overrideGossip[$0.number].confirmed < serial && !overrideGossip[$0.number].isOverdue(at: now)
         }
     }
 
@@ -47,8 +51,11 @@ extension Node {
 
     /// The overrides of the next block, if it is built now.
     var nextOverrides: (overrides: [Override], isFull: Bool) {
-        overrides.all.isEmpty
-            ? ([], false) : overrides.next(within: rules.overrideLimits, mayMine: overrideGossip.mayMine)
+        guard !overrides.all.isEmpty else { return ([], false) }
+        let next = overrides.next(within: rules.overrideLimits, mayMine: overrideGossip.mayMine)
+        guard let batch = nextReplay else { return next }
+        let due: [Override] = Array(next.overrides.prefix(while: batch.carries))
+        return (due, next.isFull && due.count == next.overrides.count && batch.carries(overrides.all[due.count]))
     }
 
     // MARK: Taking them

@@ -1,7 +1,7 @@
 import Chain
 import Consensus
 import Crypto
-import Primitives
+package import Primitives
 import Ranger
 
 extension Node {
@@ -30,12 +30,8 @@ extension Node {
         send(.getPeers, to: numbers)
     }
 
-    /// Whether all peers have answered, and this node has every block that they had spoken of.
-    public var hasCaughtUp: Bool {
-        haveAllPeersAnswered && table.peers.allSatisfy { !isOfOurEra($0) || $0.head <= tail.height }
-    }
-
-    public var haveAllPeersAnswered: Bool { table.peers.allSatisfy { $0.questionsOpen == 0 } }
+    /// The peers that have not answered the latest survey.
+    package var silentPeers: [Address] { table.peers.filter { $0.questionsOpen > 0 }.map(\.address) }
 
     /// Remembers who is at `endpoint`. Else the node would connect there again and again beside the connection it has,
     /// and the peer would take it for two processes with one key.

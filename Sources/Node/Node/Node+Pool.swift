@@ -49,6 +49,7 @@ extension Node {
     /// Removes transactions. Queued gossip is sent first, so that it does not reach peers after their own drop.
     mutating func drop(_ hashes: [Hash32]) {
         flushGossip()
+        replay.drop(Set(hashes))
         for hash in hashes { _ = mempool.drop(hash) }
     }
 

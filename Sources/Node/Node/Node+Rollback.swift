@@ -20,9 +20,6 @@ extension Node {
     /// Our votes of those heights may be forgotten.
     func isSettled(_ height: Height) -> Bool { eras.latest.map { height <= $0.height } ?? false }
 
-    /// Whether all peers have gone on by the same decision.
-    public var isOfOneEra: Bool { !runState.isRollingBack && table.peers.allSatisfy(isOfOurEra) }
-
     func isOfOurEra(_ peer: Peer) -> Bool { peer.era == eras.identity.genesis }
 
     /// Whether a proven fault is one of this era: of another, it stops nobody.
@@ -50,10 +47,11 @@ extension Node {
     }
 
     /// Whoever commands this node has decided.
-    mutating func decided(_ decision: Decision) {
+    mutating func decided(_ decision: Decision, restoring changes: [Override.Change]) {
         guard runState.isRunning, decision.recovery.previous == eras.identity.genesis else { return }
         var next = eras
         next.begin(decision)
+        runState.restoring = changes
         rollBack(by: next)
     }
 
@@ -138,12 +136,26 @@ extension Node {
         // Whoever has lost its votes may have been in this era before.
         memory.lacksVotes = recollection != nil
         let wasOnDemand: Bool = clock.rhythm.waits
+        let restoring: [Override.Change] = runState.restoring
         reset(to: memory, in: eras)
         if wasOnDemand { awaitMiningMode() }
         note(.rolledBack(height: tail.height, era: eras.latest?.era ?? 0))
         for message in greeting(isFirst: false) { send(message, to: table.numbers) }
         start()
+        if !restoring.isEmpty { overridden(by: overrides.numbered(restoring, by: address, at: time.unixMilliseconds)) }
     }
+
+    mutating func beginReplay(_ queue: ReplayQueue) {
+        replay = queue
+        if !queue.overrides.isEmpty { overridden(by: queue.overrides) }
+        endIdleness()
+    }
+
+    /// Whether kept transactions make the next block due.
+    var isReplayDue: Bool { !replay.isEmpty && clock.rhythm != .byHand }
+
+    /// What the next block repeats. One request to mine includes as much as it can.
+    var nextReplay: ReplayQueue.Batch? { replay.next(gasLimit: nextGasLimit, merging: clock.rhythm == .byHand) }
 }
 
 extension Event {
@@ -153,7 +165,9 @@ extension Event {
         case .peerUp, .peerDown, .connectFailed, .reached, .received, .heard, .keyClash, .clockSet, .storageFailed,
             .rolledBack, .admitted, .verified, .survey, .dropped, .timer(.maintenance):
             true
-        case .started, .validated, .built, .durable, .signed, .proved, .timer, .decided, .found, .overridden: false
+        case .started, .validated, .built, .durable, .signed, .proved, .timer, .decided, .found, .overridden, .replay,
+            .foundBehind:
+            false
         }
     }
 }

@@ -266,6 +266,7 @@ extension Node {
             let seals = try Verified(
                 checking: certificate, committee: ancestry.committee, chain: identity(at: certificate.height),
                 scheme: scheme)
+            table.raiseHead(of: number, to: certificate.height)
             seal(validated, seals)
         } catch {
             penalise(number, because: "block \(certificate.height) announced without valid seals: \(error)")

@@ -28,6 +28,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     var mempool: Mempool
     var overrides: PendingOverrides
     var overrideGossip = OverrideGossip()
+    public internal(set) var replay: ReplayQueue = ReplayQueue()
     var table: PeerTable
     var sync = SyncState()
     var voteQueue = VoteQueue()
@@ -102,8 +103,11 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .timer(let timer): fired(timer)
         case .storageFailed(let reason): halt(because: reason)
         case .found(let block): take(block)
-        case .decided(let decision): decided(decision)
+        case .decided(let decision, let changes): decided(decision, restoring: changes)
+        case .replay(let queue): beginReplay(queue)
         case .survey: askForPeers(table.numbers)
+        // Each response ends with the peer's head.
+        case .foundBehind: if sync.request == nil, !isCatchingUp { send(.getDecisions, to: table.numbers) }
         case .dropped(let hashes): drop(hashes)
         case .overridden(let new): overridden(by: new)
         case .rolledBack(let tail, let councils): rolledBack(after: tail, councils)

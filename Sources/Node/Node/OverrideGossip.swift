@@ -2,7 +2,7 @@ import Primitives
 
 /// Which of this node's pending overrides each peer has confirmed, and which confirmations this node owes.
 struct OverrideGossip: Sendable {
-    /// A peer that has not confirmed a batch after this long gets it again, and nobody waits for it any more.
+    /// A peer that has not confirmed a batch after this long gets it again.
     static let timeout = Duration.seconds(2)
 
     struct Link: Sendable {

@@ -170,6 +170,16 @@ struct PeerTable: Sendable {
         return endpoints
     }
 
+    /// One of `endpoints` that this node always dials, and has no greeting from.
+    func missingLink(among endpoints: [String], council: Council) -> String? {
+        endpoints.first { endpoint in
+            guard let entry = known.first(where: { $0.endpoint == endpoint }),
+                entry.isBootstrap || entry.key.flatMap(council.member) != nil
+            else { return false }
+            return !peers.contains { $0.hello != nil && ($0.hello?.listen == endpoint || $0.address == entry.key) }
+        }
+    }
+
     private func isConnected(_ entry: Known) -> Bool {
         peers.contains { peer in
             peer.hello?.listen == entry.endpoint || (entry.key != nil && peer.address == entry.key)

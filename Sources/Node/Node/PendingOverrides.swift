@@ -25,6 +25,8 @@ struct PendingOverrides: Sendable {
     private var weight = 0
     private var applied: [UInt64: Height] = [:]
     private var highestID: UInt64 = 0
+    /// By origin: its latest pending override.
+    private var latest: [UInt64: UInt64] = [:]
 
     init(head: Height) { knownSince = head }
 
@@ -32,6 +34,14 @@ struct PendingOverrides: Sendable {
 
     /// The height of the block that applied it. Nil if it is pending or forgotten.
     func height(of id: UInt64) -> Height? { applied[id] }
+
+    /// Overrides spread in the order of their origin, so a node that has these has all pending ones.
+    var latestIDs: [UInt64] { latest.values.sorted() }
+
+    /// Whether an override that was pending at `height` is pending here or applied. A forgotten block counts as having it.
+    func has(_ id: UInt64, pendingAt height: Height) -> Bool {
+        serials[id] != nil || applied[id] != nil || knownSince > height
+    }
 
     /// Gives `changes` ids above all that this node has seen.
     func numbered(_ changes: [Override.Change], by origin: Address, at unixMilliseconds: UInt64) -> [Override] {
@@ -106,10 +116,12 @@ struct PendingOverrides: Sendable {
         settings.add(entry.change)
         state.add(entry.change)
         if entry.isMining { hasMining = true }
+        latest[entry.id & (1 << Self.originBits - 1)] = entry.id
     }
 
     private mutating func summarizeAll() {
         (weight, settings, state, hasMining) = (0, OverriddenSettings(), OverriddenState(), false)
+        latest = [:]
         for entry in all { summarize(entry) }
     }
 }

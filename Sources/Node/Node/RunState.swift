@@ -10,6 +10,8 @@ struct RunState: Sendable {
     private(set) var pendingEras: Eras?
     /// Journal transactions that arrived during the rollback. The journal's size limits their number.
     private(set) var heldBack: [Transaction] = []
+    /// The cheat codes that become pending after the rollback.
+    var restoring: [Override.Change] = []
     private var isStoppedByFault = false
 
     var isHalted: Bool { haltReason != nil }

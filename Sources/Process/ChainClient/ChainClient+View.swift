@@ -1,5 +1,6 @@
 public import Chain
 public import ChainAccess
+package import Coordination
 import Crypto
 public import FaultProofs
 public import JSON
@@ -12,11 +13,11 @@ extension ChainClient: ChainView {
     }
 
     public func summary(ofBlockWithHash hash: Hash32) async throws(ChainError) -> BlockSummary? {
-        try await request(RPCRequest("eth_getBlockByHash", .string(hash.hex), false)).nonNull?.blockSummary()
+        try await request(.block(withHash: hash)).nonNull?.blockSummary()
     }
 
     public func height() async throws(ChainError) -> Height {
-        try await request(RPCRequest("eth_blockNumber")).uint64()
+        try await request(.blockNumber).uint64()
     }
 
     public func sealedBlock(at height: Height) async throws(ChainError) -> CertifiedBlock {
@@ -49,7 +50,7 @@ extension ChainClient: ChainView {
     }
 
     public func haltProof() async throws(ChainError) -> FaultProof? {
-        guard let id = try await request(RPCRequest.liveness)["stopped"]?["fault"]?.nonNull,
+        guard let id = try await request(.liveness)["stopped"]?["fault"]?.nonNull,
             let encoded = try await request(RPCRequest("ranger_getFault", id))["proof"]?.hexData()
         else { return nil }
         do throws(ProofRejection) { return try FaultProof(checking: encoded) } catch {
@@ -58,7 +59,7 @@ extension ChainClient: ChainView {
     }
 
     public func balance(of account: Address, at block: BlockID) async throws(ChainError) -> UInt256 {
-        try await request(RPCRequest("eth_getBalance", .string(account.hex), block.json)).uint256()
+        try await request(.balance(of: account, at: block)).uint256()
     }
 
     public func nonce(of account: Address, at block: BlockID) async throws(ChainError) -> UInt64 {
@@ -118,9 +119,9 @@ extension ChainClient: ChainView {
 
     public func progress(of account: Address, transactions: [Hash32]) async throws(ChainError) -> AccountProgress {
         let calls =
-            [.latestRecovery, RPCRequest("eth_blockNumber")]
+            [.latestRecovery, RPCRequest.blockNumber]
             + [BlockID.latest, .pending].map { RPCRequest.nonce(of: account, at: $0) }
-            + transactions.map { RPCRequest("eth_getTransactionReceipt", .string($0.hex)) }
+            + transactions.map { RPCRequest.receipt($0) }
         // One batch, so that a failover cannot combine one node's nonce with another's receipts.
         let answers = try await withFailover { (node, _) throws(ChainError) in try await node.results(of: calls) }
         let nonce = try answers[2].uint64()
@@ -130,18 +131,18 @@ extension ChainClient: ChainView {
             receipts: answers[4...].compactMap(\.nonNull).map { (json) throws(ChainError) in try json.chainReceipt() })
         let missing: [Hash32] = zip(transactions, answers[4...]).filter { $1.isNull }.map(\.0)
         guard !missing.isEmpty else { return progress }
-        let lookups: [RPCRequest] = missing.map { RPCRequest("eth_getTransactionByHash", .string($0.hex)) }
+        let lookups: [RPCRequest] = missing.map { RPCRequest.transaction($0) }
         let known = try await withFailover { (node, _) throws(ChainError) in try await node.results(of: lookups) }
         progress.unfinished = zip(missing, known).filter { !$1.isNull }.map(\.0)
         return progress
     }
 
     public func rebroadcast(_ transaction: Transaction) async {
-        await nodes.sendToOthers(RPCRequest("eth_sendRawTransaction", .string(transaction.envelope.hex)))
+        await nodes.sendToOthers(RPCRequest.send(transaction.envelope))
     }
 
     public func submit(_ transaction: Transaction) async throws(ChainError) {
-        let call = RPCRequest("eth_sendRawTransaction", .string(transaction.envelope.hex))
+        let call = RPCRequest.send(transaction.envelope)
         try await withFailover { (node, wasUnanswered) throws(ChainError) in
             do throws(ChainError) {
                 _ = try await node.results(of: [call])
@@ -156,9 +157,39 @@ extension ChainClient: ChainView {
 
 // Requests that only commands need.
 extension ChainClient {
+    package func councilStatus() async throws(ChainError) -> JSONTree { try await request(.liveness) }
+
+    /// The hashes of a block's transactions, and the last height of its run. Nil if the chain has no such block.
+    package func transactionHashes(at height: Height) async throws(ChainError) -> (hashes: [Hash32], last: Height)? {
+        guard
+            let block = try await request(.block(.height(height)))
+                .nonNull
+        else { return nil }
+        return try (
+            block.field("transactions").elements().map { hash throws(ChainError) in try hash.hash32() },
+            max(height, block["runEnd"]?.nonNull?.uint64() ?? height)
+        )
+    }
+
+    /// How many of these transactions are pending or in a block.
+    package func countKnown(_ hashes: [Hash32]) async throws(ChainError) -> Int {
+        try await request(hashes.map { RPCRequest.transaction($0) }).count { !$0.isNull }
+    }
+
+    /// Rolls the whole network back, and returns the participants that will follow later.
+    package func rollBack(to height: Height, without removed: [Address], keepsTransactions: Bool)
+        async throws(ChainError) -> [Absence]
+    {
+        let request: JSONTree = [
+            "block": .quantity(height), "keepTransactions": .bool(keepsTransactions),
+            "without": .array(removed.map { .string($0.hex) }),
+        ]
+        return try [Absence](absentIn: await requestOnce(RPCRequest("testnet_goOn", request)))
+    }
+
     /// The balances of many accounts, in few requests.
     public func balances(of accounts: [Address], at block: BlockID = .latest) async throws(ChainError) -> [UInt256] {
-        try await request(accounts.map { RPCRequest("eth_getBalance", .string($0.hex), block.json) })
+        try await request(accounts.map { RPCRequest.balance(of: $0, at: block) })
             .map { (balance) throws(ChainError) in try balance.uint256() }
     }
 
@@ -209,9 +240,9 @@ extension RPCRequest {
     static var latestRecovery: RPCRequest { RPCRequest("council_decision", "pending") }
 
     /// Its field `stopped` is also in `ranger_status`, which is far more expensive because of the validators' scores.
-    static var liveness: RPCRequest { RPCRequest("council_status") }
+    package static var liveness: RPCRequest { RPCRequest("council_status") }
 
-    fileprivate static func nonce(of account: Address, at block: BlockID) -> RPCRequest {
+    package static func nonce(of account: Address, at block: BlockID) -> RPCRequest {
         RPCRequest("eth_getTransactionCount", .string(account.hex), block.json)
     }
 }

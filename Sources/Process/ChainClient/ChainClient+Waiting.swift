@@ -3,12 +3,12 @@ public import ChainAccess
 import Configuration
 public import Crypto
 public import Primitives
+import Waiting
 
 // Commands wait for their transactions. Agents do not: they call `TransactionSender.update` in their own loop.
 extension ChainClient {
     /// How long a command waits for a block to include its transaction.
     public static let inclusionTimeout = Duration.seconds(60)
-    private static let pollInterval = Duration.milliseconds(50)
     private static let stallCheckInterval = Duration.seconds(1)
     /// How often a call is submitted if other senders keep using its nonce.
     private static let submissionsMax = 10
@@ -71,8 +71,7 @@ extension ChainClient {
     ) async throws(Failure) -> Value {
         let watcher = Task {
             var (notice, seen): (WaitNotice, Height?) = (WaitNotice(self), nil)
-            while !Task.isCancelled {
-                await pause(Self.stallCheckInterval)
+            while await Poll(every: Self.stallCheckInterval).next() {
                 // If no node responds, the notice says so.
                 if let height = try? await height() {
                     if let seen, seen != height { notice = WaitNotice(self) }
@@ -113,9 +112,24 @@ extension ChainClient {
                     "\(first.transaction.hash.hex) is still pending on chain \(chainID)",
                     reason: reason ?? "no block included it within \(timeout.text)" + (stall.map { ": \($0)" } ?? ""))
             }
-            await notice.reportIfDue(reason)
-            await pause(Self.pollInterval)
+            await notice.waitForChange(reason)
         }
+    }
+
+    /// Checks a condition now and after each change of the chain.
+    ///
+    /// - Returns: False if the time ran out.
+    package func wait(atMost timeout: Duration, until condition: () async throws(ChainError) -> Bool)
+        async throws(ChainError) -> Bool
+    {
+        var notice: WaitNotice = WaitNotice(self)
+        let end: ContinuousClock.Instant = .now + timeout
+        while try await !condition() {
+            guard !Task.isCancelled else { throw .cancelled }
+            guard .now < end else { return false }
+            await notice.waitForChange()
+        }
+        return true
     }
 
     /// Why the chain makes no block, according to the caller or else the node. Nil if both consider it live.
@@ -130,15 +144,22 @@ extension ChainClient {
     }
 }
 
-/// Tells the user why a command is still waiting. A loop that waits for blocks calls `reportIfDue` in every turn.
+/// Tells the user why a command is still waiting. A loop that waits for blocks calls `waitForChange` in every turn.
 public struct WaitNotice: Sendable {
     private let chain: ChainClient
+    private var changes: ChainSubscription
     private var next = ContinuousClock.now + firstDelay
 
     private static let firstDelay = Duration.seconds(4)
     private static let interval = Duration.seconds(20)
 
-    public init(_ chain: ChainClient) { self.chain = chain }
+    public init(_ chain: ChainClient) { (self.chain, changes) = (chain, ChainSubscription(chain)) }
+
+    /// Returns after the chain's next change, or after a fraction of a second without one.
+    public mutating func waitForChange(_ reason: String? = nil) async {
+        await reportIfDue(reason)
+        await changes.next()
+    }
 
     /// - Parameter reason: What the caller knows. If nil, the chain is asked whether it has stalled.
     public mutating func reportIfDue(_ reason: String? = nil) async {

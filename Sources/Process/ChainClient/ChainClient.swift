@@ -114,6 +114,18 @@ public final class ChainClient: Sendable {
 }
 
 extension RPCClient {
+    package func result(of call: RPCRequest) async throws(ChainError) -> JSONTree { try await results(of: [call])[0] }
+
+    /// For a request that the node holds. A cancellation closes all connections of this client.
+    package func cancellableResult(of call: RPCRequest) async throws(ChainError) -> JSONTree {
+        guard !Task.isCancelled else { throw .cancelled }
+        return try await withTaskCancellationHandler { () -> Result<JSONTree, ChainError> in
+            do throws(ChainError) { return .success(try await result(of: call)) } catch { return .failure(error) }
+        } onCancel: {
+            close()
+        }.get()
+    }
+
     /// The results of one batch. The first error is thrown, classified.
     func results(of calls: [RPCRequest]) async throws(ChainError) -> [JSONTree] {
         try await outcomes(of: calls).map { (outcome) throws(ChainError) in

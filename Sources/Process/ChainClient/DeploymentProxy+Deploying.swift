@@ -7,7 +7,6 @@ package import Primitives
 extension DeploymentProxy {
     /// How long to wait for another sender that may be deploying the same contract.
     private static let raceTimeout = Duration.seconds(5)
-    private static let pollInterval = Duration.milliseconds(50)
 
     /// Does nothing if the contract exists. Deploys the proxy first if that is missing.
     package func deploy(_ code: Bytes, on chain: ChainClient, from payer: AccountKey) async throws(ChainError) {
@@ -51,14 +50,8 @@ extension DeploymentProxy {
     private func waitForCode(at contract: Address, on chain: ChainClient, timeout: Duration) async throws(ChainError)
         -> Bool
     {
-        var notice = WaitNotice(chain)
-        let end = ContinuousClock.now + timeout
-        while try await chain.code(of: contract, at: .latest).isEmpty {
-            guard !Task.isCancelled else { throw .cancelled }
-            guard ContinuousClock.now < end else { return false }
-            await notice.reportIfDue()
-            await pause(Self.pollInterval)
+        try await chain.wait(atMost: timeout) { () throws(ChainError) in
+            try await !chain.code(of: contract, at: .latest).isEmpty
         }
-        return true
     }
 }

@@ -26,7 +26,7 @@ package struct NodeHealth: Hashable, Sendable {
 
     private static func probe(_ client: RPCClient) async -> (UInt64, NodeHealth)? {
         let calls: [RPCRequest] = [
-            RPCRequest("eth_chainId"), RPCRequest("eth_blockNumber"), RPCRequest.latestRecovery,
+            RPCRequest("eth_chainId"), RPCRequest.blockNumber, RPCRequest.latestRecovery,
             RPCRequest.liveness,
         ]
         guard let answers = try? await client.batch(calls).map({ try? $0.get() }), let chainID = answers[0]?.unsigned,

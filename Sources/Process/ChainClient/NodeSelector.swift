@@ -1,5 +1,6 @@
 import Chain
 import ChainAccess
+import Coordination
 import JSON
 import Primitives
 import Synchronization
@@ -10,6 +11,7 @@ final class NodeSelector: Sendable {
         var clients: [RPCClient]
         var current: RPCClient
         var detector = StallDetector()
+        var probers: [Endpoint: RPCClient] = [:]
         /// Where the next search begins, so that all nodes get their turn.
         var nextCandidate = 0
     }
@@ -72,6 +74,24 @@ final class NodeSelector: Sendable {
         if let best = NodeHealth.best(of: others.map(\.health), toReplace: own) { _ = use(others[best].client) }
     }
 
+    /// Leaves a node that does not respond, if another does. The requests that wait for it fail over.
+    func abandon(_ node: RPCClient) async -> Bool {
+        guard await replacement(for: [node.address]) != nil else { return false }
+        node.close()
+        return true
+    }
+
+    /// Switches to a node that has reached the target, if one of the next candidates has.
+    func replace(byNodeAt target: Position?) async {
+        for (node, _) in await probe(candidates(besides: [current.address])) {
+            guard
+                await prober(of: node).reportOrFailure(on: PositionRequest(target.map { [$0] } ?? [])).progress
+                    == .reached
+            else { continue }
+            return _ = use(node)
+        }
+    }
+
     /// Sends a request to some other nodes, and ignores their responses: the caller has an answer from its own node.
     func sendToOthers(_ request: RPCRequest) async {
         await withTaskGroup { group in
@@ -107,11 +127,20 @@ final class NodeSelector: Sendable {
         }
     }
 
+    /// Has connections of its own, so that a probe neither waits behind a long request nor inherits its timeout.
+    func prober(of node: RPCClient) -> RPCClient {
+        state.withLock { state in
+            let prober: RPCClient =
+                state.probers[node.endpoint]
+                ?? Self.client(node.address, timeout: min(timeout, Self.probeTimeout), repeatsLost: true)
+            state.probers[node.endpoint] = prober
+            return prober
+        }
+    }
+
     /// Those of `clients` that respond and serve this chain, in their order.
     private func probe(_ clients: [RPCClient]) async -> [(client: RPCClient, health: NodeHealth)] {
-        // On connections of their own, so that a probe neither waits behind a long request nor inherits its timeout.
-        let found = await NodeHealth.probe(
-            clients.map { Self.client($0.address, timeout: min(timeout, Self.probeTimeout)) })
+        let found = await NodeHealth.probe(clients.map(prober))
         return zip(clients, found).compactMap { client, found in
             found.flatMap { $0.chainID == chainID ? (client, $0.health) : nil }
         }
@@ -136,8 +165,9 @@ final class NodeSelector: Sendable {
         throw failure ?? .unavailable(reason: "no node URL was given")
     }
 
-    static func client(_ address: RPCAddress, timeout: Duration) -> RPCClient {
+    static func client(_ address: RPCAddress, timeout: Duration, repeatsLost: Bool = false) -> RPCClient {
         var options = RPCClientOptions()
+        options.repeatsLost = repeatsLost
         (options.timeout, options.takesPacked, options.connectionsMax) = (timeout, false, connectionsMax)
         return RPCClient(address, options)
     }

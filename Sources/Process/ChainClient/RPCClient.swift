@@ -132,11 +132,15 @@ public final class RPCClient: Sendable {
 
     /// The number of the node's latest block.
     public func height() async throws(RPCClientError) -> Height {
-        let answer = try await call("eth_blockNumber")
-        guard let height = answer.unsigned else {
-            throw .malformed(endpoint, reason: "eth_blockNumber returned \(answer.summary)")
+        try number(await call(.blockNumber), "a block number")
+    }
+
+    /// A number that a response of this node must have.
+    package func number(_ value: JSONTree?, _ name: String) throws(RPCClientError) -> UInt64 {
+        guard let number = value?.unsigned else {
+            throw .malformed(endpoint, reason: "expected \(name), found \(value?.summary ?? "nothing")")
         }
-        return height
+        return number
     }
 
     private func result(of answer: JSONValue) throws(RPCClientError) -> JSONValue {

@@ -19,6 +19,26 @@ extension JSONTree {
         return items
     }
 
+    /// The items of an array that may be left out.
+    package func list<Item>(_ name: String, _ read: (JSONTree) throws(ChainError) -> Item) throws(ChainError) -> [Item]
+    {
+        try (self[name]?.nonNull?.elements() ?? []).map(read)
+    }
+
+    /// A count that servers leave out, or set to null, when it is zero.
+    package func countOrZero(_ name: String) throws(ChainError) -> UInt64 { try self[name]?.nonNull?.uint64() ?? 0 }
+
+    /// A number for people, and a question mark if it is missing.
+    package func shown(_ name: String) -> String { self[name]?.unsigned.map { "\($0)" } ?? "?" }
+
+    package func counted(_ name: String, as noun: String) -> String {
+        self[name]?.unsigned?.counted(noun) ?? "? \(noun)s"
+    }
+
+    package func string() throws(ChainError) -> String { try parsed("a string") { $0 } }
+
+    package static func quantity(_ value: UInt64) -> JSONTree { .string(UInt256(value).quantity) }
+
     public func uint256() throws(ChainError) -> UInt256 {
         try parsed("a hex quantity") { $0.hasPrefix("0x") && $0.utf8.count > 2 ? try UInt256(hex: $0) : nil }
     }

@@ -25,7 +25,7 @@ public struct RPCConfiguration: Sendable {
     /// The test network that the node belongs to; nil where there is none, or none that it knows.
     public var network: (any NetworkService)?
     /// What takes the network back to a block of its past; nil where nobody may ask for that here.
-    public var eras: (any RollbackService)?
+    package var eras: (any RollbackService)?
     /// Whether the node checks the blocks of a network that others run, so that it has verdicts about them.
     public var checksOthers = false
     /// When the next block must come; nil where none must, since the chain is not made here.

@@ -1,5 +1,6 @@
 import EthereumChain
 import Primitives
+import Waiting
 
 /// A block and what it led to, until nodes are asked about it.
 struct ExecutedBlock {
@@ -90,8 +91,7 @@ extension Follower {
                 else {
                     return .failure(error)
                 }
-                // It fails only where this task is cancelled, which is looked at above.
-                try? await Task.sleep(for: rest)
+                await Waiting.pause(rest)
                 pause = min(pause * 2, .seconds(5))
             }
         }

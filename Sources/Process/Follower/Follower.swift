@@ -2,6 +2,7 @@ import Chain
 import EthereumChain
 public import Primitives
 public import Storage
+import Waiting
 
 /// Follows the chain of another network: fetches its blocks, goes over each, and says what does not agree.
 ///
@@ -90,7 +91,7 @@ public actor Follower {
             do throws(Setback) { try await compareHistories() } catch { try await settle(error) }
         }
         while !Task.isCancelled, !isComplete, doubt == nil, findings.count < Self.findingsMax {
-            if isCaughtUp { try? await Task.sleep(for: options.pause) }  // Throws only on cancellation.
+            if isCaughtUp { await pause(options.pause) }
             isCaughtUp = true
             let before = audit.next
             let usual = current
@@ -256,7 +257,7 @@ public actor Follower {
         say(failure, of: source)
         // Another may answer at once.
         if failure.kind == .silent, source === self.source { current = (current + 1) % sources.count }
-        if let pause = failure.pause { try? await Task.sleep(for: min(pause, options.patience)) }
+        if let delay = failure.pause { await pause(min(delay, options.patience)) }
     }
 
     /// Says once what keeps us waiting.

@@ -7,6 +7,7 @@ import RPCServer
 import Ranger
 import Synchronization
 import Validation
+import Waiting
 
 /// What readers on other threads may look at without asking the host: the head, and the faults with their proofs.
 final class Board: Sendable {
@@ -28,6 +29,8 @@ final class Board: Sendable {
         /// The overrides that no block up to `head` has applied, in ascending order of id.
         var overrides: [Override] = []
         var overrideVersion = 0
+        /// The latest block with transactions that is written or being written.
+        var lastWithTransactions: Height = 0
         /// The ids of the overrides in blocks that are being written.
         var applying: [(height: Height, ids: Set<UInt64>)] = []
     }
@@ -42,16 +45,17 @@ final class Board: Sendable {
     var head: Height { state.withLock { min($0.head, $0.trusted ?? .max) } }
 
     func moved(to head: Height) {
-        let isNew = state.withLock { state in
+        let (isNew, hasTransactions) = state.withLock { state in
             defer { state.head = max(state.head, head) }
             while let block = state.applying.first, block.height <= head {
                 state.overrides.removeAll { block.ids.contains($0.id) }
                 state.applying.removeFirst()
                 state.overrideVersion += 1
             }
-            return head > state.head
+            return (head > state.head, state.lastWithTransactions > state.head)
         }
         if isNew { events.publish(.head(head)) }
+        if isNew, hasTransactions { events.stateChanges.notify() }
     }
 
     var overrideVersion: Int { state.withLock { $0.overrideVersion } }
@@ -67,10 +71,12 @@ final class Board: Sendable {
             state.overrides.sort { $0.id < $1.id }
             state.overrideVersion += 1
         }
+        if !overrides.allSatisfy(\.isMining) { events.stateChanged() }
     }
 
     /// The block's overrides stop being pending at the moment at which it becomes visible.
     func willShow(_ block: Block) {
+        if !block.transactions.isEmpty { state.withLock { $0.lastWithTransactions = block.number } }
         let overrides = block.extension.cheats.overrides
         guard !overrides.isEmpty else { return }
         state.withLock { $0.applying.append((block.number, Set(overrides.map(\.id)))) }
@@ -105,6 +111,7 @@ final class Board: Sendable {
         state.withLock { state in
             (state.chain.eras, state.head, state.trusted) = (eras, head, nil)
             state.rollbacks.add(to: head)
+            state.lastWithTransactions = 0
             (state.overrides, state.applying, state.overrideVersion) = ([], [], state.overrideVersion + 1)
         }
         // Subscriptions report removed logs now: the next block may not come for a long time.
@@ -129,5 +136,6 @@ final class Board: Sendable {
 
     func add(_ record: FaultRecord) {
         state.withLock { $0.faults.append(record) }
+        events.stateChanged()
     }
 }

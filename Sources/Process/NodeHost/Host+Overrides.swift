@@ -1,24 +1,28 @@
 import Chain
+import Coordination
 import Crypto
 import EthRPC
 import NIOCore
 import Node
 import Primitives
 import Ranger
-
-/// A client that waits until the peers have confirmed its overrides.
-struct OverrideWaiter {
-    let era: ChainIdentity
-    let serial: UInt64
-    let continuation: CheckedContinuation<Void, Never>
-    let timer: Scheduled<Void>
-}
+import Waiting
 
 // Pending overrides between the node, its disk and its clients.
 extension Host {
-    /// Carries out `OverrideService.submit`. Returns nil, and does nothing, during a rollback.
-    func submit(_ changes: [Override.Change]) async -> Result<[UInt64], FaultRefusal>? {
-        guard !node.isRollingBack || node.halted != nil else { return nil }
+    /// After this long, a barrier finds out why a peer has not confirmed.
+    private static let confirmationTime: Duration = .milliseconds(200)
+
+    /// Makes the changes pending, and returns their ids and the peers that have confirmed them over their links.
+    func submit(_ changes: [Override.Change]) async -> Result<
+        (ids: [UInt64], confirmed: [Address], eraID: Hash32), FaultRefusal
+    > {
+        guard
+            await self.changes.wait(
+                atMost: NetworkOperation.timeout, until: { !node.isRollingBack || node.halted != nil })
+        else {
+            return .failure(FaultRefusal("this node is still rolling back: try again"))
+        }
         if let reason = node.halted ?? node.standstill?.1.reason, !changes.isEmpty {
             return .failure(FaultRefusal("the chain has halted: \(reason)"))
         }
@@ -29,32 +33,12 @@ extension Host {
         let (era, serial) = (node.eras.identity, node.overrideSerial)
         // A request to mine returns only when its block is on disk.
         let failure = overrides.allSatisfy(\.isMining) ? nil : await overrideJournal?.sync()
-        await withCheckedContinuation { continuation in
-            let timer = loop.scheduleTask(in: TimeAmount(Node<P256>.overrideTimeout)) {
-                self.assumeIsolated { host in host.wakeOverrideWaiters { $0.era == era && $0.serial == serial } }
-            }
-            overrideWaiters.append(OverrideWaiter(era: era, serial: serial, continuation: continuation, timer: timer))
-            wakeConfirmedWaiters()
+        let hasEnded: Bool = await self.changes.wait(atMost: Self.confirmationTime) {
+            node.eras.identity != era || !node.expectsConfirmation(of: serial, at: uptime)
         }
-        guard let failure else { return .success(overrides.map(\.id)) }
+        let confirmed: [Address] = hasEnded && node.eras.identity == era ? node.peers(confirming: serial) : []
+        guard let failure else { return .success((overrides.map(\.id), confirmed, era.genesis)) }
         return .failure(FaultRefusal("the cheat code is in effect, but this node could not save it: \(failure)"))
-    }
-
-    func wakeConfirmedWaiters() {
-        wakeOverrideWaiters { $0.era != node.eras.identity || node.havePeersConfirmed($0.serial, at: uptime) }
-    }
-
-    func wakeOverrideWaiters(where isDone: (OverrideWaiter) -> Bool) {
-        var waiting: [OverrideWaiter] = []
-        for waiter in overrideWaiters {
-            guard isDone(waiter) else {
-                waiting.append(waiter)
-                continue
-            }
-            waiter.timer.cancel()
-            waiter.continuation.resume()
-        }
-        overrideWaiters = waiting
     }
 
     /// Carries out `Action.keepOverrides`.

@@ -23,9 +23,6 @@ extension Host {
         await withCheckedContinuation { continuation in ledger.afterAppends { continuation.resume() } }
     }
 
-    /// Whether all peers have answered the last survey, and the transactions that they sent before are in the pool.
-    var hasPeersTransactions: Bool { admissionsOpen == 0 && node.haveAllPeersAnswered }
-
     var poolCount: PoolCount { PoolCount(pending: node.pool.pendingCount, queued: node.pool.queuedCount) }
 
     var peers: [Peer] { node.peers }

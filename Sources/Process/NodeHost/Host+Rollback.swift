@@ -1,17 +1,33 @@
 import Chain
-import Crypto
+import ChainClient
+import Coordination
 import EthRPC
 import Logging
 import Misconduct
 import NIOCore
 import Node
 import Primitives
-import Ranger
 import Storage
 import Validation
 
 // The chain goes on from a block of its past: the disk first, then the node.
 extension Host {
+    /// Returns whether the node has accepted the record.
+    func apply(_ plan: RollbackPlan) -> Bool {
+        guard !node.isRollingBack else { return false }
+        handle(.decided(plan.decision, restoring: plan.restoring))
+        return node.isRollingBack
+    }
+
+    func store(_ replay: ReplayQueue) {
+        hasStoredReplay = !replay.isEmpty
+        do { try replayFile.write(replay, era: board.chain.eras.identity.genesis) } catch {
+            log.error(
+                "cannot save the order of the kept transactions, so a restart may change it: \(error.readableDescription)"
+            )
+        }
+    }
+
     /// Carries out `Action.rollBack`.
     func rollBack(by eras: Eras) {
         ledger.rollBack(by: eras) { result in
@@ -41,9 +57,11 @@ extension Host {
         stranded = StrandedTransactions(
             blocksLeft: StrandedTransactions.blocksMax, contracts: isKept ? end.contracts.union(stranded.contracts) : []
         )
-        let overrides = end.overrides + (isKept ? node.pendingOverrides : [])
+        let replay: ReplayQueue = isKept ? end.replay.followed(by: node.replay, node.pendingOverrides) : ReplayQueue()
+        if !replay.isEmpty { store(replay) }
         handle(.rolledBack(end.head, end.councils))
-        if !overrides.isEmpty { handle(.overridden(overrides)) }
+        if isKept { handle(.replay(replay)) }
+        board.events.stateChanged()
         rewriteOverrides()
         guard !waiting.isEmpty else { return rewriteJournal() }
         // Until the pool has them, nothing else holds them over a crash.
@@ -52,138 +70,31 @@ extension Host {
     }
 }
 
-/// Where a chain has gone back to.
+/// A store after a rollback.
 struct RolledBackChain: Sendable {
     let head: ChainHead
     let councils: ProvenCouncils
-    /// What waits for a block again.
-    let transactions: [Transaction]
-    let overrides: [Override]
+    /// What returns to the pool.
+    private(set) var transactions: [Transaction] = []
+    private(set) var replay: ReplayQueue = ReplayQueue()
     /// Accounts that had code in the discarded blocks.
-    let contracts: Set<Address>
-}
+    private(set) var contracts: Set<Address> = []
 
-/// Takes the whole network back, as JSON-RPC asks for it, in the name of whoever launched it.
-struct HostEras: RollbackService {
-    let host: Host
-    let board: Board
-    let readers: StoreReaderPool
-    /// What the network's nodes trust.
-    let key: NodeKey
-    /// nil where no launcher has started this node.
-    let neighbours: (any LaunchedNetwork)?
-    let extensions: [NodeExtension]
+    init(head: ChainHead, councils: ProvenCouncils) { (self.head, self.councils) = (head, councils) }
 
-    /// Peers that are slower than this are left to follow when they can.
-    private static let patience = Duration.seconds(5)
-    private static let interval = Duration.milliseconds(1)
-
-    func rollBack(by order: RollbackRequest) async -> Result<RecoveryRecord, FaultRefusal> {
-        if let reason = problem(endingAt: order.height) { return .failure(FaultRefusal(reason)) }
-        let proposal: ProposedRollback = ProposedRollback(
-            height: order.height, keepsTransactions: order.keepsTransactions,
-            keptHeight: { try await extensions.compactMap(\.keptHeight).first?($0, order.height) })
-        for objection in extensions.compactMap(\.rollbackObjection) {
-            guard let reason = await objection(proposal) else { continue }
-            return .failure(FaultRefusal(reason))
-        }
-        let result = await rollBack(by: order)
-        if case .success = result {
-            for hook in extensions.compactMap(\.afterRollback) { await hook() }
-        }
-        return result
-    }
-
-    /// A run of derived blocks is sealed as a whole, so the chain cannot end inside it.
-    private func problem(endingAt height: Height) -> String? {
-        do throws(StorageError) {
-            let run = try readers.read { (view) throws(StorageError) in try view.run(containing: height + 1) }
-            return run.map {
-                "blocks \($0.header.number) to \($0.height) were mined as one run, which cannot be split: roll back to "
-                    + "block \($0.header.number - 1) or block \($0.height)"
+    mutating func keep(_ discarded: ChainStore.DiscardedBlocks, sender: (Transaction) -> Address?) {
+        transactions = Array(discarded.blocks.lazy.flatMap(\.transactions).prefix(ReplayQueue.transactionsMax))
+        contracts = discarded.contracts
+        // Without their state, only the transactions show which accounts were contracts.
+        var assumed: Set<Address> = contracts
+        for transaction in discarded.followed.lazy.flatMap(\.transactions).prefix(ReplayQueue.transactionsMax)
+        where !transaction.data.isEmpty {
+            if let callee = transaction.to {
+                if !transaction.value.isZero { assumed.insert(callee) }
+            } else if let creator = sender(transaction) {
+                assumed.insert(createAddress(sender: creator, nonce: transaction.nonce))
             }
-        } catch {
-            return "cannot read block \(height): \(error)"
         }
-    }
-
-    private func rollBack(by order: RollbackRequest) async -> Result<RecoveryRecord, FaultRefusal> {
-        let council = await host.moment { $0.council(at: order.height + 1) }.answer
-        let without = order.without + (await gone(from: council))
-        let staying = council.members.filter { !without.contains($0.address) }
-        guard let next = try? Council(staying, committeeSize: council.committeeSize) else {
-            return .failure(
-                FaultRefusal("the council would be empty: use `recover --keep` to keep all validators"))
-        }
-        let genesis = board.chain.genesis.identity
-        let recovery = await host.moment { node in
-            node.eras.next(
-                from: order.height, order.block, next, decidedAt: order.decidedAt ?? WallClock.milliseconds,
-                keepsTransactions: order.keepsTransactions)
-        }.answer
-        await host.handle(.decided(Decision(recovery, of: genesis, by: [key])))
-        let end = ContinuousClock.now + Self.patience
-        while ContinuousClock.now < end, !Task.isCancelled {
-            let (latest, isOfOneEra) = await host.moment { ($0.eras.latest, $0.isOfOneEra) }.answer
-            if latest == recovery, isOfOneEra { return .success(recovery) }
-            if let latest, latest.era >= recovery.era, latest != recovery {
-                return .failure(FaultRefusal("another rollback happened at the same time: try again"))
-            }
-            // It fails only where this task is cancelled, which ends the loop.
-            try? await Task.sleep(for: Self.interval)
-        }
-        let latest = await host.moment { $0.eras.latest }.answer
-        guard latest == recovery else {
-            return .failure(FaultRefusal("this node could not roll back: see its log"))
-        }
-        return .success(recovery)
-    }
-}
-
-extension HostEras {
-    /// Members of that time whose nodes the launcher has removed since, keys and all. Without them the chain would wait for
-    /// votes that nobody can cast.
-    private func gone(from council: Council) async -> [Address] {
-        guard let neighbours else { return [] }
-        // Somebody else may run a member too: it is connected then.
-        let there = neighbours.addresses + (await host.moment { $0.peers.map(\.address) }.answer)
-        return council.members.map(\.address).filter { !there.contains($0) }
-    }
-}
-
-/// Goes on by itself once a bad block is sealed, where the configuration says so: all honest nodes decide the same.
-struct SelfRecovery {
-    let eras: HostEras
-    let log: Logger
-
-    /// Proofs of all who signed the block have come by then, mostly. Whoever is convicted later keeps its seat.
-    private static let grace = Duration.milliseconds(500)
-
-    func begin() {
-        Task {
-            // Whoever is convicted in this time loses its seat as well. It fails only where this task is cancelled, which
-            // nobody does.
-            try? await Task.sleep(for: Self.grace)
-            await recover()
-        }
-    }
-
-    private func recover() async {
-        guard let (height, stop) = await eras.host.moment({ $0.standstill }).answer else { return }
-        do {
-            let found = try eras.readers.read { (view) throws(StorageError) in try view.head(endingAt: height) }
-            guard let head = found else { return }
-            var order = RollbackRequest(
-                height: height, block: head.hash, without: stop.guilty, keepsTransactions: true)
-            order.decidedAt = head.extension.timestampMilliseconds
-            let outcome = await eras.rollBack(by: order)
-            // Another node may know of more guilty ones: one of the two decisions holds for all.
-            guard await eras.host.moment({ $0.standstill }).answer != nil else {
-                return log.notice("the network recovered automatically from block \(height)")
-            }
-            if case .failure(let refusal) = outcome { log.error("automatic recovery failed: \(refusal.message)") }
-        } catch {
-            log.error("automatic recovery failed: \(error)")
-        }
+        replay = ReplayQueue(discarded.blocks + discarded.followed, contracts: assumed, sender: sender)
     }
 }

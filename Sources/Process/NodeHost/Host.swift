@@ -12,7 +12,9 @@ import Primitives
 import RPCServer
 import Ranger
 import Storage
+import Synchronization
 import Validation
+import Waiting
 
 /// Carries out what a `Node` decides: the one place of a process where decisions meet sockets, disk and clock.
 ///
@@ -30,8 +32,13 @@ actor Host {
     private let journal: JournalWorker?
     /// Nil on a chain without overrides.
     let overrideJournal: OverrideJournal?
-    /// Each is a request, so `RPCLimits.requestsWaitingMax` limits them.
-    var overrideWaiters: [OverrideWaiter] = []
+    /// Signals every event that the node has handled. `RPCLimits.requestsWaitingMax` limits those who wait.
+    nonisolated let changes: ChangeSignal = ChangeSignal()
+    /// The peers from which injected faults separate this node.
+    var cutLinks: [Address] = []
+    let replayFile: ReplayFile
+    /// True at the start, when a file may be left over.
+    var hasStoredReplay: Bool = true
     let crew: Crew
     let patience: DiskPatiences
     let log: Logger
@@ -50,11 +57,13 @@ actor Host {
     private var nextTicket: UInt64 = 0
     /// Batches of transactions from peers that are being decoded and have not reached the pool yet.
     private(set) var admissionsOpen = 0
-    private var isStopped = false
+    private(set) var admissionsEnded: Int = 0
+    private let stopFlag: Atomic<Bool> = Atomic(false)
+    nonisolated var hasStopped: Bool { stopFlag.load(ordering: .relaxed) }
     /// Told of whatever people may watch, in the order of events.
     let board: Board
     /// What follows where this node has stopped below a bad block; nil: people decide.
-    private var recovery: SelfRecovery?
+    private var recovery: NetworkRollbacks?
     /// Nil if this node has no account in the economy.
     var staking: StakingDriver?
     /// Whether clients were last told that this node is catching up.
@@ -67,8 +76,9 @@ actor Host {
         loop: any EventLoop, node: Node<P256>, key: NodeKey, sponsor: AccountKey?, ledger: LedgerWorker,
         votes: VoteLogWorker?,
         journal: JournalWorker?, overrideJournal: OverrideJournal?, crew: Crew, patience: DiskPatiences, board: Board,
-        log: Logger
+        replayFile: ReplayFile, log: Logger
     ) {
+        self.replayFile = replayFile
         self.loop = loop
         byzantine = ByzantineNode(node, sponsor: sponsor) { key.signed($0, on: board.chain) }
         self.key = key
@@ -90,24 +100,24 @@ actor Host {
         for event in early { handle(event) }
     }
 
-    func recover(by recovery: SelfRecovery) {
+    func recover(by recovery: NetworkRollbacks) {
         self.recovery = recovery
-        if node.standstill != nil { recovery.begin() }
+        if node.standstill != nil { Task { await recovery.recover() } }
     }
 
     /// Says nothing more.
     func stop() {
         // Clients were told that it has their transactions. Its disk may never be read again.
         if timers[.gossip] != nil { handle(.timer(.gossip)) }
-        isStopped = true
+        stopFlag.store(true, ordering: .relaxed)
         for timer in timers.values { timer.cancel() }
         timers = [:]
-        wakeOverrideWaiters { _ in true }
+        changes.notify()
     }
 
     /// Applies one event and everything that follows from it at once.
     func handle(_ event: Event) {
-        guard !isStopped, network != nil || events.count < Self.earlyEventsMax else { return }
+        guard !hasStopped, network != nil || events.count < Self.earlyEventsMax else { return }
         events.append(event)
         // Without the network no answer could be sent: a peer would wait for our hello for ever.
         guard !isHandling, network != nil else { return }
@@ -120,7 +130,7 @@ actor Host {
             for action in actions { perform(action) }
         }
         events.removeAll(keepingCapacity: events.count < 1_024)
-        if !overrideWaiters.isEmpty { wakeConfirmedWaiters() }
+        changes.notify()
     }
 
     /// Takes an order to misbehave.
@@ -189,7 +199,7 @@ actor Host {
             log.write(note)
             board.add(note)
             announce(note)
-            if case .stopped = note { recovery?.begin() }
+            if case .stopped = note, let recovery { Task { await recovery.recover() } }
         }
     }
 
@@ -262,7 +272,10 @@ actor Host {
             self.post(.storageFailed($0))
         }
         let hasOverrides: Bool = !block.block.extension.cheats.overrides.isEmpty
-        if hasOverrides || !block.block.transactions.isEmpty { recallStranded() }
+        if node.replay.isEmpty, hasStoredReplay || hasOverrides || !block.block.transactions.isEmpty {
+            recallStranded()
+        }
+        if node.replay.isEmpty, hasStoredReplay { onceStored { $0.store($0.node.replay) } }
         if hasOverrides { onceStored { $0.rewriteOverrides() } }
         runStakingAgent()
     }
@@ -320,6 +333,8 @@ actor Host {
             self.loop.execute {
                 self.assumeIsolated { host in
                     host.admissionsOpen -= 1
+                    host.admissionsEnded += 1
+                    defer { host.changes.notify() }
                     // What came before the chain went back is forgotten with all that waited then.
                     if host.node.eras.identity == era { host.handle(.admitted(entries, from: .peer(number))) }
                 }
@@ -343,7 +358,7 @@ actor Host {
 
     /// The same without waiting for the journal.
     func take(_ entries: [OfferedTransaction]) -> [Result<Hash32, PoolRefusal>] {
-        guard !isStopped else { return entries.map { _ in .failure(.syncing) } }
+        guard !hasStopped else { return entries.map { _ in .failure(.syncing) } }
         nextTicket += 1
         replies[nextTicket] = []
         handle(.admitted(entries, from: .client(ticket: nextTicket)))
@@ -367,6 +382,7 @@ actor Host {
     private func drop(_ hashes: [Hash32]) async -> Int {
         guard !hashes.isEmpty else { return 0 }
         handle(.dropped(hashes))
+        if hasStoredReplay { store(node.replay) }
         rewriteJournal()
         await journal?.settled()
         return hashes.count
@@ -378,7 +394,7 @@ actor Host {
     }
 
     func rewriteJournal() {
-        guard !isStopped else { return }
+        guard !hasStopped else { return }
         journal?.rewrite(node.pool)
     }
 }

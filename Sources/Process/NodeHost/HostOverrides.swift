@@ -1,31 +1,30 @@
 import Chain
 import ChainClient
+import Coordination
 import Crypto
 import EthRPC
 import JSON
 import Node
 import Primitives
+import RPCServer
 
 /// The pending overrides of the running node, as JSON-RPC sees them.
 struct HostOverrides: OverrideService {
     let service: HostService
     let saved: SavedWork
-    /// Nil if no launcher has started this node.
-    let neighbours: (any LaunchedNetwork)?
+    /// Waits for the nodes that do not confirm over their links.
+    let coordinator: Coordinator
 
     private var host: Host { service.host }
 
-    /// How long a cheat code waits for a rollback that this node has not finished, and how often it looks.
-    private static let (rollbackTimeout, rollbackInterval) = (Duration.seconds(20), Duration.milliseconds(5))
-
-    func submit(_ changes: [Override.Change]) async -> Result<[UInt64], FaultRefusal> {
-        let end = ContinuousClock.now + Self.rollbackTimeout
-        while ContinuousClock.now < end, !Task.isCancelled {
-            if let result = await host.submit(changes) { return result }
-            // It fails only if this task is cancelled, which ends the loop.
-            try? await Task.sleep(for: Self.rollbackInterval)
+    func submit(_ changes: [Override.Change]) async throws(RPCError) -> [UInt64] {
+        let (ids, confirmed, eraID) = try await host.submit(changes).orRPCError()
+        let expected: [Address] = await coordinator.roster.map(\.address) + host.peers.map(\.address)
+        if !Set(expected).isSubset(of: confirmed + [host.publicKey.address]) {
+            _ = try await coordinator.run(.cheatCode(eraID: eraID)).confirmed(
+                "the cheat code is in effect on this node")
         }
-        return .failure(FaultRefusal("this node is still rolling back: try again"))
+        return ids
     }
 
     func height(ofOverride id: UInt64) async -> Height? { await host.moment { $0.height(ofOverride: id) }.answer }
@@ -67,9 +66,9 @@ struct HostOverrides: OverrideService {
     /// - Throws: If no node has it, and one did not answer.
     private func fetch(_ key: UInt64) async throws -> Bytes? {
         var failure: (any Error)?
-        for node in await neighbours?.running(besides: host.publicKey.address) ?? [] {
+        for node in await coordinator.network?.running(besides: host.publicKey.address) ?? [] {
             do {
-                let answer = try await node.call("testnet_snapshotContent", .string(UInt256(key).quantity))
+                let answer = try await node.call(.snapshotContent(key))
                 if let text = answer.text { return try Bytes(hex: text) }
             } catch {
                 failure = error

@@ -13,10 +13,11 @@ struct HostPool: PoolService {
     /// Gossip that is in flight during one pass arrives before the next, so passes repeat until one finds nothing. The
     /// limit ends this if a client keeps sending.
     private static let passesMax = 5
+    private static let gossipTimeout: Duration = .milliseconds(500)
 
     func dropHere(_ selection: PoolSelection) async -> Int {
-        // The round trip to each peer also delivers the gossip that it has sent so far.
-        await service.catchUp()
+        // The gossip of a slower peer is left to the next pass.
+        _ = await service.host.receiveGossip(from: nil, atMost: Self.gossipTimeout)
         return await service.host.drop(selection)
     }
 
@@ -50,7 +51,7 @@ struct HostPool: PoolService {
             case .transaction(let hash): ["hash": .string(hash.hex)]
             case .sender(let sender): ["from": .string(sender.hex)]
             }
-        let answer = try await node.call("testnet_dropTransactions", .object(filter))
+        let answer = try await node.call(.dropTransactions(filter))
         guard let count = answer.unsigned else {
             throw RPCClientError.malformed(
                 try RPCAddress(parsing: node.url).endpoint, reason: "expected a number, found \(answer.summary)")

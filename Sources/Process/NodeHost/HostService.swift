@@ -111,31 +111,11 @@ struct HostService: NodeService {
 
     func fault(_ id: Hash32) async -> FaultRecord? { board.fault(id) }
 
-    /// A peer that does not answer, or tells of blocks that nobody has, keeps nobody waiting for longer.
-    private static let surveyPatience = Duration.milliseconds(500)
+    /// Short, because a paused peer delays every `eth_sendTransaction` by it.
+    private static let gossipTimeout: Duration = .milliseconds(100)
 
-    /// The same for transactions. It is shorter, because a peer that hangs delays every `eth_sendTransaction` by it.
-    private static let gossipTimeout = Duration.milliseconds(100)
-
-    func catchUp() async {
-        await survey(atMost: Self.surveyPatience) { await host.moment { $0.hasCaughtUp }.answer }
-        _ = await settled { $0.tail.height }
-    }
-
-    func awaitGossip() async {
-        await survey(atMost: Self.gossipTimeout) { await host.hasPeersTransactions }
-    }
-
-    /// Sends every peer a request, whose response follows all that the peer has sent before, and waits for `isDone`.
-    private func survey(atMost timeout: Duration, until isDone: () async -> Bool) async {
-        await host.handle(.survey)
-        let end = ContinuousClock.now + timeout
-        while await !isDone(), ContinuousClock.now < end, !Task.isCancelled {
-            // What is missing comes from peers, mostly within this time. It fails only where this task is cancelled,
-            // which ends the loop.
-            try? await Task.sleep(for: .milliseconds(1))
-        }
-    }
+    /// The transactions of a slower peer come in a later block.
+    func awaitGossip() async { _ = await host.receiveGossip(from: nil, atMost: Self.gossipTimeout) }
 
     func evidence(of fault: FaultRecord) async -> Bytes {
         // It was read when it was recorded.

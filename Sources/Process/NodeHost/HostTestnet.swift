@@ -102,9 +102,14 @@ extension FaultRequest {
 }
 
 extension Host {
+    /// A slower link counts as cut, because a barrier may need several messages over it before its timeout.
+    private static let linkDelayMax: Duration = .seconds(4)
+
     /// - Returns: How many live connections a rule is about.
     func setLinks(_ rules: [Address: LinkRule], seed: UInt64) -> Int {
         log.warning("network faults are injected on \(rules.count.counted("link"))")
+        cutLinks = rules.filter { $1.isCut || $1.lossPercent == 100 || $1.delay + $1.jitter > Self.linkDelayMax }.map(
+            \.key)
         return network?.setLinks(rules, seed: seed) ?? 0
     }
 

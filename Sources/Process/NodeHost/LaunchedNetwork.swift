@@ -6,8 +6,16 @@ package import Primitives
 
 /// The network that a launcher started this node in. The program supplies it, so that a node does not import the launcher.
 package protocol LaunchedNetwork: NetworkService {
-    /// The addresses of the launcher's nodes, running or not.
-    var addresses: [Address] { get }
+    /// The launcher's nodes, running or not.
+    var roster: [RosterEntry] { get }
+    /// Whether they are processes of this machine that the launcher has started.
+    var hasOwnProcesses: Bool { get }
+    /// Nil if the process is running.
+    func absence(of process: LaunchedProcess) -> ProcessAbsence?
+    /// The faults that are injected on this node's links.
+    var linkOrders: [LinkOrder] { get }
+    /// The directory of the impersonated accounts. Nil if the nodes do not share one.
+    var impersonationPath: String? { get }
     /// The chains that were launched below this one, each before its own children.
     var descendants: [LaunchedChain] { get }
     /// Where the router listens, if the network has shards.
@@ -24,10 +32,10 @@ extension LaunchedNetwork {
 
 extension NetworkNode {
     /// Calls a JSON-RPC method of the node.
-    func call(_ method: String, _ parameter: JSONTree) async throws -> JSONTree {
+    func call(_ request: RPCRequest) async throws -> JSONTree {
         let client = RPCClient(try RPCAddress(parsing: url).endpoint)
         defer { client.close() }
-        return try await client.call(method, parameter)
+        return try await client.call(request)
     }
 }
 
@@ -37,12 +45,46 @@ package struct LaunchedChain: Sendable {
     package let name: String
     package let directory: String
     package let rules: ChainRules
-    /// The JSON-RPC endpoints of its nodes, running or not.
-    package let nodes: [Endpoint]
+    /// Its nodes, running or not.
+    package let roster: [RosterEntry]
 
-    package init(name: String, directory: String, rules: ChainRules, nodes: [Endpoint]) {
-        (self.name, self.directory, self.rules, self.nodes) = (name, directory, rules, nodes)
+    /// Their JSON-RPC endpoints.
+    package var nodes: [Endpoint] { roster.map(\.rpc) }
+    /// 1 for a child, 2 for a grandchild.
+    package var depth: Int { name.split(separator: "/").count }
+
+    package init(name: String, directory: String, rules: ChainRules, roster: [RosterEntry]) {
+        (self.name, self.directory, self.rules, self.roster) = (name, directory, rules, roster)
     }
 
     package func client() -> ChainClient { ChainClient(nodes.map { RPCAddress($0) }, chainID: rules.chainID) }
+}
+
+/// A process by the name of its directory in that of a network.
+package struct LaunchedProcess: Sendable {
+    package let name: String
+    package let network: String
+
+    package init(_ name: String, in network: String) { (self.name, self.network) = (name, network) }
+}
+
+package enum ProcessAbsence: String, Sendable {
+    case stopped, paused
+    /// Another machine runs it, so only a failed request shows that it is absent.
+    case unknown = "not responding"
+}
+
+/// A node as the launcher has configured it.
+package struct RosterEntry: Sendable {
+    package let process: LaunchedProcess
+    package let address: Address
+    package let isRanger: Bool
+    package let rpc: Endpoint
+    let listen: Endpoint
+
+    package var name: String { process.name }
+
+    package init(_ process: LaunchedProcess, address: Address, isRanger: Bool, rpc: Endpoint, listen: Endpoint) {
+        (self.process, self.address, self.isRanger, self.rpc, self.listen) = (process, address, isRanger, rpc, listen)
+    }
 }

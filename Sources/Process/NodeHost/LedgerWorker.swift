@@ -133,12 +133,13 @@ actor LedgerWorker {
             }
             unrepeatable = []
             console?.written(through: store.writtenHeight)
-            let isKept = eras.latest?.keepsTransactions == true
-            return .success(
-                RolledBackChain(
-                    head: store.head, councils: try store.councils(since: board.chain.genesis),
-                    transactions: isKept ? left.transactions : [], overrides: isKept ? left.overrides : [],
-                    contracts: left.contracts))
+            var end: RolledBackChain = RolledBackChain(
+                head: store.head, councils: try store.councils(since: board.chain.genesis))
+            if eras.latest?.keepsTransactions == true {
+                let rules: ChainRules = board.chain.inForce(after: store.head.extension).rules
+                end.keep(left) { try? $0.sender(under: rules, knowing: board.signers) }
+            }
+            return .success(end)
         } catch {
             return .failure(error)
         }

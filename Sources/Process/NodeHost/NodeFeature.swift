@@ -1,5 +1,6 @@
 package import Chain
 package import Configuration
+package import Coordination
 package import Crypto
 package import EthRPC
 package import Health
@@ -8,6 +9,7 @@ import Node
 package import Primitives
 package import RPCServer
 package import Validation
+package import Waiting
 
 /// What a feature adds to a running node. It is called once, when the node has started and before it serves JSON-RPC.
 ///
@@ -32,13 +34,16 @@ package struct NodeExtension: Sendable {
     package var agents: [@Sendable () async -> Void]
     /// Runs for `council_health` and `/metrics`, and must return within a few seconds. It never affects `/ready`.
     package var healthChecks: (@Sendable (RPCContext) async -> [HealthCheck])?
-    /// Runs when this node is asked to roll the network back to a block. It returns the reason if that must not happen.
+    /// Runs when this node is asked to roll the network back to a block. If that must not happen, it returns
+    /// the rest of the sentence "a rollback to block 7 …". A recovery only logs that.
     package var rollbackObjection: (@Sendable (ProposedRollback) async -> String?)?
     /// The last block that a descendant would keep if this chain rolled back to the given one. For the feature that
     /// makes descendants follow.
     package var keptHeight: (@Sendable (LaunchedChain, Height) async throws -> Height)?
-    /// Runs after such a rollback, before the caller gets the response.
-    package var afterRollback: (@Sendable () async -> Void)?
+    /// The feature's processes, for the operations that this node coordinates.
+    package var dependents: (@Sendable (BarrierPurpose) throws -> [Contact])?
+    /// Answers a barrier for the feature's agent in this node.
+    package var agentReport: (@Sendable (PositionRequest) async -> PositionReport)?
 
     package init(
         methods: (@Sendable (RPCContext) -> [RPCMethod])? = nil, agents: [@Sendable () async -> Void] = []
@@ -73,13 +78,23 @@ package struct NodeContext: Sendable {
 
     package var headHeight: Height { stored.headHeight }
 
-    /// Whether the node has completed the rollback that starts `era`, or a later one.
-    package func hasEntered(era: UInt64) async -> Bool {
-        await host.moment { $0.eras.latest?.era ?? 0 >= era }.answer
-    }
+    /// Signals every new block, cheat code, rollback and proven fault.
+    package var changes: ChangeSignal { host.board.events.heads }
+
+    /// The same without empty blocks.
+    package var stateChanges: ChangeSignal { host.board.events.stateChanges }
+
+    package func position() async -> Position { await host.moment { $0.position }.answer }
+
+    package func isMinedManually() async -> Bool { await host.moment { $0.clock.rhythm == .byHand }.answer }
 
     /// Rolls the chain back as `decision` says. The caller must have verified it.
-    package func rollBack(by decision: Decision) async { await host.handle(.decided(decision)) }
+    ///
+    /// - Returns: Whether the node has entered that era or a later one in time.
+    package func rollBack(by decision: Decision, within timeout: Duration) async -> Bool {
+        await host.handle(.decided(decision))
+        return await host.changes.wait(atMost: timeout) { await position().era >= decision.recovery.era }
+    }
 
     /// Gives the node a sealed block that did not come from a peer. The node verifies it.
     package func offer(_ block: CertifiedBlock) async { await host.handle(.found(block)) }

@@ -84,8 +84,11 @@ package struct RunningNode {
         let (readers, rpcReaders) = (try pool(), try pool())
         let injections = try InjectionFile(in: settings.dataDirectory)
             .pending(in: chain.eras.identity.genesis, above: disk.store.head.height)
+        let replay: ReplayQueue = try ReplayFile(in: settings.dataDirectory).read(
+            era: chain.eras.identity.genesis, on: disk.store.view)
         var process = assemble(settings, chain, key, disk, board, readers, log)
-        // The host holds this back until it has started.
+        // The host holds these back until it has started.
+        if !replay.isEmpty { await process.host.handle(.replay(replay)) }
         if let pending = disk.overrides?.pending, !pending.isEmpty { await process.host.handle(.overridden(pending)) }
         for injection in injections where settings.allowFaultInjection { await process.host.obey(injection) }
         do {
@@ -128,9 +131,7 @@ package struct RunningNode {
             votes: votes,
             journal: journal(of: disk, on: journalLoop, log),
             overrideJournal: overrideJournal(of: disk, on: journalLoop, log), crew: crew, patience: disk.patience,
-            board: board,
-            log: log)
-
+            board: board, replayFile: ReplayFile(in: settings.dataDirectory), log: log)
         let events = HostNetwork(host: host)
         var configuration = NetworkConfiguration(
             key: key, genesisHash: chain.genesis.hash, listen: settings.listen)
@@ -155,15 +156,22 @@ package struct RunningNode {
             await host.startStakingAgent(agent, known: knownProofs)
         }
         await host.start(on: network)
+        if settings.allowFaultInjection, let orders = neighbours?.linkOrders, !orders.isEmpty {
+            _ = try await HostTestnet(host: host, file: InjectionFile(in: settings.dataDirectory)).setLinks(
+                orders, seed: 0
+            ).get()
+        }
         await host.recall(envelopes)
         let stored = StoredChain(chain: chain, readers: readers, board: board) { board.head }
         let context = NodeContext(
             settings: settings, chain: chain, key: key, log: log, network: neighbours, host: host, stored: stored)
         let extensions = try features.map { try $0(context) }
+        let coordinator: Coordinator = Coordinator(
+            settings.name, host: host, network: neighbours, extensions: extensions)
         // Clients come last: whoever gets an answer talks to a node that has begun.
-        server = try await Self.serve(settings, chain, key, host, board, readers, console, extensions, neighbours)
-        if settings.recoverByItself, let eras = Self.eras(settings, host, board, readers, extensions, neighbours) {
-            await host.recover(by: SelfRecovery(eras: eras, log: log))
+        server = try await Self.serve(settings, chain, key, coordinator, readers, console)
+        if settings.recoverByItself, let rollbacks = Self.rollbacks(settings, coordinator, readers) {
+            await host.recover(by: rollbacks)
         }
         agents = extensions.flatMap(\.agents).map { agent in Task { await agent() } }
         log.info(
@@ -206,33 +214,35 @@ package struct RunningNode {
     }
 
     /// What takes the whole network back; nil where this node may not.
-    private static func eras(
-        _ settings: NodeConfiguration, _ host: Host, _ board: Board, _ readers: StoreReaderPool,
-        _ extensions: [NodeExtension],
-        _ neighbours: (any LaunchedNetwork)?
-    ) -> HostEras? {
+    private static func rollbacks(_ settings: NodeConfiguration, _ coordinator: Coordinator, _ readers: StoreReaderPool)
+        -> NetworkRollbacks?
+    {
         // The parent of a chain would take no commitment any more.
         guard settings.allowFaultInjection, settings.parentNode == nil, let key = settings.decider else { return nil }
-        return HostEras(
-            host: host, board: board, readers: readers, key: key, neighbours: neighbours, extensions: extensions)
+        return NetworkRollbacks(coordinator: coordinator, readers: readers, key: key)
     }
 
     private static func serve(
-        _ settings: NodeConfiguration, _ chain: ChainSpec, _ key: NodeKey, _ host: Host, _ board: Board,
-        _ readers: StoreReaderPool, _ console: ConsoleWorker?, _ extensions: [NodeExtension],
-        _ neighbours: (any LaunchedNetwork)?
+        _ settings: NodeConfiguration, _ chain: ChainSpec, _ key: NodeKey, _ coordinator: Coordinator,
+        _ readers: StoreReaderPool, _ console: ConsoleWorker?
     ) async throws -> RPCServer {
+        let (host, board): (Host, Board) = (coordinator.host, coordinator.host.board)
+        let (extensions, neighbours): ([NodeExtension], (any LaunchedNetwork)?) = (
+            coordinator.extensions, coordinator.network
+        )
         let service = HostService(host: host, board: board, accounts: readers)
         let tool = settings.emulation.tool.map { "\($0.clientVersionPrefix)/" } ?? ""
         var configuration = RPCConfiguration(
             port: settings.rpc.port, clientVersion: "\(tool)Firetower/\(version)/\(settings.name)", chain: chain)
         if chain.rules.isForDevelopment {
             configuration.cheatCodes = settings.cheatCodes
+            configuration.cheatCodes.barrier = coordinator
+            configuration.cheatCodes.impersonation = neighbours?.impersonationPath.map(ImpersonationFolder.init)
             configuration.cheatCodes.pool = HostPool(service: service, neighbours: neighbours)
         }
         if chain.rules.hasOverrides {
             configuration.cheatCodes.overrides = HostOverrides(
-                service: service, saved: SavedWork(in: settings.dataDirectory), neighbours: neighbours)
+                service: service, saved: SavedWork(in: settings.dataDirectory), coordinator: coordinator)
         }
         configuration.host = settings.rpc.host
         // Whoever finds the node by its name may also ask it there.
@@ -249,13 +259,13 @@ package struct RunningNode {
         configuration.network = neighbours
         configuration.identity = NodeIdentity(
             address: key.publicKey.address, protocolVersion: ChainProtocol.version)
-        configuration.featureMethods = extensions.compactMap(\.methods)
+        configuration.featureMethods = extensions.compactMap(\.methods) + [{ _ in coordinator.methods }]
         if let console {
             configuration.featureMethods.append { _ in [console.history.method] }
             configuration.callObserver = { console.show($0, gas: $1) }
         }
         configuration.featureHealthChecks = extensions.compactMap(\.healthChecks)
-        configuration.eras = eras(settings, host, board, readers, extensions, neighbours)
+        configuration.eras = rollbacks(settings, coordinator, readers)
         configuration.developmentAccounts = try settings.developmentAccounts?.keys ?? []
         if let wallet = settings.developmentAccounts {
             configuration.rewardKey = { wallet.rewardKey(of: $0) }

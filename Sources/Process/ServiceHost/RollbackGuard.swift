@@ -2,6 +2,7 @@ import Chain
 package import ChainAccess
 import ChainClient
 import Configuration
+import Coordination
 import EthRPC
 import JSON
 import Logging
@@ -9,6 +10,7 @@ import NodeHost
 package import Primitives
 import Synchronization
 import Validation
+import Waiting
 
 /// The effect of a transaction on which off-chain payments rest.
 package enum ChainCommitment: Sendable {
@@ -43,32 +45,23 @@ package final class RollbackGuard: Sendable {
     private let terms: @Sendable (ServiceFolder) throws -> Terms
     private let awaited = Mutex<(terms: Terms, height: Height, levels: [[Hash32]: UInt256])?>(nil)
 
-    /// The guards of all features together stay below the timeout of a JSON-RPC request.
-    private static let timeout = Duration.seconds(12)
-    /// A chain without a block for this long is mined by hand.
-    private static let blockTimeout = Duration.seconds(3)
-    private static let pollInterval = Duration.milliseconds(50)
+    /// How long one request of the coordinator waits for a block.
+    private static let blockWait: Duration = .seconds(1)
 
     init(_ kind: ServiceKind, in node: NodeContext, terms: @escaping @Sendable (ServiceFolder) throws -> Terms) {
         (self.kind, self.node, self.terms) = (kind, node, terms)
         chain = ChainClient([RPCAddress(node.settings.rpc)], chainID: node.chain.rules.chainID)
     }
 
-    /// Nil if the rollback is safe, or a halted chain's only way to continue.
+    /// Nil if the rollback is safe.
     func objection(to rollback: ProposedRollback) async -> String? {
         awaited.withLock { $0 = nil }
-        var reason: String?
         do {
-            reason = try await loss(after: rollback.height, keepsTransactions: rollback.keepsTransactions)
-            if reason == nil { reason = try await lossInDescendants(by: rollback) }
-        } catch {
-            reason = "cannot be checked for the \(kind.noun)s: \(error.readableDescription)"
-        }
-        guard let reason else { return nil }
-        let nodes = await node.network?.nodes().compactMap { try? RPCAddress(parsing: $0.url) } ?? []
-        guard await ChainClient.hasHalted(at: nodes) else { return "a rollback to block \(rollback.height) \(reason)" }
-        node.log.warning("the recovery \(reason)")
-        return nil
+            if let reason = try await loss(after: rollback.height, keepsTransactions: rollback.keepsTransactions) {
+                return reason
+            }
+            return try await lossInDescendants(by: rollback)
+        } catch { return "cannot be checked for the \(kind.noun)s: \(error.readableDescription)" }
     }
 
     private func loss(after height: Height, keepsTransactions: Bool) async throws -> String? {
@@ -103,7 +96,7 @@ package final class RollbackGuard: Sendable {
             let account: Address = try folder.account()
             guard let total = deposits[account], !total.isZero else { continue }
             // Other methods include the cheat codes that followed the block, which the rollback discards.
-            let request = RPCRequest("eth_getProof", .address(account), [], BlockID.height(height).json)
+            let request = RPCRequest.accountProof(of: account, at: height)
             let balance: UInt256 = try await chain.request(request).field("balance").uint256()
             guard balance <= total else { continue }
             return "would leave the \(kind.noun) \(folder.name) \(balance.formattedKLAY), too little to deposit "
@@ -160,22 +153,34 @@ package final class RollbackGuard: Sendable {
         return try terms.commitments(logs)
     }
 
-    /// If it gives up, the services report what is still missing.
-    func waitUntilRestored() async {
-        guard let (terms, height, discarded) = awaited.withLock({ $0.take() }) else { return }
-        let end = ContinuousClock.now + Self.timeout
-        var latest: (height: Height, since: ContinuousClock.Instant) = (height, .now)
-        do throws(ChainError) {
-            while .now < min(end, latest.since + Self.blockTimeout), !Task.isCancelled {
-                if case let head = try await chain.height(), head != latest.height {
-                    latest = (head, .now)
-                    let levels = Self.levels(of: try await commitments(terms, on: chain, after: height))
-                    if discarded.allSatisfy({ levels[$0.key] ?? 0 >= $0.value }) { return }
-                }
-                await pause(Self.pollInterval)
+    /// The last participant of a rollback. It confirms once blocks include what the services send again.
+    func contact(watching services: [Contact]) -> Contact {
+        Contact("the \(kind.noun)s", .dependent(stage: .max)) { [self] _ in
+            let seen: UInt64 = node.changes.count
+            do throws(ChainError) { if try await isRestored(by: services) { return PositionReport(.reached) } } catch {
+                return PositionReport(failure: error)
             }
-        } catch {
-            node.log.warning("cannot wait for the \(kind.noun)s after the rollback: \(error)")
+            await node.changes.wait(beyond: seen, atMost: Self.blockWait)
+            return PositionReport(.behind("they are still sending discarded transactions again"))
         }
+    }
+
+    /// Also true if they have sent all that they can, or the rest needs a request to mine.
+    private func isRestored(by services: [Contact]) async throws(ChainError) -> Bool {
+        guard let (terms, height, discarded) = awaited.withLock({ $0 }), await !node.isMinedManually() else {
+            return true
+        }
+        let levels: [[Hash32]: UInt256] = Self.levels(of: try await commitments(terms, on: chain, after: height))
+        if discarded.allSatisfy({ levels[$0.key] ?? 0 >= $0.value }) { return true }
+        let (seen, request): (UInt64, PositionRequest) = await (
+            node.stateChanges.count, PositionRequest([node.position()])
+        )
+        for service in services where service.process.flatMap({ node.network?.absence(of: $0) }) == nil {
+            let report: PositionReport = await service.ask(request)
+            if case .behind = report.progress { return false }
+            if report.isSending { return false }
+        }
+        // One service's transaction may have given work to another that was asked before.
+        return node.stateChanges.count == seen
     }
 }

@@ -1,6 +1,7 @@
 package import ChainAccess
 import ChainClient
 import Configuration
+import Coordination
 package import JSON
 import Primitives
 
@@ -30,6 +31,13 @@ package struct ServiceClient: Sendable {
         }
         guard let message = answer["error"]?["message"]?.text else { return answer }
         throw .failed("\(folder.name) refuses", reason: message)
+    }
+
+    func report(on wanted: PositionRequest) async -> PositionReport {
+        do throws(ChainError) { return try PositionReport(await request("/v1/position", wanted.json)) } catch {
+            if case .failed = error { return PositionReport(PositionReport.outdated) }
+            return PositionReport(failure: error)
+        }
     }
 
     /// - Throws: Also if another node has taken the port.

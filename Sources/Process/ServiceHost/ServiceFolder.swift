@@ -1,6 +1,7 @@
 package import Configuration
 package import Crypto
 package import JSON
+package import NodeHost
 import Platform
 package import Primitives
 
@@ -55,6 +56,7 @@ package struct ServiceFolder: Sendable {
     }
 
     package var directoryName: String { "\(kind.name)-\(name)" }
+    package var process: LaunchedProcess { LaunchedProcess(directoryName, in: network) }
     package func path(_ file: String) -> String { "\(network)/\(directoryName)/\(file)" }
     fileprivate func has(_ file: String) -> Bool { FileManager.default.fileExists(atPath: path(file)) }
 

@@ -1,3 +1,6 @@
+package import ChainClient
+import Configuration
+import Coordination
 package import JSON
 package import NIOCore
 package import NIOHTTP1
@@ -77,9 +80,16 @@ package final class ServiceHTTPHandler: ChannelInboundHandler {
 
     /// - Parameter serve: Is called on `loop`.
     package static func listen(
-        on port: Int, loop: any EventLoop, bodyBytesMax: Int,
-        serve: @escaping @Sendable (ServiceRequest, ServiceResponder) -> Void
+        on port: Int, loop: any EventLoop, bodyBytesMax: Int, follower: ChainFollower,
+        serve own: @escaping @Sendable (ServiceRequest, ServiceResponder) -> Void
     ) async throws -> (any Channel, Endpoint) {
+        @Sendable func serve(_ request: ServiceRequest, _ responder: ServiceResponder) {
+            guard request.method == "POST", request.path == ["v1", "position"] else { return own(request, responder) }
+            do {
+                let wanted: PositionRequest = try PositionRequest(JSONTree(parsing: request.body, file: "the request"))
+                Task { responder.respond(.ok, await follower.report(on: wanted).json) }
+            } catch { responder.respond(.badRequest, .refusal("invalidRequest", error.readableDescription)) }
+        }
         let count = NIOLoopBoundBox.makeBoxSendingValue(0, eventLoop: loop)
         let listener = try await ServerBootstrap(group: loop)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)

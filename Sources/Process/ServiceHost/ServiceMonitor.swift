@@ -1,5 +1,6 @@
 import ChainClient
 import Configuration
+import Coordination
 import Health
 import JSON
 package import NodeHost
@@ -24,8 +25,27 @@ package struct ServiceMonitor: Sendable {
         var result = NodeExtension(methods: { _ in all })
         result.healthChecks = { _ in await monitor.checks() }
         result.rollbackObjection = { await rollbackGuard.objection(to: $0) }
-        result.afterRollback = { await rollbackGuard.waitUntilRestored() }
+        result.dependents = { purpose in
+            var contacts: [Contact] = try monitor.contacts(in: monitor.network, stage: 1, suffix: "")
+            if purpose == .rollback, !contacts.isEmpty { contacts.append(rollbackGuard.contact(watching: contacts)) }
+            for chain in purpose == .timeJump ? [] : node.network?.descendants ?? [] {
+                contacts += try monitor.contacts(
+                    in: chain.directory, stage: chain.depth + 1, suffix: " of \(chain.name)")
+            }
+            return contacts
+        }
         return result
+    }
+
+    private func contacts(in directory: String, stage: Int, suffix: String) throws -> [Contact] {
+        try kind.folders(in: directory).filter { !$0.isDisabled }.map { folder in
+            Contact(
+                "\(kind.noun) \(folder.name)\(suffix)", .dependent(stage: stage, pausesForRollback: true),
+                process: folder.process
+            ) {
+                await ServiceClient(folder, timeout: Contact.timeout).report(on: $0)
+            }
+        }
     }
 
     /// Of the services that should be running.

@@ -6,11 +6,10 @@ public import Primitives
 extension ChainStore {
     /// What a chain has left behind.
     public struct DiscardedBlocks: Sendable {
-        /// The transactions of those blocks in their order, as many as `transactionsMax`.
-        public var transactions: [Transaction] = []
-        public static let transactionsMax = 16_384
-        /// Their overrides with a lasting effect, in order.
-        public var overrides: [Override] = []
+        public var blocks: [Block] = []
+        /// If transactions are kept: the sealed blocks from an invalid one on, which this node has not executed.
+        public var followed: [Block] = []
+        static let followedMax: Int = 1 << 16
         /// If transactions are kept: the accounts that those blocks had changed and that had code.
         public var contracts: Set<Address> = []
         static let changedAccountsMax = 65_536
@@ -30,8 +29,13 @@ extension ChainStore {
         }
         let left = try readBlocks(above: target)
         guard let newHead = try view.head(endingAt: target) else { throw view.missing("block \(target)") }
-        var contracts: Set<Address> = []
+        var (contracts, followed): (Set<Address>, [Block]) = ([], [])
         if eras.latest?.keepsTransactions == true {
+            while followed.count < DiscardedBlocks.followedMax,
+                let next = try view.followed(at: (followed.last?.lastHeight ?? head.height) + 1).first
+            {
+                followed.append(next.block)
+            }
             let changed: [Address] = try tables.history.accountsChanged(
                 above: target, through: head.height, countMax: DiscardedBlocks.changedAccountsMax)
             for address in changed where try tables.state.account(address)?.hasCode == true {
@@ -56,9 +60,7 @@ extension ChainStore {
         }
         knownEras = eras
         went(backTo: newHead)
-        let transactions = left.lazy.flatMap(\.block.transactions).prefix(DiscardedBlocks.transactionsMax)
-        let overrides = left.flatMap(\.block.extension.cheats.overrides).filter(\.isLasting)
-        return DiscardedBlocks(transactions: Array(transactions), overrides: overrides, contracts: contracts)
+        return DiscardedBlocks(blocks: left.map(\.block), followed: followed, contracts: contracts)
     }
 
     /// The decisions that the chain has gone on by.

@@ -5,6 +5,7 @@ import JSON
 import Launcher
 import Misconduct
 import Primitives
+import Waiting
 
 struct FaultListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -88,12 +89,13 @@ struct FaultListCommand: AsyncParsableCommand {
     /// Asks until the answer is as expected, or the time is over.
     private func judge() async throws -> (FaultVerdict, [FaultLab.Flag]) {
         let (lab, wanted) = (FaultLab(try options.network()), try self.wanted)
-        let begin = ContinuousClock.now
+        let poll: Poll = Poll(every: .milliseconds(100), atMost: wait?.duration ?? .zero)
         while true {
             let flags = try await flags(of: lab)
             let verdict = FaultVerdict(wanted, flags, undone: undone ?? .optional)
-            if verdict.isFinal || ContinuousClock.now - begin >= wait?.duration ?? .zero { return (verdict, flags) }
-            try await Task.sleep(for: .milliseconds(100))
+            if !verdict.isFinal, await poll.next() { continue }
+            try Task.checkCancellation()
+            return (verdict, flags)
         }
     }
 }

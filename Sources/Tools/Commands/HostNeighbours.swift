@@ -5,12 +5,16 @@ import EthRPC
 import Launcher
 import NodeHost
 import Primitives
+import Synchronization
 
 /// The test network that a node was launched in, as JSON-RPC asks for it.
-struct HostNeighbours: LaunchedNetwork {
+final class HostNeighbours: LaunchedNetwork {
     private let begun: LocalNetwork
     private let name: String
     private let commands: CommandRun
+    /// Every cheat code needs the record, and parsing it takes far longer than reading it.
+    private let parsed: Mutex<(file: Bytes, network: LocalNetwork)?> = Mutex(nil)
+    private let wasStartedByLauncher: Atomic<Bool> = Atomic(false)
 
     /// nil where the node belongs to no network of a launcher.
     init?(name: String, keyPath: String) {
@@ -20,17 +24,50 @@ struct HostNeighbours: LaunchedNetwork {
     }
 
     /// As it is now: nodes come and go.
-    private var network: LocalNetwork { (try? LocalNetwork(begun.folder)) ?? begun }
+    private var network: LocalNetwork {
+        guard let file = try? SettingsFile.read(begun.folder.recordPath) else { return begun }
+        return parsed.withLock { known in
+            if known?.file != file, let network = try? LocalNetwork(begun.folder) { known = (file, network) }
+            return known?.network ?? begun
+        }
+    }
 
-    /// Of the nodes that the launcher keeps, started or not.
-    var addresses: [Address] { network.record.nodes.map(\.address) }
+    /// Started or not.
+    var roster: [RosterEntry] { network.roster }
+
+    /// A supervisor or a container leaves no process id.
+    var hasOwnProcesses: Bool {
+        if wasStartedByLauncher.load(ordering: .relaxed) { return true }
+        guard NodeProcess(name, in: begun.folder).state == .running else { return false }
+        wasStartedByLauncher.store(true, ordering: .relaxed)
+        return true
+    }
+
+    func absence(of process: LaunchedProcess) -> ProcessAbsence? {
+        guard hasOwnProcesses else { return .unknown }
+        return switch NodeProcess(process.name, in: NetworkFolder(process.network)).state {
+        case .running: nil
+        case .paused: .paused
+        case .stopped: .stopped
+        }
+    }
+
+    var linkOrders: [LinkOrder] {
+        Links(network).faults(of: name).map { peer, fault in
+            LinkOrder(
+                node: peer, isCut: fault.isCut, delayMilliseconds: UInt64(fault.delay.inMilliseconds),
+                jitterMilliseconds: UInt64(fault.jitter.inMilliseconds), lossPercent: fault.lossPercent)
+        }
+    }
+
+    var impersonationPath: String? { begun.record.hosts == nil ? begun.folder.impersonationPath : nil }
 
     var descendants: [LaunchedChain] {
         // A chain whose files cannot be read cannot run either.
         begun.folder.descendants.compactMap { name, folder in
             guard let network = try? LocalNetwork(folder), let genesis = try? network.genesis() else { return nil }
             return LaunchedChain(
-                name: name, directory: folder.path, rules: genesis.rules, nodes: network.record.nodes.map(\.rpc))
+                name: name, directory: folder.path, rules: genesis.rules, roster: network.roster)
         }
     }
 
@@ -66,11 +103,7 @@ struct HostNeighbours: LaunchedNetwork {
         }
     }
 
-    /// A supervisor or a container keeps no note of the process that we are.
-    func canRun() async -> Bool {
-        let network = network
-        return network.record.nodes.contains { $0.name == name && network.process($0).state == .running }
-    }
+    func canRun() async -> Bool { hasOwnProcesses }
 
     /// Clients wait for their answers no longer than 30 s.
     private static let deadline = Duration.seconds(20)
@@ -85,6 +118,16 @@ struct HostNeighbours: LaunchedNetwork {
             return .success(NetworkOutcome(exitCode: outcome.exitCode, text: outcome.text))
         } catch {
             return .failure(FaultRefusal("\(error.readableDescription)"))
+        }
+    }
+}
+
+extension LocalNetwork {
+    fileprivate var roster: [RosterEntry] {
+        record.nodes.map {
+            RosterEntry(
+                LaunchedProcess($0.name, in: folder.path), address: $0.address, isRanger: $0.role == .ranger,
+                rpc: $0.rpc, listen: $0.listen)
         }
     }
 }

@@ -5,6 +5,7 @@ import Health
 import JSON
 import Launcher
 import Primitives
+import Waiting
 
 /// The health of a launched network: the comparison of its nodes, their own checks, and those of the features.
 struct NetworkHealth {
@@ -42,8 +43,7 @@ struct NetworkHealth {
         let start = ContinuousClock.now
         while true {
             let health = await NetworkHealth(of: network)
-            guard .now - start < health.timeToSettle, !Task.isCancelled else { return health }
-            await pause(pollInterval)
+            guard .now - start < health.timeToSettle, await Poll(every: pollInterval).next() else { return health }
         }
     }
 

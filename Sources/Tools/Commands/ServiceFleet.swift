@@ -7,6 +7,7 @@ package import JSON
 package import Launcher
 package import Primitives
 package import ServiceHost
+import Waiting
 
 /// The services of one feature in a local network: starts and stops them, and waits for what they were asked to do.
 package protocol ServiceFleet: Sendable {
@@ -204,14 +205,13 @@ extension ServiceFleet {
             } catch let error as ChainError where error.isUnavailable {
                 // It may still be starting. The timeout reports a service that stays silent.
             }
-            guard !Task.isCancelled else { throw TestnetError.waitGivenUp }
             guard .now < end else {
                 throw TestnetError.operation(
                     "timed out after \(timeout.text) waiting for \(what)",
                     reason: "the node keeps trying. See \(command("status")) and \(node.path("log"))")
             }
             await notice.reportIfDue()
-            await pause(.milliseconds(40))
+            guard await Poll(every: .milliseconds(40)).next() else { throw TestnetError.waitGivenUp }
         }
     }
 }

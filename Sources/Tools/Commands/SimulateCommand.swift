@@ -53,6 +53,8 @@ struct SimulateCommand: AsyncParsableCommand {
 
     @Flag(help: "Simulate shards, with moves, crashes, rollbacks and a malicious committee.")
     var shards = false
+    @Flag(help: "Simulate concurrent snapshots, rollbacks, cheat codes and time jumps, with failures in each phase.")
+    var coordination: Bool = false
 
     @Flag(
         help: "Simulate any combination of features and operations, such as rollbacks, drills and forged child blocks.")
@@ -106,8 +108,11 @@ struct SimulateCommand: AsyncParsableCommand {
             throw ValidationError("--shrink and --require-coverage cannot be combined with --child-chains")
         }
         let others = conspiracy || honest || family || small || reachAll || scenario != nil
-        let protocols: [String] = [(court, "court"), (channels, "channels"), (plasma, "plasma"), (shards, "shards")]
-            .filter(\.0).map(\.1)
+        let protocols: [String] = [
+            (court, "court"), (channels, "channels"), (plasma, "plasma"), (shards, "shards"),
+            (coordination, "coordination"),
+        ]
+        .filter(\.0).map(\.1)
         if let name = protocols.first, others || protocols.count > 1 {
             throw ValidationError(
                 "--\(name) can only be combined with --seed, --count, --jobs, --trace, "
@@ -149,7 +154,7 @@ struct SimulateCommand: AsyncParsableCommand {
         }
         guard tally.failed.isEmpty else {
             say("failed seeds: \(tally.failed.map { "\($0.seed)" }.joined(separator: " "))")
-            if !small, !first, !family, !court, !channels, !plasma, !shards, !combined {
+            if !small, !first, !family, !court, !channels, !plasma, !shards, !coordination, !combined {
                 tally.failed.prefix(Self.smallMax).forEach { explain($0.seed) }
             }
             throw ExitCode(1)
@@ -160,6 +165,7 @@ struct SimulateCommand: AsyncParsableCommand {
     private func simulate(_ seed: Seed, _ contracts: SimulatedContracts) async -> SimulationReport {
         if channels { return await Simulation.runChannels(seed: seed, contracts: contracts, keepsTrace: trace) }
         if plasma { return await Simulation.runPlasma(seed: seed, contracts: contracts, keepsTrace: trace) }
+        if coordination { return Simulation.runCoordination(seed: seed, keepsTrace: trace) }
         if shards { return await Simulation.runShards(seed: seed, keepsTrace: trace) }
         if combined { return await Simulation.runCombined(seed: seed, contracts: contracts, keepsTrace: trace) }
         if court { return await Simulation.runCourt(seed: seed, marketCode: contracts.marketCode, keepsTrace: trace) }
@@ -199,7 +205,8 @@ struct SimulateCommand: AsyncParsableCommand {
     private var kind: String {
         let flags = [
             (conspiracy, "collusion"), (honest, "honest"), (family, "child-chains"), (court, "court"),
-            (channels, "channels"), (plasma, "plasma"), (shards, "shards"), (combined, "combined"),
+            (channels, "channels"), (plasma, "plasma"), (shards, "shards"), (coordination, "coordination"),
+            (combined, "combined"),
         ]
         return flags.filter(\.0).map { " --\($1)" }.joined()
     }

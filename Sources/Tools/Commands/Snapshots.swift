@@ -157,7 +157,8 @@ struct Snapshots {
         guard files.fileExists(atPath: place) else { return [] }
         let entries = try files.contentsOfDirectory(atPath: place).filter { !$0.hasPrefix(".") }.map { name in
             let note = try JSONTree(file: "\(place)/\(name)/\(Self.noteName)")
-            return Entry(name: name, height: note["height"]?.unsigned ?? 0, savedAt: note["savedAt"]?.unsigned ?? 0)
+            let fields: JSONField = JSONField(note, file: "\(place)/\(name)/\(Self.noteName)")
+            return try Entry(name: name, height: fields["height"].unsigned(), savedAt: fields["savedAt"].unsigned())
         }
         return entries.sorted { ($0.savedAt, $0.name) < ($1.savedAt, $1.name) }
     }

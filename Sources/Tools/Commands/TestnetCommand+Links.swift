@@ -1,4 +1,5 @@
 import ArgumentParser
+import Coordination
 import Launcher
 
 struct PartitionCommand: AsyncParsableCommand {
@@ -9,7 +10,7 @@ struct PartitionCommand: AsyncParsableCommand {
 
             There can be more than two groups. A node that is in no group keeps all its links and can relay blocks, so \
             include the rangers for a complete partition. The new partition replaces the previous one, and `heal` ends \
-            it. A restarted node has all its links until the next partition, delay or heal command.
+            it. It outlasts the restart of a node, but not that of the whole network.
             """)
 
     @Argument(parsing: .remaining, help: "Groups of comma-separated node names, with / between the groups.")
@@ -84,8 +85,11 @@ struct HealCommand: AsyncParsableCommand {
     @OptionGroup var options: FolderOptions
 
     func run() async throws {
-        try await Links(try options.network()).heal()
-        say("all links are restored")
+        let network: LocalNetwork = try options.network()
+        try await Links(network).heal()
+        let absent: [Absence] =
+            try await interruptible { () throws(TestnetError) in try await network.barrier()?.absent } ?? []
+        say("all links are restored" + (absent.isEmpty ? "" : ", except to \(absent.text)"))
     }
 }
 

@@ -40,8 +40,12 @@ struct AddCommand: AsyncParsableCommand {
         let membership = Membership(try options.network(), executable: try program.path(), hooks: hooks) { say($0) }
         try await interruptible { () throws(TestnetError) in
             var membership = membership
-            if let node { return say(try await membership.join(node).place) }
-            for _ in 0..<count { say(try await membership.add(NodeRole(role)).place) }
+            for _ in 0..<(node == nil ? count : 1) {
+                let added: NodeRecord =
+                    if let node { try await membership.join(node) } else { try await membership.add(NodeRole(role)) }
+                try await LocalNetwork(options.folder).barrier(through: added)
+                say(added.place)
+            }
         }
     }
 }

@@ -97,7 +97,7 @@ struct StopCommand: AsyncParsableCommand {
 
 struct StartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "start", abstract: "Start a node and wait until it responds.")
+        commandName: "start", abstract: "Start a node and wait until it has caught up.")
 
     @OptionGroup var program: ExecutableOptions
     @OptionGroup var target: NodeOptions
@@ -115,7 +115,7 @@ struct StartCommand: AsyncParsableCommand {
 
 struct RestartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "restart", abstract: "Restart a node and wait until it responds.")
+        commandName: "restart", abstract: "Restart a node and wait until it has caught up.")
 
     @OptionGroup var program: ExecutableOptions
     @OptionGroup var target: NodeOptions
@@ -132,7 +132,9 @@ struct RestartCommand: AsyncParsableCommand {
 /// Starts a node, tells of its progress, and says so where it is left starting.
 private func start(_ node: NodeRecord, of network: LocalNetwork, executable: String) async throws -> Bool {
     try await leavingRunning(node, of: network) { () throws(TestnetError) in
-        try await network.start(node, executable: executable) { say($0) }
+        let isStarted: Bool = try await network.start(node, executable: executable) { say($0) }
+        if isStarted { try await network.barrier(through: node) }
+        return isStarted
     }
 }
 
@@ -201,14 +203,17 @@ struct PauseCommand: AsyncParsableCommand {
 
 struct ResumeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "resume", abstract: "Resume a paused node (SIGCONT).")
+        commandName: "resume", abstract: "Resume a paused node (SIGCONT) and wait until it has caught up.")
 
     @OptionGroup var target: NodeOptions
 
     func run() async throws {
         let (network, node) = try target.resolve()
         let wasPaused = network.process(node).state == .paused
-        try network.setPaused(false, node)
+        try await interruptible { () throws(TestnetError) in
+            try await network.resume(node)
+            try await network.barrier(through: node)
+        }
         say("\(node.name) \(wasPaused ? "resumed" : "was not paused")")
     }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Chain
 import Configuration
+import Coordination
 import Launcher
 import Primitives
 
@@ -25,7 +26,7 @@ struct RecoverCommand: AsyncParsableCommand {
         let network = try options.network()
         let way = NetworkRollback(network)
         try way.requireOwnDecision()
-        guard let fault = await way.fault() else {
+        guard let fault = try await way.fault() else {
             return say("nothing to recover from: no node has halted because of a fault")
         }
         let names = fault.signers.map(\.name).joined(separator: ", ")
@@ -79,7 +80,7 @@ struct RollbackCommand: AsyncParsableCommand {
 
 extension NetworkRollback.Outcome {
     fileprivate var nodes: String {
-        "every running node" + (lagging.isEmpty ? "" : " except \(lagging.joined(separator: ", "))")
+        absent.isEmpty ? "every running node" : "every node except \(absent.text)"
     }
 
     fileprivate func tellOfTransactions() {

@@ -13,7 +13,8 @@ struct TestnetCommand: AsyncParsableCommand {
 
     static let forNetworks: [any ParsableCommand.Type] =
         [
-            UpCommand.self, StatusCommand.self, WatchCommand.self, LogsCommand.self, TraceCommand.self,
+            UpCommand.self, StatusCommand.self, WaitCommand.self, WatchCommand.self, LogsCommand.self,
+            TraceCommand.self,
             LoadCommand.self, FundCommand.self,
             VoteCommand.self, DownCommand.self, RollbackCommand.self, SnapshotCommand.self, ResetCommand.self,
             PrepareCommand.self,

@@ -3,6 +3,7 @@ internal import Configuration
 public import Lab
 public import Launcher
 internal import Primitives
+internal import Waiting
 
 /// A fault that is committed in a network that runs already, and who notices it: what `inject --wait` does, with the
 /// lab's own watch and judgement.
@@ -141,12 +142,11 @@ public struct FaultTrial: Sendable {
         _ notebook: LabNotebook, atMost limit: Duration?, until isDone: (Observations) -> Bool
     ) async {
         let begin = notebook.now
-        while !Task.isCancelled {
+        repeat {
             notebook.tell { $0.nameCulprits() }
             if isDone(notebook.observations) { return }
             if let limit, notebook.now - begin > limit { return }
-            await pause(Self.lookInterval)
-        }
+        } while await Poll(every: Self.lookInterval).next()
     }
 }
 

@@ -36,7 +36,7 @@ extension Observations {
             let client: RPCClient = RPCClient(node.rpc, timeout: LabWatch.patience)
             defer { client.close() }
             do throws(RPCClientError) {
-                let response: JSONTree = try await client.call("testnet_injections")
+                let response: JSONTree = try await client.call(.injections)
                 for part in Part.all(in: response, of: node.name) where !acts.contains(where: { $0.isMeant(by: part) })
                 {
                     tell(part)

@@ -8,6 +8,7 @@ internal import NIOPosix
 internal import Network
 internal import Primitives
 internal import Synchronization
+internal import Waiting
 
 /// What hostile clients do to one node, and what became of them.
 struct LabClients: Sendable {

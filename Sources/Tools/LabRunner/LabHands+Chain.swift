@@ -5,6 +5,7 @@ internal import JSON
 internal import Lab
 internal import Launcher
 internal import Primitives
+internal import Waiting
 
 // The steps of a scenario that change the chain.
 extension LabHands {
@@ -13,7 +14,7 @@ extension LabHands {
     private static let pollInterval = Duration.milliseconds(20)
 
     func recover(keepingValidators: Bool, _ step: Int) async throws(TestnetError) {
-        guard let fault = await NetworkRollback(network).fault() else {
+        guard let fault = try await NetworkRollback(network).fault() else {
             throw .operation("cannot recover", reason: "no node has halted because of a fault")
         }
         try await rollBack(
@@ -37,7 +38,7 @@ extension LabHands {
             var hashes: Set<Hash32?> = []
             for client in clients {
                 // A node that does not respond is asked again.
-                let block = try? await client.call("eth_getBlockByNumber", .string((height + 1).quantity), false)
+                let block = try? await client.call(.block(.height(height + 1)))
                 hashes.insert(block?["hash"]?.hash)
             }
             return hashes.count == 1 && !hashes.contains(nil)

@@ -1,6 +1,7 @@
 internal import ChainClient
 internal import Lab
 internal import Launcher
+internal import Waiting
 
 // The actions and conditions that features add to scenarios.
 extension LabHands {
@@ -41,7 +42,7 @@ extension LabHands {
                             Observations.Check(step: step, expectation: index, time: begin...seen.now, problem: problem)
                         )
                     }
-                    await pause(Self.checkInterval)
+                    guard await Poll(every: Self.checkInterval).next() else { return }
                 }
             }
         }

@@ -88,7 +88,7 @@ struct LabHands: Sendable {
             notebook.rest(names)
             for node in nodes { try network.setPaused(true, node) }
         case .resume:
-            for node in nodes { try network.setPaused(false, node) }
+            for node in nodes { try await network.resume(node) }
             notebook.wake(names)
         case .restart:
             notebook.rest(names)

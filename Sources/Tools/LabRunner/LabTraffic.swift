@@ -8,6 +8,7 @@ internal import Lab
 internal import Launcher
 internal import Load
 internal import Primitives
+internal import Waiting
 
 /// A few transactions in every block, so that there is something to spoil.
 struct LabTraffic: Sendable {
@@ -46,18 +47,17 @@ struct LabTraffic: Sendable {
         let validators = network.record.council.map { network.client($0, timeout: Self.timeout) }
         defer { for client in validators { client.close() } }
         var senders = keys.map { TransactionSender(key: $0) }
-        while !Task.isCancelled {
+        repeat {
             for index in senders.indices {
                 // Scenarios stop and partition nodes on purpose, so failures are expected. The next turn tries again.
                 try? await submit(from: &senders[index], token, on: chain)
             }
             // The client's node may be cut off, so every validator gets the newest transactions directly.
             let calls = senders.compactMap(\.pending.last).map {
-                RPCRequest("eth_sendRawTransaction", .string($0.transaction.envelope.hex))
+                RPCRequest.send($0.transaction.envelope)
             }
             for client in validators where !calls.isEmpty { _ = try? await client.batch(calls) }
-            await pause(Self.turn)
-        }
+        } while await Poll(every: Self.turn).next()
     }
 
     private func submit(

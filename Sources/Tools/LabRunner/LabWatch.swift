@@ -1,3 +1,4 @@
+internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import JSON
@@ -5,6 +6,7 @@ internal import Lab
 internal import Launcher
 internal import Platform
 internal import Primitives
+internal import Waiting
 
 /// Asks the nodes of a network over and over what they see, and tells it to the notebook. What it means
 /// is not its business.
@@ -93,11 +95,11 @@ struct LabWatch: Sendable {
 
     /// What the node has seen before the watch began.
     private func past(of node: NodeRecord, _ client: RPCClient) async throws(RPCClientError) -> Known {
-        let answers = try await client.batch([RPCRequest("eth_blockNumber"), RPCRequest("ranger_status")])
+        let answers = try await client.batch([RPCRequest.blockNumber, RPCRequest.rangerStatus])
         var known = Known()
-        known.head = try answers[0].value().unsigned ?? 0
+        known.head = try client.number(answers[0].value(), "a block number")
         known.past = known.head
-        known.faults = try answers[1].value()["faults"]?.unsigned ?? 0
+        known.faults = try client.number(answers[1].value()["faults"], "a number of faults")
         known.logOffset = LogReader.size(network.folder.logPath(of: node.name)) ?? 0
         return known
     }
@@ -105,9 +107,9 @@ struct LabWatch: Sendable {
     // MARK: Blocks and flags
 
     private func readChain(_ node: NodeRecord, _ client: RPCClient, _ known: inout Known) async throws(RPCClientError) {
-        var calls = [RPCRequest("eth_blockNumber"), RPCRequest("ranger_getFaults", .string(known.faults.quantity))]
+        var calls = [RPCRequest.blockNumber, RPCRequest.faults(from: known.faults)]
         let awaited = node.role == .council ? notebook.awaited.compactMap(\.height).min() : nil
-        if let awaited { calls.append(RPCRequest("council_roundSummary", .string(awaited.quantity))) }
+        if let awaited { calls.append(RPCRequest.rounds(awaited)) }
         let answers = try await client.batch(calls)
         if let awaited, let summary = try? answers[2].get() { readRounds(summary, at: awaited) }
         if let faults = try answers[1].value().items {
@@ -128,9 +130,9 @@ struct LabWatch: Sendable {
     private func readRounds(_ summary: JSONTree, at height: Height) {
         let rounds = summary["rounds"]?.items ?? []
         let proposed = rounds.filter { $0["proposal"].map { !$0.isNull } ?? false }.compactMap { $0["round"]?.unsigned }
-        let current = summary["currentRound"]?.unsigned ?? 0
-        guard current > 0 || !proposed.isEmpty else { return }
-        notebook.reached(height, round: max(current, proposed.max() ?? 0), isOver: summary["sealed"] == .bool(true))
+        let begun: [UInt64] = proposed + [summary["currentRound"]?.unsigned].compactMap { $0 == 0 ? nil : $0 }
+        guard let round = begun.max() else { return }
+        notebook.reached(height, round: round, isOver: summary["sealed"] == .bool(true))
     }
 
     private func tellFaults(_ faults: [JSONTree], _ node: NodeRecord, above past: Height) {
@@ -158,8 +160,8 @@ struct LabWatch: Sendable {
         let answers = try await client.batch(
             heights.flatMap { height in
                 [
-                    RPCRequest("eth_getBlockByNumber", .string(height.quantity), false),
-                    RPCRequest("council_certificate", .string(height.quantity)),
+                    RPCRequest.block(.height(height)),
+                    RPCRequest.certificate(of: .height(height)),
                 ]
             })
         for (index, height) in heights.enumerated() {
@@ -180,7 +182,7 @@ struct LabWatch: Sendable {
 
     private func readCounts(_ node: NodeRecord, _ client: RPCClient) async throws(RPCClientError) {
         let answers = try await client.batch([
-            RPCRequest("ranger_status"), RPCRequest("council_scores"), RPCRequest("testnet_injections"),
+            RPCRequest.rangerStatus, RPCRequest.councilScores, RPCRequest.injections,
         ])
         for part in Observations.Part.all(in: try answers[2].value(), of: node.name) { notebook.heard(part) }
         let status = try answers[0].value()

@@ -47,7 +47,7 @@ struct ProofReader {
         let client = network.client(node)
         defer { client.close() }
         do throws(RPCClientError) {
-            let fault = try await client.call("ranger_getFault", .string(flag.id.hex))
+            let fault = try await client.call(.fault(flag.id.hex))
             guard let evidence = fault.evidence, let size = fault["proofSize"]?.unsigned else {
                 throw .malformed(node.rpc, reason: "no proof in \(fault.summary)")
             }

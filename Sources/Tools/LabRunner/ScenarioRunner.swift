@@ -4,6 +4,7 @@ internal import JSON
 public import Lab
 public import Launcher
 import Primitives
+internal import Waiting
 
 /// Runs a scenario on processes: a fresh network of its own, the disruptions, a watch of every node, the
 /// assessment.
@@ -127,8 +128,7 @@ public struct ScenarioRunner: Sendable {
                 notebook.tell { $0.trouble("the run took longer than \(scenario.patience.text)") }
                 return false
             }
-            guard !Task.isCancelled else { return false }
-            await pause(Self.lookInterval)
+            guard await Poll(every: Self.lookInterval).next() else { return false }
         }
     }
 
@@ -139,7 +139,13 @@ public struct ScenarioRunner: Sendable {
         for (_, child) in folder.children { await end(child, removing: false) }
         let names = System.names(in: folder.path).filter { System.exists("\(folder.path)/\($0)/pid") }
         await withTaskGroup(of: Void.self) { group in
-            for name in names { group.addTask { _ = try? await NodeProcess(name, in: folder).kill() } }
+            for name in names {
+                group.addTask {
+                    do { _ = try await NodeProcess(name, in: folder).kill() } catch {
+                        Console.complain("warning: \(error)\n")
+                    }
+                }
+            }
         }
         if removing { try? System.removeTree(folder.path) }
     }

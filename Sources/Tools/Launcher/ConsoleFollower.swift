@@ -28,7 +28,7 @@ struct ConsoleFollower {
             let client = clients[node.name] ?? RPCClient(node.rpc, timeout: Self.timeout)
             clients[node.name] = client
             do throws(RPCClientError) {
-                let answer = try await client.call("debug_getConsoleLogs", cursors[node.name] ?? .null)
+                let answer = try await client.call(.consoleLogs(after: cursors[node.name] ?? .null))
                 cursors[node.name] = answer["next"]
                 fresh += newLines(in: answer, of: node.name)
             } catch {

@@ -1,6 +1,7 @@
 internal import ChainClient
 internal import Platform
 internal import Synchronization
+internal import Waiting
 
 /// Prints what a demo does, and lets the user set its pace.
 ///
@@ -61,7 +62,7 @@ public final class DemoNarrator: Sendable {
         while !Task.isCancelled {
             var request = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)
             guard unsafe poll(&request, 1, 0) > 0 else {
-                await pause(pollInterval)
+                guard await Poll(every: pollInterval).next() else { return false }
                 continue
             }
             var byte: UInt8 = 0

@@ -11,7 +11,6 @@ package struct Faucet: Sendable {
     private let chain: ChainClient
 
     private static let depositTimeout = Duration.seconds(30)
-    private static let depositPollInterval = Duration.milliseconds(100)
 
     package init(_ network: LocalNetwork, on chain: ChainClient) { (self.network, self.chain) = (network, chain) }
 
@@ -70,8 +69,7 @@ package struct Faucet: Sendable {
             guard isChild, found.allSatisfy(\.isZero), ContinuousClock.now < end, !Task.isCancelled else {
                 return found
             }
-            await notice.reportIfDue("the first deposits from the parent chain have not arrived")
-            await pause(Self.depositPollInterval)
+            await notice.waitForChange("the first deposits from the parent chain have not arrived")
         }
     }
 

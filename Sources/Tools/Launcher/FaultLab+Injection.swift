@@ -41,7 +41,7 @@ extension FaultLab {
     ) async throws(TestnetError) -> Attempt {
         var height: Height = wanted
         func send(to nodes: [NodeRecord], onlyChecking: Bool = false) async throws(TestnetError) -> [JSONTree] {
-            try await call("testnet_inject", order.request(at: height, by: actor, onlyChecking), on: nodes)
+            try await call(.inject(order.request(at: height, by: actor, onlyChecking)), on: nodes)
         }
         do throws(TestnetError) {
             // If one node would refuse the order, none gets it.

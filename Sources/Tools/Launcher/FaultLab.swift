@@ -77,14 +77,13 @@ public struct FaultLab: Sendable {
     public func callOff() async throws(TestnetError) -> UInt64 {
         let nodes = network.record.nodes.filter { network.isRunning($0) }
         guard !nodes.isEmpty else { throw network.isDown }
-        return try await call("testnet_callOff", on: nodes).compactMap(\.unsigned).max() ?? 0
+        return try await call(.cancelInjections, on: nodes).compactMap(\.unsigned).max() ?? 0
     }
 
     func call(
-        _ method: String, _ parameters: JSONTree..., on nodes: [NodeRecord]
+        _ request: RPCRequest, on nodes: [NodeRecord]
     ) async throws(TestnetError) -> [JSONTree] {
-        let request = RPCRequest(method, parameters: parameters)
-        return try await together(nodes) { node throws(TestnetError) in
+        try await together(nodes) { node throws(TestnetError) in
             try await ask(node) { client throws(RPCClientError) in try await client.call(request) }
         }
     }
@@ -122,7 +121,7 @@ public struct FaultLab: Sendable {
     /// How the running rangers do.
     public func watchmen() async throws(TestnetError) -> Watchmen {
         let rangers = observers.filter { $0.role == .ranger }
-        let answers = try await call("council_status", on: rangers)
+        let answers = try await call(.liveness, on: rangers)
         var watchmen = Watchmen()
         for (ranger, answer) in zip(rangers, answers) {
             guard let stopped = answer["stopped"], !stopped.isNull else {
@@ -189,7 +188,7 @@ public struct FaultLab: Sendable {
         var flags: [Flag] = []
         for _ in 0..<Self.faultPagesMax {
             let page =
-                try await call("ranger_getFaults", .string(UInt64(flags.count).quantity), on: [node])[0].items ?? []
+                try await call(.faults(from: UInt64(flags.count)), on: [node])[0].items ?? []
             guard !page.isEmpty else { return flags }
             flags += page.map { Flag(ranger: node.name, fault: $0) }
         }
@@ -208,7 +207,7 @@ public struct FaultLab: Sendable {
         for flag in flags where flag.id == match {
             let node = try network.record.node(flag.ranger)
             let answer = try await ask(node) { client throws(RPCClientError) in
-                try await client.call("ranger_explainFault", .string(match))
+                try await client.call(.faultExplanation(match))
             }
             if answer["text"]?.items != nil { answers.append(answer) }
         }
@@ -225,7 +224,7 @@ public struct FaultLab: Sendable {
         let match = try match(id, among: flags)
         for flag in flags where flag.id == match {
             let fault = try await ask(try network.record.node(flag.ranger)) { client throws(RPCClientError) in
-                try await client.call("ranger_getFault", .string(match))
+                try await client.call(.fault(match))
             }
             if let evidence = fault.evidence { return (match, evidence) }
         }

@@ -1,7 +1,9 @@
+internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import JSON
 internal import Primitives
+internal import Waiting
 
 extension FaultLab {
     /// Rangers have so long to look at the newest block.
@@ -21,18 +23,17 @@ extension FaultLab {
                 "cannot check for faults",
                 reason: "no ranger is running; see \(network.command("status"))")
         }
-        let heads = try await call("eth_blockNumber", on: nodes)
+        let heads = try await call(.blockNumber, on: nodes)
         let head = heads.compactMap(\.unsigned).max() ?? 0
-        let begin = ContinuousClock.now
+        let poll: Poll = Poll(every: Self.surveyInterval, atMost: Self.surveyDeadline)
         while let (ranger, checked) = try await laggard(among: rangers, below: head) {
-            guard ContinuousClock.now - begin < Self.surveyDeadline, !Task.isCancelled else {
+            guard await poll.next() else {
                 throw .operation(
                     "cannot check for faults",
                     reason:
                         "\(ranger) has validated only up to block \(checked), but the head is block \(head); see "
                         + network.command("status"))
             }
-            await pause(Self.surveyInterval)
         }
         // Who has said that it was a drill has done nothing wrong.
         return try await flags().filter { !$0.isDrill }
@@ -42,8 +43,8 @@ extension FaultLab {
     private func laggard(
         among rangers: [NodeRecord], below head: Height
     ) async throws(TestnetError) -> (name: String, checked: Height)? {
-        for (ranger, status) in zip(rangers, try await call("ranger_status", on: rangers)) {
-            let checked = status["validatedHeight"]?.unsigned ?? 0
+        for (ranger, status) in zip(rangers, try await call(.rangerStatus, on: rangers)) {
+            let checked = try await onChain { () throws(ChainError) in try status.field("validatedHeight").uint64() }
             let hasStopped = status["stopped"].map { !$0.isNull } ?? false
             if checked < head, !hasStopped { return (ranger.name, checked) }
         }

@@ -19,15 +19,15 @@ extension LocalNetwork {
             try await Faucet(self, on: chain).pay([(address, amount)])
             return try await onChain { () throws(ChainError) in try await chain.balance(of: address) }
         }
-        let mint = RPCRequest("anvil_addBalance", .string(address.hex), .string(amount.quantity))
-        let balance = RPCRequest("eth_getBalance", .string(address.hex), BlockID.latest.json)
+        let mint = RPCRequest.addBalance(amount, to: address)
+        let balance = RPCRequest.balance(of: address, at: .latest)
         return try await chain.reportingStalls { () throws(TestnetError) in
             // Agents and proofs see an override only once a block has it. A block must not take transactions that a
             // test holds back, though.
             let needsBlock = try await genesis().rules.hasOverrides ? miningMode() != "byHand" : false
             return try await onChain { () throws(ChainError) in
                 let minted = try await chain.requestOnce(mint, thenRead: [balance])[1].uint256()
-                if needsBlock { _ = try await chain.requestOnce(RPCRequest("evm_mine")) }
+                if needsBlock { _ = try await chain.requestOnce(.mine) }
                 return minted
             }
         }

@@ -1,12 +1,12 @@
 internal import ChainClient
 internal import Configuration
 internal import JSON
-internal import Primitives
+package import Primitives
 
 /// Disturbs the links between the nodes of a running network: each node filters its own (`testnet_setLinks`).
 ///
-/// What is in force is kept in the network's folder, so that one command adds to another. A node that is started
-/// anew has no disturbed link until the next command.
+/// What is in force is kept in the network's folder, so that one command adds to another. A node gets its part
+/// when it starts or resumes.
 public struct Links: Sendable {
     let network: LocalNetwork
 
@@ -127,15 +127,31 @@ public struct Links: Sendable {
 
     // MARK: State
 
-    private var path: String { "\(network.folder.path)/links.json" }
+    private var path: String { network.folder.linksPath }
 
     private func change(
         seed: UInt64 = 0, _ body: (inout [Edge: Disturbance]) -> Void
     ) async throws(TestnetError) {
-        var state = try load()
+        let running: [NodeRecord] = network.record.nodes.filter(network.isRunning)
+        guard !running.isEmpty else { throw network.isDown }
+        let before: [Edge: Disturbance] = try load()
+        var state: [Edge: Disturbance] = before
         body(&state)
-        state = state.filter { $0.value != Disturbance() }
-        try await apply(state, seed: seed)
+        // Stored first, so that a node that starts meanwhile reads the new state.
+        try store(state.filter { $0.value != Disturbance() })
+        do throws(TestnetError) {
+            _ = try await together(network.record.nodes.filter(network.isRunning)) { node throws(TestnetError) in
+                do throws(RPCClientError) { try await send(to: node, seed: seed) } catch {
+                    throw .disobeyed(node, error)
+                }
+            }
+        } catch {
+            try store(before)
+            throw error
+        }
+    }
+
+    private func store(_ state: [Edge: Disturbance]) throws(TestnetError) {
         if state.isEmpty {
             System.removeFile(path)
         } else {
@@ -146,28 +162,38 @@ public struct Links: Sendable {
         }
     }
 
-    /// Tells each running node about its links.
-    private func apply(_ state: [Edge: Disturbance], seed: UInt64) async throws(TestnetError) {
-        let running = network.record.nodes.filter { network.isRunning($0) }
-        guard !running.isEmpty else { throw network.isDown }
-        var addresses: [String: String] = [:]
-        for node in network.record.nodes { addresses[node.name] = node.address.hex }
-        let known = addresses
-        _ = try await together(running) { node throws(TestnetError) in
-            var orders: [JSONTree] = []
-            for (edge, disturbance) in state.sorted(by: { $0.key < $1.key }) {
-                guard edge.low == node.name || edge.high == node.name else { continue }
-                guard let other = known[edge.low == node.name ? edge.high : edge.low] else { continue }
-                orders.append(disturbance.order(other))
-            }
-            let client = network.client(node)
-            defer { client.close() }
-            do throws(RPCClientError) {
-                _ = try await client.call("testnet_setLinks", .array(orders), .string(seed.quantity))
-            } catch {
+    /// The faults on the links of one node.
+    package func faults(of name: String) -> [(peer: Address, fault: Disturbance)] {
+        let state: [Edge: Disturbance] = inForce
+        return network.record.nodes.compactMap { peer in state[Edge(name, peer.name)].map { (peer.address, $0) } }
+    }
+
+    private func send(to node: NodeRecord, seed: UInt64) async throws(RPCClientError) {
+        let orders: [JSONTree] = faults(of: node.name).map { $0.fault.order($0.peer.hex) }
+        _ = try await network.client(node).call(.setLinks(orders, seed: seed))
+    }
+
+    /// Gives a node the changes that it has missed while it was paused.
+    package func update(_ node: NodeRecord) async throws(TestnetError) {
+        do throws(RPCClientError) { try await send(to: node, seed: 0) } catch {
+            // A network without fault injection has none.
+            guard case .refused(let refusal) = error, refusal.code == RPCRefusal.unknownMethod else {
                 throw .disobeyed(node, error)
             }
         }
+    }
+
+    /// The running nodes in groups that no partition divides. The group with the most validators comes first.
+    var groups: [[NodeRecord]] {
+        let state: [Edge: Disturbance] = inForce
+        var groups: [[NodeRecord]] = []
+        for node in network.record.nodes where network.isRunning(node) {
+            let linked: [[NodeRecord]] = groups.filter {
+                $0.contains { state[Edge($0.name, node.name)]?.isCut != true }
+            }
+            groups = groups.filter { !linked.contains($0) } + [linked.joined() + [node]]
+        }
+        return groups.sorted { $0.count { $0.role == .council } > $1.count { $0.role == .council } }
     }
 
     private func load() throws(TestnetError) -> [Edge: Disturbance] {

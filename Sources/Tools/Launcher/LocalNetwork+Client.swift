@@ -27,6 +27,13 @@ extension LocalNetwork {
         return ChainClient(nodes.map { RPCAddress($0.rpc) }, chainID: record.chainID, options)
     }
 
+    /// A client that asks only this node.
+    package func chainClient(of node: NodeRecord, timeout: Duration = .seconds(30)) -> ChainClient {
+        var options: ChainClient.Options = ChainClient.Options()
+        options.timeout = timeout
+        return ChainClient([RPCAddress(node.rpc)], chainID: record.chainID, options)
+    }
+
     /// Concurrent waits on one client all notice the same stall. Only the first reports it.
     private static let waitReportGap = Duration.seconds(10)
 

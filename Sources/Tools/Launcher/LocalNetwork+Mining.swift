@@ -2,6 +2,7 @@ internal import ChainAccess
 internal import ChainClient
 internal import JSON
 internal import Primitives
+internal import Waiting
 
 extension LocalNetwork {
     private static let miningInterval = Duration.milliseconds(100)
@@ -9,7 +10,7 @@ extension LocalNetwork {
     /// As `council_status` names it.
     func miningMode() async throws(TestnetError) -> String? {
         try await onChain { () throws(ChainError) in
-            try await chainClient().request(RPCRequest("council_status"))["clock"]?["blocks"]?.text
+            try await chainClient().request(.liveness)["clock"]?["blocks"]?.text
         }
     }
 
@@ -22,10 +23,9 @@ extension LocalNetwork {
     /// Orders empty blocks until the task is canceled.
     package func keepMining() async {
         let chain = chainClient()
-        while !Task.isCancelled {
+        repeat {
             // It fails once the chain has halted or stalled, which the caller observes by itself.
-            _ = try? await chain.requestOnce(RPCRequest("evm_mine"))
-            await pause(Self.miningInterval)
-        }
+            _ = try? await chain.requestOnce(.mine)
+        } while await Poll(every: Self.miningInterval).next()
     }
 }

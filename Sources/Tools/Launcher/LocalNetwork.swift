@@ -76,7 +76,6 @@ public struct LocalNetwork: Sendable {
         let identity = try process(node).start(executable: executable)
         let readiness = Readiness(network: self, report: report)
         try await readiness.wait(for: node, identity, height: 0, within: deadline)
-        try await readiness.waitForLinks(of: node)
         guard !Task.isCancelled else { throw .interrupted(running: [node.name], directory: folder.path) }
         return true
     }

@@ -2,6 +2,7 @@ internal import ChainClient
 internal import Configuration
 internal import Crypto
 internal import Primitives
+internal import Waiting
 
 /// `logs`: the last lines of nodes, and what they append from then on.
 public struct LogFollow: Sendable {
@@ -52,7 +53,7 @@ public struct LogFollow: Sendable {
     private func follow(from start: [UInt64]) async {
         var offsets = start
         var partial = [Bytes](repeating: [], count: nodes.count)
-        while !Task.isCancelled {
+        repeat {
             for (index, node) in nodes.enumerated() {
                 let path = network.folder.logPath(of: node.name)
                 // A log that became shorter was replaced: begin again.
@@ -65,7 +66,6 @@ public struct LogFollow: Sendable {
                     partial[index].removeFirst(end + 1)
                 }
             }
-            await pause(.milliseconds(100))
-        }
+        } while await Poll(every: .milliseconds(100)).next()
     }
 }

@@ -2,6 +2,7 @@ internal import ChainClient
 internal import Configuration
 internal import JSON
 internal import Platform
+internal import Waiting
 
 /// Where a network keeps what. All of it below one folder that can be moved while the network is stopped.
 ///
@@ -120,12 +121,11 @@ struct FolderLock: ~Copyable {
 
     /// Waits for another launcher to give it back.
     static func waiting(for folder: NetworkFolder, within patience: Duration) async throws(TestnetError) -> FolderLock {
-        let end = ContinuousClock.now + patience
+        let poll: Poll = Poll(every: .milliseconds(50), atMost: patience)
         while true {
             do throws(TestnetError) { return try FolderLock(folder) } catch {
-                guard case .busy = error, ContinuousClock.now < end, !Task.isCancelled else { throw error }
+                guard case .busy = error, await poll.next() else { throw error }
             }
-            await pause(.milliseconds(50))
         }
     }
 
@@ -133,5 +133,15 @@ struct FolderLock: ~Copyable {
         // Closing alone leaves it locked for as long as a process that is just being started has a copy.
         _ = flock(file, LOCK_UN)
         close(file)
+    }
+}
+
+extension NetworkFolder {
+    var linksPath: String { "\(path)/links.json" }
+    package var impersonationPath: String { "\(path)/.impersonated" }
+
+    /// Injected link faults and impersonation last until the whole network stops.
+    func removeTransientState() throws(TestnetError) {
+        for path in [linksPath, impersonationPath] where System.exists(path) { try System.removeTree(path) }
     }
 }

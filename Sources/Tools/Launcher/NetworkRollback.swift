@@ -1,9 +1,12 @@
+internal import Chain
+internal import ChainAccess
 internal import ChainClient
 internal import Configuration
+package import Coordination
 internal import JSON
 public import Primitives
 
-/// Takes a running network back to a block of its past, from which all nodes go on together.
+/// The launcher's side of `rollback` and `recover`. A node coordinates them.
 public struct NetworkRollback: Sendable {
     private let network: LocalNetwork
 
@@ -30,39 +33,59 @@ public struct NetworkRollback: Sendable {
         public let duration: Duration
         /// Transactions of the blocks that were left, and how many of them wait for a block again or are in one.
         public let transactions: (left: Int, kept: Int)
-        /// The running nodes that have not confirmed the rollback, such as those behind a partition.
-        public let lagging: [String]
+        /// The participants that will follow later, such as those behind a partition.
+        package let absent: [Absence]
     }
 
     /// Nodes have so long to make the next block.
     private static let deadline = Duration.seconds(30)
-    private static let interval = Duration.milliseconds(20)
     /// Transactions of left blocks that are looked after.
     private static let transactionsMax = 4_096
 
-    /// Why nodes have stopped; nil where none has. Of several faults the lowest counts.
-    public func fault() async -> Fault? {
-        let reader = StatusReader(network)
-        let statuses = await reader.read()
+    /// Why nodes have stopped. Of several faults, the lowest counts.
+    ///
+    /// - Returns: Nil if no node has stopped.
+    /// - Throws: If none of those that respond has stopped, and those may all have signed an invalid block.
+    public func fault() async throws(TestnetError) -> Fault? {
+        let reader: StatusReader = StatusReader(network)
+        let statuses: [NodeStatus] = await reader.read()
         reader.close()
         let stopped = statuses.compactMap { status in status.stopped.map { (status.node, $0) } }
-        guard let (node, stop) = stopped.min(by: { $0.1.lastGoodHeight < $1.1.lastGoodHeight }) else { return nil }
-        let client = network.client(node)
-        defer { client.close() }
-        let signers = (try? await client.call("council_status"))?["stopped"]?["signers"]?.items ?? []
-        let addresses = signers.compactMap(\.address)
-        let members = (try? await client.call("istanbul_getValidators"))?.items?.compactMap(\.address) ?? []
-        return Fault(
-            reason: stop.reason, lastGood: stop.lastGoodHeight,
-            signers: network.record.nodes.filter { addresses.contains($0.address) },
-            areAllMembers: !members.isEmpty && members.allSatisfy(addresses.contains))
+        guard let (node, stop) = stopped.min(by: { $0.1.lastGoodHeight < $1.1.lastGoodHeight }) else {
+            try requireWitness(among: statuses)
+            return nil
+        }
+        let chain: ChainClient = network.chainClient(of: node)
+        return try await onChain { () throws(ChainError) in
+            let signers: [Address] = try await chain.councilStatus().field("stopped").list("signers") {
+                item throws(ChainError) in try item.accountAddress()
+            }
+            return Fault(
+                reason: stop.reason, lastGood: stop.lastGoodHeight,
+                signers: network.record.nodes.filter { signers.contains($0.address) },
+                areAllMembers: try await chain.council(sealing: .pending).members.allSatisfy {
+                    signers.contains($0.address)
+                })
+        }
+    }
+
+    /// Validators that have sealed an invalid block report nothing, so only a ranger can answer for a silent node.
+    private func requireWitness(among statuses: [NodeStatus]) throws(TestnetError) {
+        let silent: [String] = statuses.filter { $0.height == nil }.map(\.node.name)
+        guard !silent.isEmpty, !statuses.contains(where: { $0.node.role == .ranger && $0.height != nil }) else {
+            return
+        }
+        guard network.record.hosts != nil || !network.runningNodes.isEmpty else { throw network.isDown }
+        throw .operation(
+            "cannot tell whether a node has halted",
+            reason: "no response from \(silent.enumeration); see \(network.command("status"))")
     }
 
     /// The command that recovers this network; nil if no node has halted because of a fault, and for a child chain,
     /// whose parent decides.
     public func recoveryAdvice() async -> String? {
-        guard network.parentNode == nil, let fault = await fault() else { return nil }
-        return fault.recoveryAdvice(command: network.command)
+        guard network.parentNode == nil else { return nil }
+        do { return try await fault()?.recoveryAdvice(command: network.command) } catch { return "\(error)" }
     }
 
     /// - Throws: Where it is the chain above that decides.
@@ -85,78 +108,67 @@ public struct NetworkRollback: Sendable {
     ) async throws(TestnetError) -> Outcome {
         let start = ContinuousClock.now
         try requireOwnDecision()
-        let running = network.record.nodes.filter { network.isRunning($0) }
+        let running: [NodeRecord] = Links(network).groups.first ?? []
         guard let guide = running.first(where: { !guilty.contains($0) }) ?? running.first else {
             throw .operation(
                 "cannot roll back", reason: "no node is running; start the network with \(network.command("up"))")
         }
-        let left = keepsTransactions ? await transactions(above: height, of: running) : []
-        let client = network.client(guide, timeout: Self.deadline)
-        defer { client.close() }
-        let order: JSONTree = [
-            "block": .string(height.quantity), "keepTransactions": .bool(keepsTransactions),
-            "without": .array(guilty.map { .string($0.address.hex) }),
-        ]
-        do throws(RPCClientError) {
-            _ = try await client.call("testnet_goOn", order)
-        } catch .refused(let refusal) where refusal.code == RPCRefusal.unknownMethod {
+        let chain: ChainClient = network.chainClient(of: guide, timeout: Self.deadline)
+        do throws(ChainError) {
+            let discarded: [Hash32] = keepsTransactions ? try await transactions(above: height, of: running) : []
+            let absent: [Absence] = try await chain.rollBack(
+                to: height, without: guilty.map(\.address), keepsTransactions: keepsTransactions)
+            // If blocks come by themselves, the next one shows that the council works.
+            if NodeStatus.awaited(try await chain.councilStatus()) == nil {
+                for node in running
+                where network.record.hosts == nil ? !absent.contains(where: { $0.name == node.name }) : node == guide {
+                    try await wait(for: node, above: height)
+                }
+            }
+            return Outcome(
+                height: height, duration: .now - start,
+                transactions: (discarded.count, try await chain.countKnown(discarded)), absent: absent)
+        } catch {
+            guard case .rejected(let rejection) = error else { throw TestnetError(error) }
+            guard rejection.kind == .unknownMethod else {
+                throw .operation(
+                    rejection.data == "incomplete" ? "the rollback is incomplete" : "cannot roll back",
+                    reason: rejection.message)
+            }
             throw .operation(
                 "this network cannot roll back",
-                reason:
-                    "its nodes have no key to sign a recovery record. Run \(network.command("down")) and "
+                reason: "its nodes have no key to sign a recovery record. Run \(network.command("down")) and "
                     + "\(network.command("up")) to create one; this requires that the manifest allows fault injection")
-        } catch {
-            throw .unanswered(node: guide.name, error)
         }
-        // All are back by now. Where blocks come by themselves, the next one shows that the council works.
-        let isDue = NodeStatus.awaited((try? await client.call("council_status")) ?? .null) == nil
-        if isDue {
-            _ = try await together(running) { node throws(TestnetError) in try await wait(for: node, above: height) }
-        }
-        let duration = ContinuousClock.now - start
-        var kept = 0
-        for hash in left where (try? await client.call("eth_getTransactionByHash", hash))?.isNull == false { kept += 1 }
-        let record: JSONTree? = await recoveryRecord(of: guide)
-        let records: [JSONTree?] = try await together(running) { await recoveryRecord(of: $0) }
-        let lagging: [String] = zip(running, records).filter { $1 == nil || $1 != record }.map(\.0.name)
-        return Outcome(height: height, duration: duration, transactions: (left.count, kept), lagging: lagging)
     }
 
-    /// Nil if the node does not respond.
-    private func recoveryRecord(of node: NodeRecord) async -> JSONTree? {
-        let client: RPCClient = network.client(node)
-        defer { client.close() }
-        return try? await client.call("council_decision", "pending")
+    private func wait(for node: NodeRecord, above height: Height) async throws(ChainError) {
+        let chain: ChainClient = network.chainClient(of: node)
+        guard
+            try await !chain.wait(
+                atMost: Self.deadline, until: { () throws(ChainError) in try await chain.height() > height })
+        else { return }
+        throw .failed(
+            "\(node.name) has no block above \(height) after \(Self.deadline.text)",
+            reason: "see \(network.command("status"))")
     }
 
-    private func wait(for node: NodeRecord, above height: Height) async throws(TestnetError) {
-        let client = network.client(node)
-        defer { client.close() }
-        try await network.wait(
-            within: Self.deadline, every: Self.interval,
-            orSay: "\(node.name) has no block above \(height) after \(Self.deadline.text)",
-            "see \(network.command("status"))"
-        ) { () async throws(TestnetError) in (try? await client.height()) ?? 0 > height }
-    }
-
-    /// Hashes of the transactions in the blocks above `height`, by the node that has most of them.
-    private func transactions(above height: Height, of nodes: [NodeRecord]) async -> [JSONTree] {
-        var found: [JSONTree] = []
-        for node in nodes {
-            let client = network.client(node)
-            defer { client.close() }
-            let head = (try? await client.height()) ?? 0
-            var hashes: [JSONTree] = []
-            var number = height + 1
-            while number <= head, hashes.count < Self.transactionsMax {
-                let block = try? await client.call(
-                    "eth_getBlockByNumber", .string("0x" + String(number, radix: 16)), false)
-                hashes += block?["transactions"]?.items ?? []
-                number = max(number, block?["runEnd"]?.unsigned ?? 0) + 1
-            }
-            if hashes.count > found.count { found = hashes }
+    /// The transactions in the blocks above `height`, at the node that has the most blocks.
+    private func transactions(above height: Height, of nodes: [NodeRecord]) async throws(ChainError) -> [Hash32] {
+        let heads = zip(nodes, await NodeHealth.probe(nodes.map { network.client($0) })).compactMap { node, found in
+            found.map { (node, $0.health) }
         }
-        return found
+        guard let (node, head) = heads.max(by: { $1.1.isAhead(of: $0.1) }) else {
+            throw .unavailable(reason: "see \(network.command("status"))")
+        }
+        let chain: ChainClient = network.chainClient(of: node)
+        var (hashes, last): ([Hash32], Height) = ([], height)
+        while last < head.height, hashes.count < Self.transactionsMax,
+            let block = try await chain.transactionHashes(at: last + 1)
+        {
+            (hashes, last) = (hashes + block.hashes, block.last)
+        }
+        return hashes
     }
 }
 

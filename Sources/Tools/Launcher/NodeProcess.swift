@@ -1,6 +1,7 @@
 internal import ChainClient
 internal import Configuration
 internal import Platform
+internal import Waiting
 
 /// The process of one node, found again by its pid file.
 ///
@@ -121,13 +122,8 @@ public struct NodeProcess: Sendable {
     }
 
     private static func ended(_ identity: ProcessIdentity, within deadline: Duration) async -> Bool {
-        let clock = ContinuousClock()
-        let end = clock.now + deadline
-        while identity.state != .stopped {
-            guard clock.now < end else { return false }
-            await pause(.milliseconds(20))
-        }
-        return true
+        // A cancelled command still stops its nodes.
+        await Task { await Poll(every: .milliseconds(20), atMost: deadline).until { identity.state == .stopped } }.value
     }
 
     private func forgetEnded() {

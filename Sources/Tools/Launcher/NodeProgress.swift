@@ -1,7 +1,9 @@
+internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import JSON
 internal import Primitives
+internal import Waiting
 
 extension LocalNetwork {
     /// `arguments` as a command for this network that people can paste, between the marks that set it apart in a text.
@@ -23,33 +25,22 @@ extension LocalNetwork {
         orSay complaint: @autoclosure () -> String, _ reason: @autoclosure () -> String,
         until isThere: () async throws(TestnetError) -> Bool
     ) async throws(TestnetError) {
-        let end = ContinuousClock.now + deadline
-        while try await !isThere() {
-            guard !Task.isCancelled else { throw .waitGivenUp }
-            guard ContinuousClock.now < end else { throw .operation(complaint(), reason: reason()) }
-            await pause(interval)
-        }
+        if try await Poll(every: interval, atMost: deadline).until(isThere) { return }
+        throw Task.isCancelled ? .waitGivenUp : .operation(complaint(), reason: reason())
     }
 
     /// How far a node is that has seen the sealed block at `height`: "cn3 has block 7", or what it has instead.
     ///
     /// Seeing is not having: whoever trusts the chain no further goes on following its seals.
-    func progress(of node: NodeRecord, at height: Height) async -> String {
-        let client = client(node, timeout: .seconds(2))
-        defer { client.close() }
-        let end = ContinuousClock.now + .seconds(2)
-        while true {
-            guard let head = try? await client.height() else { return "\(node.name) has seen block \(height)" }
-            if head >= height { return "\(node.name) has block \(head)" }
-            let stopped = try? await client.call("council_status")["stopped"]
-            // It may still be writing what it has seen.
-            if stopped?.isNull == false || ContinuousClock.now > end {
-                let followed = (try? await client.followedHeight()) ?? head
-                let seen = followed > head ? " and has seen block \(followed)" : ""
-                let reason = stopped?["reason"]?.text.map { " (\(WatchFrame.cut($0, 100)))" } ?? ""
-                return "\(node.name) is still at block \(head)\(reason)\(seen)"
-            }
-            await pause(.milliseconds(20))
-        }
+    func progress(of node: NodeRecord, at height: Height) async throws(TestnetError) -> String {
+        let client: RPCClient = client(node, timeout: Readiness.deadline)
+        do throws(RPCClientError) {
+            let head: Height = try await client.height()
+            guard head < height else { return "\(node.name) has block \(head)" }
+            let reason: String? = try await client.call(.liveness)["stopped"]?["reason"]?.text
+            let followed: Height = try await client.followedHeight()
+            return "\(node.name) is still at block \(head)" + (reason.map { " (\(WatchFrame.cut($0, 100)))" } ?? "")
+                + (followed > head ? " and has seen block \(followed)" : "")
+        } catch { throw .unanswered(node: node.name, error) }
     }
 }

@@ -1,8 +1,10 @@
+internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import Crypto
 public import JSON
 public import Primitives
+internal import Waiting
 
 /// One node at one moment, seen from outside.
 public struct NodeStatus: Sendable {
@@ -204,7 +206,7 @@ public final class StatusReader: Sendable {
         for _ in 0..<readsMax {
             let clockHeight: Height? = try await askOnce(client, &status)
             if clockHeight == status.height || (status.secondsAhead, status.secondsBehind) == (0, 0) { return }
-            await pause(rereadInterval)
+            guard await Poll(every: rereadInterval).next() else { return }
         }
     }
 
@@ -214,12 +216,12 @@ public final class StatusReader: Sendable {
     ) async throws(RPCClientError) -> Height? {
         let isRanger = status.node.role == .ranger
         let answers = try await client.batch([
-            RPCRequest("eth_getBlockByNumber", "latest", false),
-            RPCRequest("net_peerCount"),
-            RPCRequest("council_certificate", "latest"),
-            isRanger ? RPCRequest("ranger_status") : RPCRequest("council_roundSummary"),
-            RPCRequest("council_status"),
-            RPCRequest("council_members"),
+            RPCRequest.block(.latest),
+            RPCRequest.peerCount,
+            RPCRequest.certificate(of: .latest),
+            isRanger ? RPCRequest.rangerStatus : RPCRequest.currentRound,
+            RPCRequest.liveness,
+            RPCRequest.councilMembers,
         ])
         if let head = try? answers[0].get() {
             status.height = head["number"]?.unsigned

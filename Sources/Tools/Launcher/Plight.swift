@@ -2,6 +2,7 @@ internal import Chain
 internal import ChainClient
 internal import Configuration
 internal import Primitives
+internal import Waiting
 
 /// Why a network seals no block, as its nodes tell it.
 struct Plight: Equatable {
@@ -47,9 +48,7 @@ struct Plight: Equatable {
     ) async throws(TestnetError) -> Value {
         let teller = Task {
             var told: Plight?
-            while true {
-                await pause(interval)
-                guard !Task.isCancelled else { return }
+            while await Poll(every: interval).next() {
                 let plight = await Plight(of: network)
                 guard plight != told, !Task.isCancelled else { continue }
                 report("still waiting; node status:")

@@ -2,6 +2,7 @@ internal import ChainClient
 internal import Configuration
 internal import Platform
 import Primitives
+internal import Waiting
 
 /// Why a server cannot have an endpoint of this machine, or not for itself.
 enum PortConflict: Equatable {
@@ -130,12 +131,12 @@ struct PortClaim: Equatable {
         var isReported = false
         for claim in claims {
             var conflict = PortConflict(claim.endpoint)
-            while let patience = conflict?.patience, ContinuousClock.now < start + patience, !Task.isCancelled {
+            while let patience = conflict?.patience, ContinuousClock.now < start + patience {
                 if conflict == .closing, !isReported {
                     report("waiting for port \(claim.endpoint.port), which a recently closed connection still occupies")
                     isReported = true
                 }
-                await pause(.milliseconds(250))
+                guard await Poll(every: .milliseconds(250)).next() else { break }
                 conflict = PortConflict(claim.endpoint)
             }
             guard let conflict else { continue }

@@ -1,8 +1,10 @@
 internal import Chain
+internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import JSON
 package import Primitives
+internal import Waiting
 
 /// Waits for nodes to answer, and says which one did not and what it logged.
 public struct Readiness: Sendable {
@@ -17,7 +19,6 @@ public struct Readiness: Sendable {
     /// Nodes have this long from their start, or their last sign of progress, to what is awaited of them.
     public static let deadline = Duration.seconds(60)
     private static let interval = Duration.milliseconds(20)
-    private static let linkTimeout = Duration.seconds(5)
 
     /// Returns once `node` is on the network's chain and the newest sealed block that it follows is at `height` or
     /// above, or it says that it goes no further because the chain is at fault.
@@ -41,13 +42,13 @@ public struct Readiness: Sendable {
                     knownChain = true
                 }
                 head = try await client.followedHeight()
+                // A resumed network may have stopped at a proven fault. It is then up as it was.
+                if height > 1, try await client.call(.liveness)["stopped"]?.isNull == false { return }
             } catch {
                 // Not listening yet, or refusing for now: the process and the clock decide.
                 lastError = error
             }
             if knownChain, let head, head >= height { return }
-            // A resumed network may be one that trusts its chain no further: it is up as it was.
-            if knownChain, height > 1, (try? await client.call("council_status")["stopped"])?.isNull == false { return }
             guard identity.state != .stopped else {
                 throw .died(node: node.name, log: network.process(node).log)
             }
@@ -61,33 +62,13 @@ public struct Readiness: Sendable {
                     ?? "a ready state at \(node.url)" + (lastError.map { " (\($0))" } ?? "")
                 throw .late(node: node.name, awaited: awaited, after: deadline, log: network.process(node).log)
             }
-            await pause(Self.interval)
-        }
-    }
-
-    /// Waits until `node` is connected to the running validators, if the chain produces no blocks that would show it.
-    /// A node without those links would miss a rollback or a cheat code that follows at once.
-    ///
-    /// It gives up after `linkTimeout`, because a network may be partitioned on purpose.
-    func waitForLinks(of node: NodeRecord) async throws(TestnetError) {
-        let (isIdle, hasNoInterval) = (try network.sealsOnlyTransactions(), try network.startsWithoutInterval())
-        guard isIdle || hasNoInterval, network.disturbedLinks.isEmpty else { return }
-        let others: [NodeRecord] = network.record.council.filter { $0.name != node.name }
-        let validators: Set<Address> = Set(others.filter { network.process($0).state == .running }.map(\.address))
-        let client = network.client(node, timeout: Self.linkTimeout)
-        defer { client.close() }
-        let end = ContinuousClock.now + Self.linkTimeout
-        while ContinuousClock.now < end, !Task.isCancelled {
-            // A node that does not answer is asked again.
-            let peers: [JSONTree] = (try? await client.call("council_status"))?["peers"]?.items ?? []
-            if validators.isSubset(of: peers.compactMap(\.address)) { return }
-            await pause(Self.interval)
+            guard await Poll(every: Self.interval).next() else { return }
         }
     }
 
     /// Refuses a node of another chain: somebody else may listen at the port.
     private func checkChain(_ node: NodeRecord, _ client: RPCClient) async throws(RPCClientError) {
-        let genesis = try await client.call("eth_getBlockByNumber", "0x0", false)
+        let genesis = try await client.call(.block(.height(0)))
         guard let hash = genesis["hash"]?.text else { throw .malformed(node.rpc, reason: "block 0 has no hash") }
         guard hash == network.record.genesisHash.hex else {
             throw .malformed(node.rpc, reason: "it runs a different chain, with genesis hash \(hash)")
@@ -125,7 +106,7 @@ extension LocalNetwork {
 extension RPCClient {
     /// The newest sealed block that a node has seen: beyond its head, if it has refused a block.
     func followedHeight() async throws(RPCClientError) -> Height {
-        let answer = try await call("ranger_status")
+        let answer = try await call(.rangerStatus)
         guard let height = answer["followedHeight"]?.unsigned else {
             throw .malformed(endpoint, reason: "ranger_status returned \(answer.summary)")
         }

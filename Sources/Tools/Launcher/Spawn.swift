@@ -1,5 +1,6 @@
 internal import ChainClient
 internal import Platform
+internal import Waiting
 
 /// Starts processes.
 package enum Spawn {
@@ -42,14 +43,13 @@ package enum Spawn {
     /// - Returns: What it ended with, 128 and the signal that ended it, or nil while it goes on; its end is still waited
     ///   for then, so that nothing of it remains.
     static func exitCode(of id: Int32, within deadline: Duration) async -> Int32? {
-        let end = ContinuousClock.now + deadline
+        let poll: Poll = Poll(every: .milliseconds(10), atMost: deadline)
         var status: Int32 = 0
         while unsafe waitpid(id, &status, WNOHANG) == 0 {
-            guard ContinuousClock.now < end else {
+            guard await poll.next() else {
                 Task { _ = await exitCode(of: id, within: .seconds(1 << 30)) }
                 return nil
             }
-            await pause(.milliseconds(10))
         }
         return ChildProcess.exitCode(ofStatus: status)
     }

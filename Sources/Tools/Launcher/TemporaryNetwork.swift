@@ -2,6 +2,7 @@ internal import ChainClient
 package import Configuration
 internal import Platform
 internal import Primitives
+internal import Waiting
 
 /// A network that lasts only as long as the process that started it.
 package struct TemporaryNetwork: Sendable {
@@ -40,12 +41,11 @@ package struct TemporaryNetwork: Sendable {
     /// Starts the nodes. All ports are free ones, except for the manifest's `firstRPCPort`.
     package func start(_ manifest: TestnetManifest, executable: String) async throws(TestnetError) -> LocalNetwork {
         if let port = manifest.firstRPCPort {
-            let end = ContinuousClock.now + Self.portTimeout
             let endpoint = Endpoint(host: manifest.rpcHost, port: port)
-            while PortConflict(endpoint) != nil, ContinuousClock.now < end, !Task.isCancelled {
-                await pause(Self.pollInterval)
+            if await !Poll(every: Self.pollInterval, atMost: Self.portTimeout).until({ PortConflict(endpoint) == nil })
+            {
+                try await PortClaim.check([PortClaim(node: "cn1", endpoint: endpoint)], canMove: false) { _ in }
             }
-            try await PortClaim.check([PortClaim(node: "cn1", endpoint: endpoint)], canMove: false) { _ in }
         }
         var wishes = Up.Wishes()
         (wishes.manifest, wishes.basePort) = (manifest, 0)
@@ -54,8 +54,7 @@ package struct TemporaryNetwork: Sendable {
 
     /// Waits for the end of `owner`, however it ends, and then removes the network.
     package func remove(after owner: ProcessIdentity) async throws(TestnetError) {
-        while owner.state != .stopped { await pause(Self.pollInterval) }
-        try await remove()
+        if await Poll(every: Self.pollInterval).until({ owner.state == .stopped }) { try await remove() }
     }
 
     /// Ends the nodes and deletes the directory, unless it is gone already.

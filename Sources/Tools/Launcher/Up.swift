@@ -1,4 +1,5 @@
 internal import Chain
+internal import ChainAccess
 internal import ChainClient
 public import Configuration
 internal import JSON
@@ -161,7 +162,11 @@ public struct Up: Sendable {
             let claims = try PortClaim.all(of: stopped, in: folder)
             try await PortClaim.check(claims, canMove: isWhole, isNew: false, report)
         }
-        if !isWhole { report("starting the stopped nodes: \(stopped.map(\.name).joined(separator: ", "))") }
+        if isWhole {
+            try folder.removeTransientState()
+        } else {
+            report("starting the stopped nodes: \(stopped.map(\.name).joined(separator: ", "))")
+        }
         do throws(TestnetError) {
             let outcome = try await Plight.telling(of: network, report) { () throws(TestnetError) in
                 try await start(stopped, of: network, resumed: isThere, report)
@@ -236,10 +241,10 @@ public struct Up: Sendable {
         if resumed {
             let heads = try await together(nodes) { node throws(TestnetError) -> (height: Height, isAwaiting: Bool) in
                 try await waitFor(node, 0)
-                let client = network.client(node)
-                defer { client.close() }
-                let status = (try? await client.call("council_status")) ?? .null
-                return ((try? await client.height()) ?? 0, NodeStatus.awaited(status) != nil)
+                return try await onChain { () throws(ChainError) in
+                    let chain: ChainClient = network.chainClient(of: node)
+                    return try await (chain.height(), NodeStatus.awaited(chain.councilStatus()) != nil)
+                }
             }
             let highest = heads.max { $0.height < $1.height }
             target = (highest?.height ?? 0) + (highest?.isAwaiting == true ? 0 : newBlocks)
@@ -248,10 +253,13 @@ public struct Up: Sendable {
         let awaited: [NodeRecord] = try network.isShard() ? [] : nodes
         _ = try await together(awaited) { node throws(TestnetError) in
             try await waitFor(node, height)
-            try await readiness.waitForLinks(of: node)
-            let progress = await network.progress(of: node, at: height)
+            let progress = try await network.progress(of: node, at: height)
             report("\(progress) after \((clock.now - begin).seconds(digits: 2)) s")
         }
-        return .started(resumed: resumed, height: height, startToBlock: clock.now - begin)
+        let elapsed: Duration = clock.now - begin
+        do throws(TestnetError) { if !awaited.isEmpty { try await network.barrier(timeout: self.deadline) } } catch {
+            throw Task.isCancelled ? .interrupted(running: [], directory: network.folder.path) : error
+        }
+        return .started(resumed: resumed, height: height, startToBlock: elapsed)
     }
 }

@@ -1,6 +1,7 @@
 internal import ChainClient
 internal import Configuration
 internal import Primitives
+internal import Waiting
 
 /// The live view of a network: redrawn in place on a terminal, one line an event elsewhere.
 public struct Watch: Sendable {
@@ -25,7 +26,7 @@ public struct Watch: Sendable {
         var console = ConsoleFollower()
         var lineMode = LineMode()
         var isFirst = true
-        while !Task.isCancelled {
+        repeat {
             let statuses = await reader.read()
             let fresh = await flags.follow(statuses)
             let messages = await console.follow(statuses)
@@ -44,8 +45,7 @@ public struct Watch: Sendable {
                 }
             }
             isFirst = false
-            await pause(Self.interval)
-        }
+        } while await Poll(every: Self.interval).next()
         canvas?.close()
         reader.close()
     }

@@ -33,12 +33,12 @@ extension LoadWallet {
         var height = head + 1
         let last = try await chain.height()
         while height <= last {
-            let block = try await chain.request(RPCRequest("eth_getBlockByNumber", BlockID.height(height).json, false))
-            let receipts = try await chain.request(RPCRequest("eth_getBlockReceipts", BlockID.height(height).json))
+            let block = try await chain.request(.block(.height(height)))
+            let receipts = try await chain.request(.receipts(of: .height(height)))
             for receipt in try receipts.elements() where try receipt["to"]?.nonNull?.accountAddress() == call.contract {
                 if try receipt.field("status").uint64() == 0 { count += 1 }
             }
-            height = max(height, block["runEnd"]?.unsigned ?? 0) + 1
+            height = max(height, try block.countOrZero("runEnd")) + 1
         }
         return count
     }

@@ -5,6 +5,7 @@ internal import Configuration
 internal import Crypto
 public import Launcher
 internal import Primitives
+internal import Waiting
 
 /// Sends traffic to a network and measures what becomes of it.
 public struct LoadGenerator: Sendable {
@@ -51,7 +52,8 @@ public struct LoadGenerator: Sendable {
             each: each, feeCap: feeCap, gas: gas, strangers: options.strangers)
         let lists = try await signed(senders, plan)
         let head = try await onChain { () throws(ChainError) in try await chain.height() }
-        await waitForFunding(in: head, at: targets)
+        // A node that lacks the funding would reject the senders.
+        try await network.barrier()
         var outcome = await chain.reportingStalls { await measure(lists, targets, after: head, report) }
         try await onChain { () throws(ChainError) in
             if let token {
@@ -63,21 +65,6 @@ public struct LoadGenerator: Sendable {
             outcome.shortfall = try goal(total, gas).shortfall(of: outcome, command: network.command)
         }
         return outcome
-    }
-
-    private static let fundingTimeout: Duration = .seconds(3)
-    private static let fundingInterval: Duration = .milliseconds(20)
-
-    /// A node that lacks this block may reject the senders as unfunded. The load reports one that stays behind.
-    private func waitForFunding(in block: Height, at nodes: [NodeRecord]) async {
-        let end: ContinuousClock.Instant = .now + Self.fundingTimeout
-        for node in nodes {
-            let client: RPCClient = network.client(node, timeout: Self.fundingTimeout)
-            defer { client.close() }
-            while .now < end, !Task.isCancelled, let height = try? await client.height(), height < block {
-                await pause(Self.fundingInterval)
-            }
-        }
     }
 
     /// What one transaction may take.
@@ -110,12 +97,13 @@ public struct LoadGenerator: Sendable {
     private func arrived(
         _ count: Int, _ token: LoadToken, _ receivers: [Address], _ chain: ChainClient
     ) async throws(ChainError) -> Int {
-        let end = ContinuousClock.now + .seconds(2)
-        while true {
-            let arrived = try await token.balance(of: receivers, on: chain).asInt ?? .max
-            if arrived >= count || ContinuousClock.now > end { return min(arrived, count) }
-            await pause(.milliseconds(100))
+        var arrived: Int = 0
+        let areAll: Bool = try await chain.wait(atMost: .seconds(2)) { () throws(ChainError) in
+            arrived = try await token.balance(of: receivers, on: chain).asInt ?? .max
+            return arrived >= count
         }
+        return areAll ? count : arrived
+
     }
 
     /// The base fee rises by an eighth a block while blocks are more than half full: room for that, as far as half
@@ -213,17 +201,16 @@ public struct LoadGenerator: Sendable {
     /// Waits until blocks have taken all that was sent, and gives them anew what a failed node may have kept to itself.
     private func drain(_ ledger: LoadLedger, _ sender: LoadSender) async {
         let clock = ContinuousClock()
-        let end = clock.now + LoadOptions.drainDeadline
+        let drain: Poll = Poll(every: .milliseconds(20), atMost: LoadOptions.drainDeadline)
         var repeatedAt = clock.now
-        while ledger.outstanding > 0, clock.now < end {
-            await pause(.milliseconds(20))
+        while ledger.outstanding > 0, await drain.next() {
             guard clock.now - repeatedAt > LoadOptions.repetitionPeriod else { continue }
             await sender.sendAgain(ledger.perhapsLost)
             repeatedAt = clock.now
         }
         // Each node is asked for its share of the blocks: those that are there have seen it by then.
-        let confirmed = clock.now + .seconds(1)
-        while ledger.unconfirmed > 0, clock.now < confirmed { await pause(.milliseconds(20)) }
+        // The report counts those that remain.
+        _ = await Poll(every: .milliseconds(20), atMost: .seconds(1)).until { ledger.unconfirmed == 0 }
     }
 
     /// A fraction of the block time: fine enough for latencies, coarse enough not to burden the nodes.

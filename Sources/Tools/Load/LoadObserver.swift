@@ -1,7 +1,9 @@
+internal import ChainAccess
 package import ChainClient
 internal import Configuration
 internal import JSON
 package import Primitives
+internal import Waiting
 
 /// Follows the blocks of one node and notes when transactions that were sent to others appear there.
 package struct LoadObserver: Sendable {
@@ -28,7 +30,7 @@ package struct LoadObserver: Sendable {
                     let (hashes, end) = try await transactions(of: seen + 1)
                     if let last = hashes.last {
                         // The block can be read; what the user waits for is a receipt.
-                        _ = try await client.call("eth_getTransactionReceipt", .string(last.hex))
+                        _ = try await client.call(.receipt(last))
                         ledger.included(hashes, at: ContinuousClock().now, counts: counts)
                     }
                     seen = end
@@ -45,7 +47,7 @@ package struct LoadObserver: Sendable {
 
     /// - Returns: Also the last height of the run of derived blocks that it is in, or its own.
     private func transactions(of height: Height) async throws(RPCClientError) -> (hashes: [Hash32], end: Height) {
-        let block = try await client.answer(to: RPCRequest("eth_getBlockByNumber", .string(height.quantity), false))
+        let block = try await client.answer(to: RPCRequest.block(.height(height)))
         guard let hashes = block["transactions"]?.array else {
             throw .malformed(client.endpoint, reason: "block \(height) has no list of transactions")
         }

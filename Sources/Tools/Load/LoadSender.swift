@@ -3,6 +3,7 @@ package import ChainClient
 internal import Configuration
 internal import JSON
 package import Primitives
+internal import Waiting
 
 /// Transactions of several senders in the order of their nonces, to be sent to one node.
 package struct LoadQueue: Sendable {

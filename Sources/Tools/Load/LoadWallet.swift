@@ -48,7 +48,7 @@ struct LoadWallet {
     private func unhinderedKeys(_ count: Int, from first: UInt32) async throws(TestnetError) -> [AccountKey] {
         let wallet = HDWallet(mnemonic: network.record.mnemonic)
         let isAnyQueued = try await onChain { () throws(ChainError) in
-            try await chain.request(RPCRequest("txpool_status")).field("queued").uint64() > 0
+            try await chain.request(.poolStatus).field("queued").uint64() > 0
         }
         var (keys, next): ([AccountKey], UInt32) = ([], first)
         while keys.count < count {
@@ -59,7 +59,7 @@ struct LoadWallet {
             }
             guard isAnyQueued else { return more }
             let waiting = try await onChain { () throws(ChainError) in
-                try await chain.request(more.map { RPCRequest("txpool_contentFrom", .string($0.address.hex)) })
+                try await chain.request(more.map { RPCRequest.poolContent($0.address) })
             }
             let nothing = JSONTree.object([:])
             keys += zip(more, waiting).filter { ($1["queued"] ?? nothing) == nothing }.map(\.0)

@@ -38,6 +38,10 @@ public struct SimulatedMachine: Sendable {
         var archive: [SignedVote] = []
         /// What clients handed in here, in their envelopes.
         var journal: [Bytes] = []
+        /// The overrides that have been pending in this era.
+        var overrides: [Override] = []
+        /// What the latest rollback has kept, until blocks include it.
+        var replay: ReplayQueue = ReplayQueue()
         /// The durable injections of this era that an operator has ordered.
         var injections: [Injection] = []
         /// Heights whose blocks have changed on the medium.

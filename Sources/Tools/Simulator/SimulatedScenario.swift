@@ -39,6 +39,7 @@ public struct SimulatedScenario: Sendable, Hashable {
     /// Changes of the council, ascending; none in most runs.
     public var handovers: [Handover] = []
     public var frames = Frames.values
+    var initialMining: ChainClock.Rhythm = .configured
     /// Whether members have stakes, rangers claim what they find, and a thief tries to take it from them.
     public var hasEconomy = false
     /// Later rules that the council is to take up, and the machines that nobody has told of it.

@@ -20,8 +20,8 @@ public struct SimulationReport: Sendable {
     /// The features of a combined run, and the operations that took effect, in their order.
     var combination: (features: [SimulatedFeature], operations: [SimulatedOperation])?
     var plan: String?
-    /// What has happened in a run with shards.
-    var shardFigures: [(name: String, count: UInt64)] = []
+    /// Counts of what has happened, by name.
+    var figures: [(name: String, count: UInt64)] = []
 
     /// What was simulated, on one line.
     public var summary: String { plan ?? scenario.description }

@@ -33,7 +33,7 @@ public struct SimulationTally: Sendable {
     public private(set) var forksWithoutRanger: UInt64 = 0
     /// Nil unless the runs were combined ones.
     private var pairs: PairCoverage?
-    private var shardFigures: [(name: String, count: UInt64)] = []
+    private var figures: [(name: String, count: UInt64)] = []
 
     public init() {}
 
@@ -49,9 +49,13 @@ public struct SimulationTally: Sendable {
             faults += UInt64(world.oracle.faults.count)
             for (index, count) in world.reached.enumerated() { reached[index] += count }
         }
-        shardFigures =
-            shardFigures.isEmpty
-            ? report.shardFigures : zip(shardFigures, report.shardFigures).map { ($0.name, $0.count + $1.count) }
+        for figure in report.figures {
+            if let index = figures.firstIndex(where: { $0.name == figure.name }) {
+                figures[index].count += figure.count
+            } else {
+                figures.append(figure)
+            }
+        }
         if let (features, operations) = report.combination {
             pairs = pairs ?? PairCoverage()
             pairs?.add(features: features, operations: operations)
@@ -105,7 +109,7 @@ extension SimulationTally: CustomStringConvertible {
             "faults recorded \(faults.grouped), honest validators accused \(honestAccused.grouped)",
         ]
         lines += Reach.allCases.filter { reached[$0.rawValue] > 0 }.map { "  \($0) \(reached[$0.rawValue].grouped)" }
-        if !shardFigures.isEmpty { return (lines + shardFigures.map { "\($0) \($1.grouped)" }).joined(separator: "\n") }
+        if !figures.isEmpty { return (lines + figures.map { "\($0) \($1.grouped)" }).joined(separator: "\n") }
         if let pairs { return (lines + pairs.lines).joined(separator: "\n") }
         if !unreached.isEmpty { lines.append("not covered: " + unreached.map { "\($0)" }.joined(separator: ", ")) }
         guard forks > 0 else { return (lines + ["forks 0"]).joined(separator: "\n") }

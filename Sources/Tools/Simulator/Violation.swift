@@ -69,6 +69,8 @@ extension Oracle {
         case plasmaStalled(String)
         /// A forged block of a shard has become final, or an account's state is not what its receipts say.
         case shardLoss(String)
+        /// What clients were told is not what has happened.
+        case falseHistory(String)
         /// Too much happened: something is looping.
         case endless(steps: Int)
 
@@ -109,6 +111,7 @@ extension Oracle {
                 "cross-chain messages: \(down.grouped) undelivered to the child chain, \(up.grouped) to the parent chain"
             case .wrongSupply(let chain, let expected, let found):
                 "supply: chain \(chain) has \(found) peb, expected \(expected)"
+            case .falseHistory(let what): "client history: \(what)"
             case .shardLoss(let what): "shards: \(what)"
             case .messageMishandled(let chain, let why): "exactly once: chain \(chain) \(why)"
             case .forgeryFinal(let chain, let height): "finality: invalid block \(height) of chain \(chain) is final"

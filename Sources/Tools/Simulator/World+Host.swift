@@ -22,7 +22,8 @@ extension World {
         case .admit(let envelopes, let number):
             look(envelopes.map { entry(for: $0, at: index) }, from: .peer(number), at: index)
         case .reply(let ticket, let outcome): reply(ticket, outcome, from: index)
-        case .announce, .keepOverrides: break
+        case .announce: break
+        case .keepOverrides(let overrides): machines[index].disk.overrides += overrides
         case .validate(let request): validate(request, at: index)
         case .build(let request, let round, let executor): build(request, round: round, by: executor, at: index)
         case .persist(let records): persist(records, at: index)
@@ -149,6 +150,9 @@ extension World {
         machines[index].disk.append(
             CertifiedBlock(block: block.block, certificate: block.certificate),
             leading: ledger(after: block, on: store.ledger), safeFrom: now + .milliseconds(delay))
+        if !machines[index].disk.replay.isEmpty, let rest = machines[index].node?.replay {
+            machines[index].disk.replay = rest
+        }
         runStakingAgent(of: index)
     }
 
@@ -208,7 +212,7 @@ extension World {
     }
 
     /// Decodes a transaction and recovers its sender, once a run.
-    private mutating func recover(_ envelope: Bytes) -> SentTransaction? {
+    mutating func recover(_ envelope: Bytes) -> SentTransaction? {
         if let known = recovered[envelope] { return known }
         guard let transaction = try? Transaction(envelope: envelope), let sender = try? transaction.recoverSender()
         else { return nil }

@@ -18,6 +18,13 @@ extension World {
             .recall(machine: index, life: machines[index].life), at: now + .milliseconds(generator.pick(1...20)))
         if machines[index].clockError != 0 { tellClock(to: index) }
         let disk = machines[index].disk
+        if !disk.replay.isEmpty, let stored = try? ReplayQueue(rlp: disk.replay.rlp) {
+            plan(.replay(stored), for: index, at: now)
+        }
+        if !disk.overrides.isEmpty {
+            let applied: Set<UInt64> = Set(disk.blocks.flatMap(\.block.extension.cheats.overrides).map(\.id))
+            plan(.overridden(disk.overrides.filter { !applied.contains($0.id) }), for: index, at: now)
+        }
         for injection in disk.injections where injection.height > disk.store.tail.height {
             agenda.plan(.order(injection, machine: index, life: machines[index].life), at: now)
         }

@@ -90,9 +90,10 @@ extension World {
         }
         oracle.heed(eras)
         let keepsTransactions = eras.latest?.keepsTransactions ?? true
-        let left = keepsTransactions ? blocks[Int(height)...].flatMap(\.block.transactions) : []
+        let left: [Block] = keepsTransactions ? blocks[Int(height)...].map(\.block) : []
         if !keepsTransactions { machines[index].disk.journal = [] }
-        let kept = left + (machines[index].node?.pool.content.flatMap { $0.pending + $0.queued } ?? [])
+        let kept =
+            left.flatMap(\.transactions) + (machines[index].node?.pool.content.flatMap { $0.pending + $0.queued } ?? [])
         calledContracts.formUnion(kept.compactMap(\.to).filter { hasCode($0, at: index) })
         machines[index].disk.rollBack(to: state(after: height, at: index), by: eras, at: now)
         machines[index].unsynced = []
@@ -111,12 +112,19 @@ extension World {
     }
 
     /// The disk has gone back: the node begins anew, and what stood in blocks waits again.
-    mutating func beginEra(at index: Int, leaving transactions: [Transaction]) {
-        let waiting = transactions + (machines[index].node?.transactionsToKeep ?? [])
+    mutating func beginEra(at index: Int, leaving blocks: [Block]) {
+        var replay: ReplayQueue?
+        if let node = machines[index].node, machines[index].disk.eras.latest?.keepsTransactions == true {
+            let kept: ReplayQueue = ReplayQueue(blocks, contracts: calledContracts) { recover($0.envelope)?.sender }
+            replay = kept.followed(by: node.replay, node.pendingOverrides)
+        }
+        machines[index].disk.replay = replay ?? ReplayQueue()
+        let waiting = blocks.flatMap(\.transactions) + (machines[index].node?.transactionsToKeep ?? [])
         machines[index].stakingAgent?.rollBack()
         let known = Set(machines[index].disk.journal)
         machines[index].disk.journal += waiting.map(\.envelope).filter { !known.contains($0) }
         deliver(.rolledBack(machines[index].disk.store.tail, machines[index].disk.councils(since: genesis)), to: index)
+        if let replay { deliver(.replay(replay), to: index) }
         guard machines[index].isOn else { return }
         agenda.plan(.recall(machine: index, life: machines[index].life), at: now + .milliseconds(10))
     }
@@ -161,7 +169,7 @@ extension SimulatedMachine.Disk {
         (self.store, self.eras) = (store, eras)
         blocks.removeSubrange(store.blockCount...)
         (followed, votes, safe, silentThrough) = ([], [], [(now, store)], nil)
-        injections = []
+        (injections, overrides, replay) = ([], [], ReplayQueue())
         archive.removeAll { $0.vote.height > store.tail.height }
     }
 }

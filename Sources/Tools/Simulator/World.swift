@@ -88,8 +88,8 @@ public struct World: Sendable {
         /// The vote log of that era has synced.
         case synced([VoteRecord], era: Hash32, machine: Int, life: Int)
         case dialled(endpoint: String, machine: Int, life: Int)
-        /// The disk has gone back to a block of the past; these transactions stood in later ones.
-        indirect case rolledBack(leaving: [Transaction], machine: Int, life: Int)
+        /// The disk has gone back to a block of the past; these later blocks are to be replayed.
+        indirect case rolledBack(leaving: [Block], machine: Int, life: Int)
         /// A machine takes up again what clients gave it before.
         case recall(machine: Int, life: Int)
         case accident(Accident.Kind)
@@ -145,13 +145,14 @@ public struct World: Sendable {
         let endpoint = Self.name(of: index, in: scenario)
         var pool = PoolLimits()
         if genesis.rules.hasFixedBaseFee { pool.tipMin = 0 }
-        let settings = NodeSettings(
+        var settings = NodeSettings(
             name: name, chain: origin.spec, publicKey: key, listen: endpoint,
             bootstrap: (0..<scenario.council + scenario.rangers).filter { $0 != index }.map {
                 Self.name(of: $0, in: scenario)
             },
             blockTime: scenario.blockTime, wallClockStart: Self.epoch + skew - scenario.clockSkew, pool: pool,
             rulesChange: scenario.untold.contains(index) ? nil : scenario.rulesChange, deciders: [Self.decider])
+        settings.initialMining = scenario.initialMining
         return SimulatedMachine(index: index, publicKey: key, settings: settings, disk: SimulatedMachine.Disk(origin))
     }
 

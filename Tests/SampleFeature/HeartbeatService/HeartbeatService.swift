@@ -13,6 +13,7 @@ import NativeCalls
 package import NodeHost
 import RPCServer
 import Validation
+import Waiting
 
 /// Every node of a chain with the feature answers `heartbeat_count`, and its rangers run the agent.
 package func heartbeatService(_ node: NodeContext) throws -> NodeExtension {

@@ -91,9 +91,14 @@ class Network:
         self.run("kill", node)
 
     def start(self, node: str) -> None:
-        """Starts a stopped node, and waits until it answers."""
+        """Starts a stopped node, and waits until it has caught up."""
         __tracebackhide__ = True
         self.run("start", node)
+
+    def wait(self, timeout: str = "60s") -> dict[str, str]:
+        """Waits until every reachable node and service has caught up. Returns the others' names, each with the reason."""
+        __tracebackhide__ = True
+        return {entry["name"]: entry["reason"] for entry in json.loads(self.run("wait", "--json", "--timeout", timeout))["absent"]}
 
     @contextlib.contextmanager
     def isolated(self) -> Iterator[Network]:

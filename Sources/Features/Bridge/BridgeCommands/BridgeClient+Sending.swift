@@ -172,7 +172,7 @@ extension BridgeClient {
     // MARK: Waiting
 
     /// How many polls pass between two checks of the link.
-    private static let pollsPerLinkCheck = 20
+    private static let pollsPerLinkCheck = 10
 
     /// A node that does not answer is asked again until the timeout, since it may only be restarting.
     private func follow(
@@ -180,10 +180,10 @@ extension BridgeClient {
     ) async -> (transfer: BridgeTransfer, problem: String?) {
         let deadline = ContinuousClock.now + timeout
         let (source, target) = (side(sent.source), side(sent.destination))
-        var (transfer, polls) = (sent, 0)
+        var (transfer, polls, changes) = (sent, 0, ChainSubscription(target.chain))
         var failure: ChainError?
         repeat {
-            await pause(Self.pollInterval)
+            await changes.next()
             polls += 1
             do throws(ChainError) {
                 if try await target.chain.messageCounts(with: source.chainID).received >= transfer.number {

@@ -30,8 +30,6 @@ struct BridgeClient: Sendable {
     /// Signs transactions on both chains. Nil for a read-only client.
     private let key: AccountKey?
 
-    static let pollInterval = Duration.milliseconds(100)
-
     /// The address of the bridge contract on both chains, whether or not it is deployed.
     var address: Address { contracts.bridge }
 
@@ -144,7 +142,9 @@ struct BridgeClient: Sendable {
                 throw try await side.explained(error, payer: sender)
             }
         }
-        guard try await poll(for: timeout, until: { () async throws(ChainError) in try await stage() == .open })
+        guard
+            try await child.chain.wait(
+                atMost: timeout, until: { () async throws(ChainError) in try await stage() == .open })
         else {
             throw .failed(
                 "the bridge is deployed, but did not open within \(timeout.text)",
@@ -158,7 +158,7 @@ struct BridgeClient: Sendable {
     /// the CREATE2 proxy, which an older child lacks, costs KLAY even on a chain without fees.
     private func awaitFirstKLAY(timeout: Duration) async throws(ChainError) {
         let sent = try await parent.chain.messageCounts(with: child.chainID).sent
-        let isSettled = try await poll(for: timeout) { () async throws(ChainError) in
+        let isSettled = try await child.chain.wait(atMost: timeout) { () async throws(ChainError) in
             if try await !child.chain.balance(of: sender).isZero { return true }
             return try await child.chain.messageCounts(with: parent.chainID).received >= sent
         }
@@ -169,16 +169,4 @@ struct BridgeClient: Sendable {
                 + "Run \(command("deploy")) again to continue")
     }
 
-    /// - Returns: False if the time ran out.
-    private func poll(
-        for timeout: Duration, until condition: () async throws(ChainError) -> Bool
-    ) async throws(ChainError) -> Bool {
-        let deadline = ContinuousClock.now + timeout
-        while try await !condition() {
-            guard !Task.isCancelled else { throw .cancelled }
-            guard ContinuousClock.now < deadline else { return false }
-            await pause(Self.pollInterval)
-        }
-        return true
-    }
 }

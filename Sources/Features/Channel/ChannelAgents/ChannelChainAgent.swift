@@ -21,6 +21,17 @@ package struct ChannelChainAgent: Sendable {
         scheduler = CallScheduler(key: settings.key, proxy: contracts.proxy)
     }
 
+    package var isSending: Bool { scheduler.isSending }
+
+    /// How many blocks may pass before the node must read the chain again. Nil if only a transaction can give it a deadline.
+    package func blocksAllowed(locks: [HashLock]) -> UInt64? {
+        guard !isSending else { return 1 }
+        let now: Height = facts.now.block
+        return locks.filter { $0.expiration.block > now }.map {
+            max(now + 1, $0.expiration.moved(backBy: contracts.margin).block) - now
+        }.min()
+    }
+
     // MARK: Reading
 
     /// - Parameter locks: The node's `heldLocks`.

@@ -46,6 +46,8 @@ package struct ChainFacts: Sendable {
     package var now = ChainInstant(block: 0, second: 0)
     /// How many of the contracts exist, in the order of their deployment.
     package var deployedCount = 0
+    /// Whether a barrier waits for the node, after which the chain's clock may jump.
+    package var mayJump: Bool = false
     /// All channels that are not settled, and the node's own settled ones.
     package var channels: [ChannelID: ChannelFacts] = [:]
     /// For the locks that the node held when the block was read.
@@ -70,7 +72,8 @@ package struct ChainFacts: Sendable {
     /// - Parameter isOverdue: Whether the lock would normally have been paid by now. One clock is then reason enough.
     func needsRegistration(_ known: KnownSecret, margin: UInt64, isOverdue: Bool) -> Bool {
         let soon = now.advanced(by: margin)
-        guard soon.hasReached(known.expiration) || (isOverdue && soon.hasPartlyReached(known.expiration)) else {
+        guard soon.hasReached(known.expiration) || ((isOverdue || mayJump) && soon.hasPartlyReached(known.expiration))
+        else {
             return false
         }
         return isRegistrable(known)

@@ -7,6 +7,7 @@ import JSON
 import Launcher
 import Primitives
 import ServiceHost
+import Waiting
 
 /// Wi-Fi that is paid by the second, a hub that dies in the middle, and a cheat that the watchtower answers.
 struct ChannelDemo {
@@ -60,7 +61,7 @@ struct ChannelDemo {
             let payment = try await fleet.client("alice").request(
                 "/v1/payments", ["invoice": invoice["invoice"] ?? .null])
             let elapsed = ContinuousClock.now - start
-            let paid = try await fleet.client("bob").request("/v1/invoices/\(invoice["id"]?.unsigned ?? 0)")["paid"]
+            let paid = try await fleet.client("bob").request("/v1/invoices/\(invoice.field("id").uint64())")["paid"]
             try check(paid == true, "Bob's invoice is paid")
             lines.append(
                 "second \(second): Alice \(ChannelOverview.text(ofPayment: payment)), in \(elapsed.milliseconds) ms")

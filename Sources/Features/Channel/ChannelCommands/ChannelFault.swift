@@ -1,6 +1,7 @@
 import ArgumentParser
 import Chain
 import ChainAccess
+import ChainClient
 import ChannelAgents
 import ChannelService
 import Commands
@@ -123,8 +124,8 @@ struct ChannelFaultRun {
                 throw TestnetError.operation("cannot inject jam", reason: "\(hub) has nothing left to pay \(target)")
             }
             let count =
-                try await arm(payer, ["fault": "jam", "hub": .string(hub), "target": .string(target)])["locks"]?
-                .unsigned ?? 0
+                try await arm(payer, ["fault": "jam", "hub": .string(hub), "target": .string(target)]).field("locks")
+                .uint64()
             guard count > 0 else {
                 throw TestnetError.operation(
                     "cannot inject jam", reason: "\(payer) cannot send \(hub) a lock for \(target)")

@@ -2,6 +2,7 @@ import ChainAccess
 package import ChainClient
 import ChannelAgents
 import Configuration
+import Coordination
 package import Crypto
 import JSON
 import NIOCore
@@ -10,6 +11,7 @@ package import Network
 import OffChain
 package import Primitives
 package import ServiceHost
+import Waiting
 
 /// A running channel node: performs the decisions of a `ChannelNode` on links, disk, chain and clock.
 ///
@@ -27,12 +29,12 @@ package actor ChannelHost {
     private var links: ChannelLinks?
     private var api: ChannelAPI
     private var isFlushScheduled = false
-    private var hasChainFault = false
+    private nonisolated let follower: ChainFollower = ChainFollower(spacing: tickInterval)
     /// Why the node has ended by itself. Nothing is sent from then on.
     private var failure: String?
 
     private static let tickInterval = Duration.milliseconds(100)
-    private static let faultInterval = Duration.seconds(1)
+    private static let idleInterval: Duration = .milliseconds(500)
     private static let ticksPerScan = 5
     private static let bodyBytesMax = 16 << 10
 
@@ -67,17 +69,20 @@ package actor ChannelHost {
             try await host.listen(on: $0, domain: domain)
         }
         let (server, api) = try await listening(on: earlier?.api.port) {
-            try await ServiceHTTPHandler.listen(on: $0, loop: host.loop, bodyBytesMax: bodyBytesMax) {
+            try await ServiceHTTPHandler.listen(
+                on: $0, loop: host.loop, bodyBytesMax: bodyBytesMax, follower: host.follower
+            ) {
                 request, responder in
                 host.assumeIsolated { $0.handle(request, responder) }
             }
         }
         try folder.publish(ServiceFolder.Endpoints(link: link, api: api))
         log("\(settings.role.rawValue) \(settings.account), API at http://\(api)")
+        let faults: FaultWatch = FaultWatch(chain)
         await withTaskGroup { group in
             group.addTask { await host.keepTime() }
-            group.addTask { await host.followChain(chain, agent: ChannelChainAgent(settings)) }
-            group.addTask { await host.watchForFaults(at: chain.addresses) }
+            group.addTask { await host.followChain(chain, agent: ChannelChainAgent(settings), faults) }
+            group.addTask { await faults.run() }
             await group.next()
             group.cancelAll()
         }
@@ -142,29 +147,30 @@ package actor ChannelHost {
     }
 
     @concurrent
-    private nonisolated func followChain(_ chain: ChainClient, agent: ChannelChainAgent) async {
+    private nonisolated func followChain(_ chain: ChainClient, agent: ChannelChainAgent, _ faults: FaultWatch) async {
         var agent = agent
-        while !Task.isCancelled {
+        follower.follow([chain])
+        await follower.run { isRequested in
+            if isRequested { await faults.refresh() }
             do throws(ChainError) {
                 let began: ContinuousClock.Instant = .now
                 if await awaitsBalance { await chain.catchUp() }
-                let facts = try await agent.read(on: chain, locks: await heldLocks)
+                var facts: ChainFacts = try await agent.read(on: chain, locks: await heldLocks)
+                guard !faults.hasFault else { return FaultWatch.outcome }
+                facts.mayJump = isRequested
                 let calls = await observe(facts, readSince: began, gasSpent: agent.gasSpent)
                 for (purpose, reason) in try await agent.submit(calls, on: chain) {
                     await warn("a transaction keeps failing (\(purpose.name)): \(reason)")
                 }
             } catch {
                 if !Task.isCancelled { await warn("cannot use the chain: \(error)") }
+                return StepOutcome(error, retryAfter: Self.tickInterval)
             }
-            await pause(Self.tickInterval)
-        }
-    }
-
-    /// Validators that have sealed an invalid block continue, and the node may be reading one of them.
-    private func watchForFaults(at nodes: [RPCAddress]) async {
-        while !Task.isCancelled {
-            hasChainFault = await ChainClient.hasHalted(at: nodes, within: Self.faultInterval)
-            await pause(Self.faultInterval)
+            let allowed: UInt64? = agent.blocksAllowed(locks: await heldLocks)
+            var outcome: StepOutcome = StepOutcome(
+                wakingOn: .block, orAfter: allowed == nil ? Self.idleInterval : Self.tickInterval)
+            (outcome.report.blocksAllowed, outcome.report.isSending) = (allowed, agent.isSending)
+            return outcome
         }
     }
 
@@ -177,7 +183,6 @@ package actor ChannelHost {
     {
         beginInput()
         api.gasSpent = gasSpent
-        guard !hasChainFault else { return [] }
         node.observe(facts)
         api.resumeFunding(readSince: began, &node)
         let calls = node.dueCalls()
@@ -188,6 +193,7 @@ package actor ChannelHost {
     func handle(_ request: ServiceRequest, _ responder: ServiceResponder) {
         beginInput()
         api.handle(request, responder, &node)
+        if request.method != "GET" { follower.wake() }
     }
 
     // MARK: Effects
@@ -214,6 +220,7 @@ extension ChannelHost: NetworkEvents {
         assumeIsolated { host in
             host.beginInput()
             host.links?.receive(frame, from: peer, &host.node)
+            host.follower.wake()
         }
     }
 

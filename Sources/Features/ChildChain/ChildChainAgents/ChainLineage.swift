@@ -18,6 +18,14 @@ package struct ChainLineage<View: ChainView>: Sendable {
         (self.ancestors, self.child) = (ancestors, child)
     }
 
+    /// Whether a message between the child and its parent is undelivered. Empty blocks can make it final.
+    package func hasMessagesInFlight() async throws(ChainError) -> Bool {
+        let (down, up) = try await (
+            parent.messageCounts(with: child.chainID), child.messageCounts(with: parent.chainID)
+        )
+        return down.sent > up.received || up.sent > down.received
+    }
+
     /// The last final block of each ancestor. Only the root's head is final: the others can be rolled back.
     func finalHeights() async throws(ChainError) -> [Height] {
         var heights = [try await root.height()]

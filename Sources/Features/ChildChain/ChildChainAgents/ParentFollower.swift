@@ -19,6 +19,9 @@ package struct ParentFollower: Sendable {
 
     package init() {}
 
+    /// Whether the parent has a checkpoint of a block that the node lacks.
+    package var isBehindCheckpoint: Bool { gap.isBehind }
+
     /// - Parameters:
     ///   - chains: Their child is the node itself.
     ///   - now: The time since any fixed moment.
@@ -103,6 +106,7 @@ package struct ParentFollower: Sendable {
 
 /// Notices that a node receives no blocks although its chain has checkpointed later ones.
 struct MissingBlockDetector: Sendable {
+    private(set) var isBehind: Bool = false
     private var lastProgress: (head: Height, time: Duration)?
 
     /// A syncing node makes progress more often than this. It is well below the shortest challenge period.
@@ -121,7 +125,8 @@ struct MissingBlockDetector: Sendable {
     ) async throws(ChainError) -> Height? {
         let head = try await chains.child.height()
         let checkpoint = try await chains.parent.checkpointHeight(of: chains.child.chainID)
-        guard head < checkpoint, let lastProgress, lastProgress.head == head else {
+        isBehind = head < checkpoint
+        guard isBehind, let lastProgress, lastProgress.head == head else {
             self.lastProgress = (head, now)
             return nil
         }

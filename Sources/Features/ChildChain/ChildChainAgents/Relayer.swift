@@ -77,6 +77,14 @@ package struct Relayer: Sendable {
     /// The number of transactions without a result.
     package var pendingCount: Int { parentSender.pending.count + childSender.pending.count }
 
+    /// Whether a duty has failed or lacks a block, so that the next block may matter even if it is empty.
+    package var isBusy: Bool {
+        gap.isBehind || states.values.contains { $0.failure != nil || $0.reverting != nil }
+    }
+
+    /// How many blocks the parent may mine before the next step. Nil if no deadline is running there.
+    package var parentBlocksAllowed: UInt64? { parentSender.pending.isEmpty ? nil : 1 }
+
     /// Why duties currently fail, each reason once.
     package var problems: [ChainError] {
         duties.compactMap { self[$0].failure }.reduce(into: []) { if !$0.contains($1) { $0.append($1) } }

@@ -54,7 +54,7 @@ extension ChainClient {
 
     /// The chain ids of all descendants, as far as their nodes respond: a stopped child must not prevent a new one.
     private func descendantIDs(levels: Int) async -> Set<UInt64> {
-        guard levels > 0, let children = try? await request(RPCRequest("council_children")).items else { return [] }
+        guard levels > 0, let children = try? await request(.childChains).items else { return [] }
         var found: Set<UInt64> = []
         for child in children {
             if let id = child["chainId"]?.unsigned { found.insert(id) }

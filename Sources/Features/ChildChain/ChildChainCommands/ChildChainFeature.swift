@@ -14,7 +14,10 @@ extension Feature {
             node: { node in
                 let link = try ParentLink(in: node)
                 var result = NodeExtension(methods: { childChainMethods($0, parent: link) })
-                if let link { result.agents = [{ await link.run() }, { await link.monitorHealth() }] }
+                if let link {
+                    result.agents = [{ await link.run() }, { await link.monitorHealth() }]
+                    result.agentReport = { await link.report(on: $0) }
+                }
                 result.healthChecks = { context in
                     let above = await link?.healthCheck()
                     return await (above.map { [$0] } ?? []) + childHealthChecks(context, launched: node.network)
@@ -22,7 +25,7 @@ extension Feature {
                 if let tree = TreeRollback(in: node) {
                     result.rollbackObjection = { await tree.objection(toKeeping: $0.height) }
                     result.keptHeight = { try await tree.keptHeight(of: $0, ifRootKeeps: $1) }
-                    result.afterRollback = { await tree.waitForDescendants() }
+                    result.dependents = { tree.dependents(for: $0) }
                 }
                 return result
             },

@@ -137,7 +137,7 @@ struct ForgeAction: ScenarioAction {
         for node in chain.record.council where chain.isRunning(node) {
             let client = chain.client(node)
             defer { client.close() }
-            do throws(RPCClientError) { reports += try await client.call("testnet_injections").items ?? [] } catch {
+            do throws(RPCClientError) { reports += try await client.call(.injections).items ?? [] } catch {
                 throw .unanswered(node: node.name, error)
             }
         }

@@ -12,9 +12,9 @@ import Primitives
 package enum FamilySurvey {
     /// A line for each of them; none where the chain stands alone, or no node answers.
     package static func lines(of network: LocalNetwork) async -> [String] {
-        let parent = await answers("council_parent", of: network).first?["chainId"]?.unsigned
+        let parent = await answers(.parentChain, of: network).first?["chainId"]?.unsigned
         var lines = parent.map { ["Parent chain: chain \($0)."] } ?? []
-        guard let children = await answers("council_children", of: network).first?.items else { return lines }
+        guard let children = await answers(.childChains, of: network).first?.items else { return lines }
         let launched = network.folder.children.compactMap { try? LocalNetwork($0.folder) }
         var deleted: Set<UInt64> = []
         do throws(ChainError) { deleted = try network.folder.deletedChainIDs() } catch { lines.append("\(error).") }
@@ -46,20 +46,20 @@ package enum FamilySurvey {
     }
 
     /// What its running nodes answer, the first of them first.
-    private static func answers(_ method: String, of network: LocalNetwork) async -> [JSONTree] {
+    private static func answers(_ request: RPCRequest, of network: LocalNetwork) async -> [JSONTree] {
         let nodes = network.record.nodes.filter { network.isRunning($0) }
         let answers = try? await together(nodes) { node throws(TestnetError) -> JSONTree? in
             let client = network.client(node)
             defer { client.close() }
             // Earlier versions know nothing of other chains.
-            return try? await client.call(method)
+            return try? await client.call(request)
         }
         return (answers ?? []).compactMap { $0 }
     }
 
     /// What `council_parent` says; one node carries the letters, and knows best what is wrong.
     package static func above(_ network: LocalNetwork) async -> JSONTree? {
-        let answers = await answers("council_parent", of: network).filter { !$0.isNull }
+        let answers = await answers(.parentChain, of: network).filter { !$0.isNull }
         let found = answers.first { $0["trouble"]?.text != nil } ?? answers.first
         let relayers = network.relayers.map(\.node)
         guard case .object(var parent) = found, let first = relayers.first else { return found }
@@ -82,7 +82,7 @@ package enum FamilySurvey {
     private static let lagMax: Height = 10
 
     private static func lag(of node: NodeRecord, in network: LocalNetwork) async -> Height? {
-        let head = await answers("eth_blockNumber", of: network).compactMap(\.unsigned).max() ?? 0
+        let head = await answers(.blockNumber, of: network).compactMap(\.unsigned).max() ?? 0
         let client = network.client(node)
         defer { client.close() }
         return (try? await client.height()).map { head - min(head, $0) }

@@ -9,6 +9,7 @@ import Configuration
 import Crypto
 package import Launcher
 import Primitives
+import Waiting
 
 extension NetworkFolder {
     /// Brings home what people have on this chain and on those below it, as far as their keys are here, and what their
@@ -160,14 +161,13 @@ struct Farewell {
             if !isOnItsWay, rest.allSatisfy({ (try? $0.get()) == false }) { break }
             // Somebody may be spending it in the meantime, or the parent is about to freeze the chain.
             for case .failure(let error) in rest { trouble = error.description }
-            guard !Task.isCancelled else { throw TestnetError.waitGivenUp }
             guard ContinuousClock.now < end else {
                 if isOnItsWay { trouble = "deposits from the parent chain are still in transit" }
                 let stopped = network.record.nodes.filter { !network.isRunning($0) }.map(\.name)
                 if !stopped.isEmpty { trouble += ". Start \(stopped.enumeration) with \(network.command("up"))" }
                 throw TestnetError.operation("could not send the withdrawals", reason: trouble)
             }
-            await pause(Self.interval)
+            guard await Poll(every: Self.interval).next() else { throw TestnetError.waitGivenUp }
         }
         let sent = try await child.messageCounts(with: parent.chainID).sent
         var isFrozen = false

@@ -19,8 +19,7 @@ package struct ForcedExit: Sendable {
     private let genesis: LineageGenesis
 
     /// Polls until the last good checkpoint is final: a minute in all.
-    private static let pollsMax = 240
-    private static let pollInterval = Duration.milliseconds(250)
+    private static let lossesMax = 240
     /// Messages in one call, of which each may call a contract.
     private static let returnedMessagesMax = 50
 
@@ -50,11 +49,11 @@ package struct ForcedExit: Sendable {
 
     private static func lastGoodHeight(of id: UInt64, on parent: ChainClient) async throws(ChainError) -> Height {
         let height = try await parent.checkpointHeight(of: id)
-        var notice = WaitNotice(parent)
-        for _ in 0..<pollsMax {
-            guard try await parent.finalizedHeight(of: id) < height else { return height }
-            await notice.reportIfDue()
-            await pause(pollInterval)
+        if try await parent.wait(
+            atMost: ChainClient.inclusionTimeout,
+            until: { () throws(ChainError) in try await parent.finalizedHeight(of: id) >= height })
+        {
+            return height
         }
         throw .failed(
             "the last good checkpoint of chain \(id), block \(height), is not final",
@@ -115,13 +114,13 @@ package struct ForcedExit: Sendable {
 
     private func deliverWithdrawals(paidBy key: AccountKey) async throws(ChainError) -> [String] {
         let first = try await payer.messageCounts(with: child.chainID).received
-        var (last, losses) = (first, 0)
+        var (last, losses, changes) = (first, 0, ChainSubscription(payer))
         while let call = try await lineage.nextWithdrawals(genesis) {
             do throws(ChainError) { try await payer.send(call, from: key) } catch {
                 // A relayer of the frozen chain may be delivering the same messages.
                 losses += 1
-                guard !error.isUnavailable, losses < Self.pollsMax, !Task.isCancelled else { throw error }
-                await pause(Self.pollInterval)
+                guard !error.isUnavailable, losses < Self.lossesMax, !Task.isCancelled else { throw error }
+                await changes.next()
             }
             last = try await payer.messageCounts(with: child.chainID).received
         }

@@ -44,12 +44,15 @@ struct RelayCommand: AsyncParsableCommand {
             // The key may be one that its owner also uses otherwise, so the relayer cancels no other transaction.
             var relayer = Relayer(key: account, genesis: genesis, checkpointInterval: period)
             let start = ContinuousClock.now
-            while !Task.isCancelled {
+            let follower: ChainFollower = ChainFollower(spacing: Relayer.stepSpacing)
+            follower.follow(chains.ancestors + [chains.child])
+            await follower.run { _ in
                 let known = relayer.problems
-                await relayer.stepAndWait(on: chains, since: start) { say($0) }
+                let outcome: StepOutcome = await relayer.step(on: chains, since: start) { say($0) }
                 for problem in relayer.problems where !known.contains(problem) && !Task.isCancelled {
                     Console.complain("\(problem)\n")
                 }
+                return outcome
             }
         }
     }

@@ -18,7 +18,6 @@ struct RelayerAccounts {
 
     /// For each relayer's gas.
     private static let funds = UInt64(20).klay
-    private static let pollInterval = Duration.milliseconds(100)
     /// More than it takes to send KLAY, also to another chain.
     static let transferGasMax: Gas = 200_000
 
@@ -57,14 +56,11 @@ struct RelayerAccounts {
     /// The funds of a ranger that was just added may still be in transit.
     private func waitForDeposits(on child: ChainClient) async throws(ChainError) {
         let sent = try await parent.messageCounts(with: child.chainID).sent
-        let end = ContinuousClock.now + ChainClient.inclusionTimeout
-        while try await child.messageCounts(with: parent.chainID).received < sent {
-            guard !Task.isCancelled else { throw .cancelled }
-            guard ContinuousClock.now < end else {
-                throw .failed(
-                    "deposits from the parent chain are still in transit", reason: "is another relayer running?")
-            }
-            await pause(Self.pollInterval)
+        let haveArrived: Bool = try await child.wait(atMost: ChainClient.inclusionTimeout) { () throws(ChainError) in
+            try await child.messageCounts(with: parent.chainID).received >= sent
+        }
+        guard haveArrived else {
+            throw .failed("deposits from the parent chain are still in transit", reason: "is another relayer running?")
         }
     }
 

@@ -2,6 +2,7 @@ import Chain
 package import ChainAccess
 package import ChainClient
 package import ChildChainAgents
+import Coordination
 import JSON
 import Primitives
 
@@ -25,7 +26,7 @@ extension ChainClient {
     ) async throws(ChainError) -> [ChainClient] {
         var chains = [self]
         while chains.count <= ParentTerms.lineMax + 1,
-            let parent = try await chains[0].request(RPCRequest("council_parent")).nonNull
+            let parent = try await chains[0].request(.parentChain).nonNull
         {
             guard let url = parent["node"]?.text, let reported = try? RPCAddress(parsing: url) else {
                 throw .failed(
@@ -41,22 +42,31 @@ extension ChainClient {
 }
 
 extension Relayer {
-    private static let stepInterval = Duration.milliseconds(250)
-    private static let pollInterval = Duration.milliseconds(50)
+    package static let stepSpacing: Duration = .milliseconds(100)
+    private static let busyInterval: Duration = .milliseconds(500)
+    /// A pending transaction may have to be sent again.
+    private static let pendingInterval: Duration = .seconds(1.5)
+    /// Checkpoints of empty blocks become due without an event.
+    private static let idleInterval: Duration = .seconds(3)
 
-    /// Runs one step, and waits until the next is due: after a fixed interval, or as soon as a transaction has a
-    /// result.
+    /// One step for a `ChainFollower`.
     ///
     /// - Parameter start: The same for all calls.
-    package mutating func stepAndWait(
+    package mutating func step(
         on chains: ChainLineage<ChainClient>, since start: ContinuousClock.Instant, log: (String) -> Void
-    ) async {
+    ) async -> StepOutcome {
         await step(on: chains, at: .now - start).forEach(log)
-        let (end, count) = (ContinuousClock.now + Self.stepInterval, pendingCount)
-        guard count > 0 else { return await pause(Self.stepInterval) }
-        while pendingCount == count, ContinuousClock.now < end, !Task.isCancelled {
-            await pause(Self.pollInterval)
-            await collectResults(on: chains, at: .now - start).forEach(log)
+        if let outage = problems.first(where: \.isUnavailable) {
+            return StepOutcome(outage, retryAfter: Self.busyInterval)
         }
+        var outcome: StepOutcome = StepOutcome(wakingOn: .block, orAfter: Self.busyInterval)
+        do throws(ChainError) {
+            if !isBusy, try await !chains.hasMessagesInFlight() {
+                outcome = StepOutcome(
+                    wakingOn: .state, orAfter: pendingCount > 0 ? Self.pendingInterval : Self.idleInterval)
+            }
+        } catch { return StepOutcome(error, retryAfter: Self.busyInterval) }
+        outcome.report.blocksAllowed = parentBlocksAllowed
+        return outcome
     }
 }

@@ -3,6 +3,7 @@ import ChainAccess
 package import ChainClient
 import ChildChainAgents
 import Configuration
+package import Coordination
 import Crypto
 package import Health
 import JSON
@@ -11,6 +12,7 @@ package import NodeHost
 package import Primitives
 import Synchronization
 import Validation
+import Waiting
 
 /// The daemon in each node of a child chain. It follows the parent's registry, and relays if the node has a key for
 /// that.
@@ -25,6 +27,10 @@ package final class ParentLink: Sendable {
     /// The most important of the current problems.
     private let problem = Mutex<LinkMonitor.Problem?>(nil)
     private let start = ContinuousClock.now
+    private let follower: ChainFollower
+    /// A health check wakes the monitor with the first, and waits for the second.
+    private let (sampleRequests, samples): (ChangeSignal, ChangeSignal) = (ChangeSignal(), ChangeSignal())
+    private let sampledAt: Mutex<ContinuousClock.Instant?> = Mutex(nil)
     /// Every node of the parent asks for this node's health, and the probe asks every one of them in turn.
     private let faultProbe = SharedProbe<[UInt64]>()
 
@@ -34,19 +40,17 @@ package final class ParentLink: Sendable {
     package let period: Height = 10
 
     private static let interval = Duration.milliseconds(250)
-    /// Longer, because dozens of nodes share the machine, and no challenge period is running out.
-    private static let shardInterval = Duration.seconds(1)
-    /// For a shard's monitor, and for its validators, who learn of a rollback from their rangers too.
-    private static let shardIdleInterval = Duration.seconds(3)
-    private static let monitorInterval = Duration.seconds(1)
+    /// A chain can freeze, and its node of the parent can stall, without a transaction.
+    private static let idleInterval: Duration = .seconds(5)
+    /// Between two samples of the link's progress, with and without a problem. A health check also asks for one.
+    private static let (monitorInterval, monitorIdleInterval): (Duration, Duration) = (.seconds(1), .seconds(8))
     private static let probeTimeout = Duration.seconds(1)
     /// Short, because a paused node of an ancestor delays each health report by this much.
     private static let faultProbeTimeout = Duration.milliseconds(500)
     private static let failurePause = Duration.seconds(1)
     /// How often the ancestors are asked for nodes that have joined.
-    private static let discoveryInterval = Duration.seconds(10)
+    private static let discoveryInterval = Duration.seconds(30)
     private static let rollbackTimeout = Duration.seconds(5)
-    private static let rollbackPollInterval = Duration.milliseconds(2)
 
     /// What the loop keeps across errors, so that pending transactions stay tracked.
     private struct State {
@@ -70,6 +74,11 @@ package final class ParentLink: Sendable {
                 reason: error.readableDescription)
         }
         (host, chain) = (node, node.chain.genesis.identity)
+        // Dozens of a shard's nodes share the machine, and its validators also learn of a verdict from its rangers.
+        let shardSpacing: Duration = node.settings.role == .ranger ? .seconds(1) : Self.idleInterval
+        follower = ChainFollower(
+            spacing: node.chain.rules.shard != nil
+                ? shardSpacing : node.settings.relayKey == nil ? Self.interval : Relayer.stepSpacing)
         knownNodes = ParentNodeFile(in: node.settings.dataDirectory, configured: configured)
         relayKey = try node.settings.relayKey.map { try AccountKey($0) }
         monitor = Mutex(
@@ -80,18 +89,25 @@ package final class ParentLink: Sendable {
 
     package func run() async {
         var state = State()
-        while !Task.isCancelled {
-            do throws(ChainError) {
-                try await step(&state)
-            } catch {
+        await follower.run { _ in
+            do throws(ChainError) { return try await step(&state) } catch {
                 state.needsReconnect = error.isUnavailable
                 report([error])
-                await pause(Self.failurePause)
+                return StepOutcome(error, retryAfter: Self.failurePause)
             }
         }
     }
 
-    private func step(_ state: inout State) async throws(ChainError) {
+    /// A barrier that began on this chain does not concern its parent.
+    package func report(on request: PositionRequest) async -> PositionReport {
+        guard request.targets.first?.chainID != chain.chainID else { return PositionReport(.reached) }
+        guard let parent = host.chain.rules.parent?.parentID, request.target(on: parent) != nil else {
+            return PositionReport(.blocked("its parent chain is not running"))
+        }
+        return await follower.report(on: request)
+    }
+
+    private func step(_ state: inout State) async throws(ChainError) -> StepOutcome {
         let (chains, genesis) = try await connect(&state)
         var problems: [ChainError] = []
         var kind: LinkMonitor.Problem?
@@ -101,8 +117,13 @@ package final class ParentLink: Sendable {
             // Every new chain starts like this, so it is not logged.
             status.withLock { $0.problems = ["this chain is not registered on its parent chain; \(advice)"] }
             problem.withLock { $0 = .unregistered }
-            return await pause(Self.interval)
-        case .rollBack(let next): return try await rollBack(by: next)
+            return StepOutcome(wakingOn: .state, orAfter: Self.failurePause)
+        case .rollBack(let next):
+            guard await rollBack(by: next) else {
+                return .failed("it has not rolled back: see its log", retryAfter: Self.failurePause)
+            }
+            // A verdict may require a second one.
+            return .failed("it has just rolled back", retryAfter: .zero)
         case .frozen:
             kind = .frozen
             problems = [
@@ -117,27 +138,21 @@ package final class ParentLink: Sendable {
         }
         guard var relayer = state.relayer else {
             report(problems, as: kind)
-            guard genesis.shard != nil else { return await pause(Self.interval) }
-            return await pause(host.settings.role == .ranger ? Self.shardInterval : Self.shardIdleInterval)
+            return StepOutcome(
+                wakingOn: .state, orAfter: state.follower.isBehindCheckpoint ? Self.interval : Self.idleInterval)
         }
-        await relayer.stepAndWait(on: chains, since: state.start) { host.log.info("\($0)") }
+        let outcome: StepOutcome = await relayer.step(on: chains, since: state.start) { host.log.info("\($0)") }
         state.relayer = relayer
         report(problems + relayer.problems, as: kind)
+        return outcome
     }
 
-    /// Returns when the node has rolled back, by this record or by a peer's.
-    private func rollBack(by next: RecoveryRecord) async throws(ChainError) {
+    /// Returns whether the node has rolled back in time, by this record or by a peer's.
+    private func rollBack(by next: RecoveryRecord) async -> Bool {
         host.log.warning("following the parent chain: rolling back to block \(next.height)")
         // Signed if possible, for the parent's registry and for peers that have not asked the parent yet.
         let decision = host.settings.decider.map { Decision(next, of: chain, by: [$0]) }
-        await host.rollBack(by: decision ?? Decision(next, seals: []))
-        let end = ContinuousClock.now + Self.rollbackTimeout
-        while await !host.hasEntered(era: next.era) {
-            guard ContinuousClock.now < end, !Task.isCancelled else {
-                throw .failed("this node has not rolled back to block \(next.height)", reason: "see its log")
-            }
-            await pause(Self.rollbackPollInterval)
-        }
+        return await host.rollBack(by: decision ?? Decision(next, seals: []), within: Self.rollbackTimeout)
     }
 
     private func connect(_ state: inout State) async throws(ChainError) -> Link {
@@ -159,6 +174,7 @@ package final class ParentLink: Sendable {
                     isRanger: host.settings.role == .ranger)
             }
             status.withLock { $0.link = (chains, genesis) }
+            follower.follow(chains.ancestors + (state.relayer == nil ? [] : [own]))
             (state.link, state.needsReconnect) = ((chains, genesis), false)
             state.nextDiscovery = .now + Self.discoveryInterval
         }
@@ -179,7 +195,8 @@ package final class ParentLink: Sendable {
 
     /// Publishes the current problems, and logs each one once.
     private func report(_ errors: [ChainError], as kind: LinkMonitor.Problem? = nil) {
-        problem.withLock { $0 = kind ?? errors.first.map(LinkMonitor.Problem.init) }
+        let current: LinkMonitor.Problem? = kind ?? errors.first.map(LinkMonitor.Problem.init)
+        if problem.withLock({ exchange(&$0, with: current) }) != current { sampleRequests.notify() }
         let problems = errors.map(\.description)
         let known = status.withLock { status in
             defer { status.problems = problems }
@@ -196,6 +213,15 @@ extension ParentLink {
 
     /// The last sample may be from before the parent went down, so the parent is asked as well.
     package func healthCheck() async -> HealthCheck {
+        let (seen, isFresh): (UInt64, Bool) = (
+            samples.count, sampledAt.withLock { $0.map { .now - $0 < Self.monitorInterval } ?? false }
+        )
+        if !isFresh {
+            follower.wake()
+            sampleRequests.notify()
+            // Without a new sample, the check is inconclusive.
+            await samples.wait(beyond: seen, atMost: Self.probeTimeout)
+        }
         var check = monitoredCheck
         guard check.inconclusive == nil, !check.findings.contains(where: \.isProblem) else { return check }
         var options = RPCClientOptions()
@@ -229,23 +255,29 @@ extension ParentLink {
     /// Samples the progress of the link. It runs apart from `run`, so that it notices if that loop hangs.
     package func monitorHealth() async {
         while !Task.isCancelled {
+            let seen: UInt64 = sampleRequests.count
             var current = problem.withLock { $0 }
             guard let chains = status.withLock({ $0.link?.chains }) else {
                 if current != nil { monitor.withLock { $0.record(nil, problem: current, at: .now - start) } }
-                await pause(Self.interval)
+                samples.notify()
+                await sampleRequests.wait(beyond: seen, atMost: Self.interval)
                 continue
             }
             var (progress, manual): (LinkProgress?, _) = (nil, LinkMonitor.ManualMining())
             do throws(ChainError) {
                 progress = try await LinkProgress(of: chains, checkpointInterval: period)
-                manual = try await .init(parent: chains.parent.isMinedManually(), child: chains.child.isMinedManually())
+                manual = try await .init(parent: chains.parent.isMinedManually(), child: host.isMinedManually())
             } catch {
                 current = current ?? LinkMonitor.Problem(error)
             }
             monitor.withLock { $0.record(progress, problem: current, manual: manual, at: .now - start) }
+            sampledAt.withLock { $0 = .now }
+            samples.notify()
+            // A checkpoint is due most of the time, and the slow samples suffice to find one that is overdue.
             let isSettled: Bool =
-                current == nil && monitoredCheck.inconclusive == nil && monitoredCheck.findings.isEmpty
-            await pause(isSettled && host.chain.rules.shard != nil ? Self.shardIdleInterval : Self.monitorInterval)
+                current == nil && monitoredCheck.inconclusive == nil
+                && !monitoredCheck.findings.contains(where: \.isProblem)
+            await sampleRequests.wait(beyond: seen, atMost: isSettled ? Self.monitorIdleInterval : Self.monitorInterval)
         }
     }
 }
@@ -258,7 +290,7 @@ extension LinkMonitor.Problem {
 
 extension ChainClient {
     fileprivate func isMinedManually() async throws(ChainError) -> Bool {
-        try await request(RPCRequest("council_status"))["clock"]?["blocks"]?.text == "byHand"
+        try await councilStatus()["clock"]?["blocks"]?.text == "byHand"
     }
 }
 
@@ -277,7 +309,9 @@ extension ParentLink: ParentService {
             throw ChainError.failed("cannot follow the parent chain", reason: "this node is not connected to it yet")
         }
         guard let next = try await ParentFollower.rollbackWithRoot(on: chains, genesis) else { return nil }
-        try await rollBack(by: next)
+        guard await rollBack(by: next) else {
+            throw ChainError.failed("this node has not rolled back to block \(next.height)", reason: "see its log")
+        }
         return next.height
     }
 

@@ -18,10 +18,6 @@ package struct TreeRollback: Sendable {
     private let network: any LaunchedNetwork
     private let own: ChainClient
 
-    /// A node that takes longer, such as a paused one, follows by itself later.
-    private static let timeout = Duration.seconds(3)
-    private static let retryInterval: Duration = .milliseconds(50)
-
     /// Nil if no launcher has started the node, so that it knows no nodes of child chains.
     package init?(in node: NodeContext) {
         guard let network = node.network, node.chain.rules.canHaveChildren else { return nil }
@@ -29,17 +25,10 @@ package struct TreeRollback: Sendable {
         own = ChainClient([RPCAddress(node.settings.rpc)], chainID: node.chain.rules.chainID)
     }
 
-    /// Why a rollback to block `height` would strand funds. Nil if it would not, or if it is a halted chain's only way
-    /// to continue.
+    /// Why a rollback to block `height` would strand funds. Nil if it would not.
     package func objection(toKeeping height: Height) async -> String? {
-        do throws(ChainError) {
-            guard let reason = try await strandedFunds(after: height) else { return nil }
-            let nodes = await network.nodes().compactMap { try? RPCAddress(parsing: $0.url) }
-            guard await ChainClient.hasHalted(at: nodes) else { return "a rollback to block \(height) \(reason)" }
-            host.log.warning("the recovery \(reason)")
-            return nil
-        } catch {
-            return "cannot check whether the child chains can follow a rollback: \(error)"
+        do throws(ChainError) { return try await strandedFunds(after: height) } catch {
+            return "cannot be checked for the child chains: \(error)"
         }
     }
 
@@ -109,32 +98,16 @@ package struct TreeRollback: Sendable {
         return try await survives(head) ? head : lastHeight(below: head, where: survives)
     }
 
-    /// Returns when all running nodes of the descendants have followed. A chain can do that only after its parent.
-    package func waitForDescendants() async {
-        for chain in network.descendants where chain.rules.tree?.recoveryKey != nil {
-            await withTaskGroup { group in
-                for node in chain.nodes { group.addTask { await notify(node, of: chain) } }
+    /// The nodes of the descendants. A chain can follow a rollback only after its parent.
+    package func dependents(for purpose: BarrierPurpose) -> [Contact] {
+        network.descendants.flatMap { chain -> [Contact] in
+            // Only a child's relayers have deadlines here. A shard's also count seconds of real time.
+            let nodes: [RosterEntry] =
+                purpose != .timeJump || (chain.depth == 1 && chain.rules.shard == nil) ? chain.roster : []
+            return nodes.map {
+                Contact("\($0.name) of \(chain.name)", stage: chain.depth, at: $0.rpc, process: $0.process)
             }
         }
     }
 
-    private func notify(_ node: Endpoint, of chain: LaunchedChain) async {
-        var options = ChainClient.Options()
-        options.timeout = Self.timeout
-        let client = ChainClient([RPCAddress(node)], chainID: chain.rules.chainID, options)
-        let end: ContinuousClock.Instant = .now + Self.timeout
-        while true {
-            do throws(ChainError) {
-                _ = try await client.requestOnce(RPCRequest(followParentMethodName))
-                return
-            } catch {
-                // A node rejects the request if it has just started, or if a peer rolls it back while it reads its chain.
-                guard case .rejected = error, .now < end, !Task.isCancelled else {
-                    return host.log.info(
-                        "the node of \(chain.name) at \(node) has not confirmed the rollback yet: \(error)")
-                }
-                await pause(Self.retryInterval)
-            }
-        }
-    }
 }

@@ -50,6 +50,14 @@ package struct CourtAgent: Sendable {
     /// Whether a move is being computed. The next step should then come soon.
     package var isComputingMove: Bool { disputes.isComputing }
 
+    /// How many blocks may pass before its next step. Nil if no challenge period is running.
+    package var blocksAllowed: UInt64? {
+        actions.isIdle
+            ? moves.filter { $0.verdict == .open }.map { max(1, $0.move.window / Self.stepsPerPeriod) }.min() : 1
+    }
+
+    private static let stepsPerPeriod: UInt64 = 16
+
     /// Whether a challenger has nothing to do until the court gets a new move or the chain is rolled back.
     package var isIdle: Bool {
         solver == nil && isUpToDate && laggingSteps == 0 && actions.isIdle
@@ -106,24 +114,25 @@ package struct CourtAgent: Sendable {
     private mutating func followHead(
         on chain: some ChainView, _ events: inout [CourtAgentEvent]
     ) async throws(ChainError) -> BlockSummary? {
-        let latest = try await chain.head()
-        if let head, latest != head {
-            if latest.height < head.height, laggingSteps < Self.laggingStepsMax,
+        guard let unread = try await UnreadBlocks(after: head, on: chain) else {
+            laggingSteps = 0
+            return head
+        }
+        if let discarded = unread.discarded {
+            if unread.head.height < discarded.height, laggingSteps < Self.laggingStepsMax,
                 try await chain.latestRecovery()?.era ?? 0 <= era ?? 0
             {
                 laggingSteps += 1
                 return nil
             }
-            if try await chain.summary(of: .height(head.height)) != head {
-                events.append(.reloaded(discarded: head.height))
-                disputes.cancelJobs()
-                solver?.cancelJobs()
-                self = CourtAgent(settings, market: market, jobs: jobs)
-            }
+            events.append(.reloaded(discarded: discarded.height))
+            disputes.cancelJobs()
+            solver?.cancelJobs()
+            self = CourtAgent(settings, market: market, jobs: jobs)
         }
         if era == nil { era = try await chain.latestRecovery()?.era ?? 0 }
-        (isUpToDate, head, laggingSteps) = (isUpToDate && latest == head, latest, 0)
-        return latest
+        (isUpToDate, head, laggingSteps) = (false, unread.head, 0)
+        return unread.head
     }
 
     private mutating func read(on chain: some ChainView, at height: Height) async throws(ChainError) {

@@ -45,7 +45,6 @@ struct MarketClient: Sendable {
     let payer: AccountKey
     private let shipped: ShippedTaskMarket
 
-    private static let pollInterval = Duration.milliseconds(100)
     /// A solver that is running has collected its reward by then.
     private static let closingDelay = Duration.seconds(3)
 
@@ -103,9 +102,9 @@ struct MarketClient: Sendable {
 
     /// Returns when the task has had a claim or is closed, or on cancellation.
     func waitForClaim(on posted: MarketTask) async throws(ChainError) {
-        var latest = posted
+        var (latest, changes) = (posted, ChainSubscription(chain))
         while latest.claim == 0, !latest.isClosed, !Task.isCancelled {
-            await pause(Self.pollInterval)
+            await changes.next()
             // `follow`, which runs beside this, reports a chain that stays unavailable.
             do throws(ChainError) { latest = try await task(posted.id) } catch {
                 guard error.isUnavailable else { throw error }
@@ -123,8 +122,7 @@ struct MarketClient: Sendable {
         let (end, era) = (since + timeout, try await chain.latestRecovery()?.era)
         var failure: ChainError?
         while !last.isClosed, ContinuousClock.now < end, !Task.isCancelled {
-            await pause(Self.pollInterval)
-            await notice.reportIfDue(failure?.description)
+            await notice.waitForChange(failure?.description)
             var found = last
             do throws(ChainError) {
                 found = try await task(posted.id)

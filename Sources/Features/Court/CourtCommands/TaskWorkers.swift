@@ -9,6 +9,7 @@ import CourtService
 import Crypto
 import Launcher
 import Primitives
+import Waiting
 
 /// A solver and a challenger that work on a single task (`task post --solve`, `task dispute`).
 ///

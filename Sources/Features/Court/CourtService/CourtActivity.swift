@@ -13,16 +13,12 @@ package struct CourtActivity: Sendable {
     }
 
     let node: NodeContext
-
-    /// The shortest challenge period lasts more than a second.
-    private static let interval = Duration.milliseconds(250)
+    let follower: ChainFollower = ChainFollower()
 
     /// Nil if the store cannot be read. The challenger then uses JSON-RPC, which reports the error.
     var mark: Mark? {
         try? Mark(rollbacks: node.rollbackCount, moves: node.storage(of: SystemAddress.court, CourtStorage.countSlot))
     }
 
-    func wait(while isUnchanged: (Mark) -> Bool) async {
-        while !Task.isCancelled, let mark, isUnchanged(mark) { await pause(Self.interval) }
-    }
+    var hasMoves: Bool { mark?.moves.isZero != true }
 }

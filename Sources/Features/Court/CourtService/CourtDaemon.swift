@@ -2,6 +2,7 @@ import Chain
 package import ChainAccess
 package import ChainClient
 import Configuration
+import Coordination
 package import CourtAgents
 package import Primitives
 
@@ -11,7 +12,9 @@ package struct CourtDaemon: Sendable {
     private let nodes: [RPCAddress]
     private let log, warn: @Sendable (String) -> Void
 
+    /// A solver's computations end without an event.
     private static let interval = Duration.milliseconds(100)
+    private static let idleInterval: Duration = .seconds(1)
     private static let intervalInDispute = Duration.milliseconds(20)
     private static let intervalAfterFailure = Duration.milliseconds(250)
     /// A node that takes longer to respond is replaced, because a challenge period may be running.
@@ -27,30 +30,39 @@ package struct CourtDaemon: Sendable {
 
     /// Works until it is cancelled, or until an agent with `onlyTask` has nothing left to do.
     ///
-    /// - Parameter activity: If given, an idle agent waits for it and sends no requests meanwhile.
+    /// - Parameter activity: If given, an idle agent sends no requests until the court changes.
     /// - Returns: Nil if it was cancelled.
     /// - Throws: Only at the start, if no node responds or the chain has no court.
     @discardableResult
     package func run(wokenBy activity: CourtActivity? = nil) async throws(ChainError) -> CourtAgent.Completion? {
-        let chain = try await connect()
+        let (chain, follower): (ChainClient, ChainFollower) = (
+            try await connect(), activity?.follower ?? ChainFollower()
+        )
         var agent = CourtAgent(settings, market: try ShippedTaskMarket().market, jobs: ThreadJobRunner())
-        var lastFailure: ChainError?
-        while !Task.isCancelled {
+        var (lastFailure, idleAt): (ChainError?, CourtActivity.Mark?) = (nil, nil)
+        let idle: StepOutcome = StepOutcome(wakingOn: .state, orAfter: Self.idleInterval)
+        follower.follow([chain])
+        await follower.run { _ in
             // Read before the step, so that no change goes unnoticed.
-            let mark = activity?.mark
+            let mark: CourtActivity.Mark? = activity?.mark
+            if let mark, mark == idleAt { return idle }
             let (events, failure) = await agent.step(on: chain)
             for event in events {
                 let line = event.text(node: chain.address.endpoint.description)
                 if case .warning = event { warn(line) } else { log(line) }
             }
             if let failure, failure != lastFailure, !Task.isCancelled { warn(failure.description) }
-            lastFailure = failure
-            if let completion = agent.completion { return completion }
-            if failure == nil, agent.isIdle, let mark { await activity?.wait(while: { $0 == mark }) }
-            let interval = agent.isComputingMove ? Self.intervalInDispute : Self.interval
-            await pause(failure == nil ? interval : Self.intervalAfterFailure)
+            (lastFailure, idleAt) = (failure, failure == nil && agent.isIdle ? mark : nil)
+            guard agent.completion == nil else { return nil }
+            if let failure { return StepOutcome(failure, retryAfter: Self.intervalAfterFailure) }
+            guard !agent.isComputingMove else {
+                return .failed("it is checking a claim", retryAfter: Self.intervalInDispute)
+            }
+            var outcome: StepOutcome = agent.isIdle ? idle : StepOutcome(wakingOn: .block, orAfter: Self.interval)
+            outcome.report.blocksAllowed = agent.blocksAllowed
+            return outcome
         }
-        return nil
+        return agent.completion
     }
 
     /// A failure here is final, so these requests have the client's longer default timeout.

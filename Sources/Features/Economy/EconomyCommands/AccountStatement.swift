@@ -43,7 +43,7 @@ struct AccountStatement {
     }
 
     private mutating func addRewards(through head: Height) async throws(ChainError) {
-        let answer = try await chain.request(RPCRequest("klay_getRewardsAccumulated", "0x1", BlockID.height(head).json))
+        let answer = try await chain.request(.rewards(through: head))
         guard case .object(let rewards) = try answer.field("rewards") else {
             throw .malformed("expected rewards by account, found \(answer.summary)")
         }
@@ -61,9 +61,9 @@ struct AccountStatement {
     }
 
     private mutating func addTransactions(_ heights: ClosedRange<Height>) async throws(ChainError) {
-        let numbers = heights.map { BlockID.height($0).json }
-        let blocks = try await chain.request(numbers.map { RPCRequest("eth_getBlockByNumber", $0, true) })
-        let receipts = try await chain.request(numbers.map { RPCRequest("eth_getBlockReceipts", $0) })
+        let numbers = heights.map { BlockID.height($0) }
+        let blocks = try await chain.request(numbers.map { RPCRequest.block($0, withTransactions: true) })
+        let receipts = try await chain.request(numbers.map { RPCRequest.receipts(of: $0) })
         for (block, receipts) in zip(blocks, receipts) {
             for (transaction, json) in zip(try block.field("transactions").elements(), try receipts.elements()) {
                 let receipt = try json.chainReceipt()

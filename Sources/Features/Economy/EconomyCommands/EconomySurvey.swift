@@ -47,7 +47,7 @@ struct EconomySurvey: Sendable {
     }
 
     private init(_ network: LocalNetwork, on chain: ChainClient) async throws(ChainError) {
-        let (status, head) = (try await chain.request(RPCRequest("economy_status")), try await chain.height())
+        let (status, head) = (try await chain.request(.economyStatus), try await chain.height())
         self.network = network
         (epoch, lastBlock) = try (status.field("epoch").uint64(), status.field("lastBlock").uint64())
         members = try status.field("members").elements().map { (member) throws(ChainError) in

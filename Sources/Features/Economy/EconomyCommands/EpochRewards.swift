@@ -12,7 +12,7 @@ struct EpochRewards {
     static let paidGroups: [EpochPayments.Group] = [.operators, .services, .rangers]
 
     init(of epoch: UInt64, on chain: ChainClient) async throws(ChainError) {
-        let answer = try await chain.request(RPCRequest("economy_contributions", .string(epoch.quantity)))
+        let answer = try await chain.request(.contributions(epoch))
         for group in Self.paidGroups {
             payments[group] = try answer.field("\(group)").field("payments").elements().map {
                 (payment) throws(ChainError) in

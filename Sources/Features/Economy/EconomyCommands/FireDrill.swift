@@ -18,7 +18,6 @@ struct FireDrill: Sendable {
         let text: String
     }
 
-    private static let interval = Duration.milliseconds(100)
     /// How long no new block may come.
     private static let patience = Duration.seconds(60)
 
@@ -72,8 +71,7 @@ struct FireDrill: Sendable {
                 throw .operation(
                     "the drill did not finish", reason: "the chain produced no block for \(Self.patience.text)")
             }
-            await notice.reportIfDue()
-            await pause(Self.interval)
+            await notice.waitForChange()
         }
     }
 
@@ -93,7 +91,7 @@ extension LocalNetwork {
     func requestDrill(from validator: NodeRecord) async throws(TestnetError) {
         let client = client(validator)
         defer { client.close() }
-        do throws(RPCClientError) { _ = try await client.call("testnet_drill") } catch {
+        do throws(RPCClientError) { _ = try await client.call(.drill) } catch {
             throw .unanswered(node: validator.name, error)
         }
     }

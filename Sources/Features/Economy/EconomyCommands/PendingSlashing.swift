@@ -45,7 +45,7 @@ struct PendingSlashing {
     private func faults(knownTo ranger: NodeRecord?) async throws(TestnetError) -> [Fault] {
         let client = network.chainClient(preferring: ranger)
         let answer = try await onChain { () throws(ChainError) in
-            try await client.request(RPCRequest("ranger_getFaults"))
+            try await client.request(.faults(from: 0))
         }
         return (answer.items ?? []).compactMap { fault in
             let addresses = (fault["guilty"]?.items ?? []).compactMap(\.address)

@@ -7,6 +7,7 @@ import JSON
 import Launcher
 import Primitives
 import ServiceHost
+import Waiting
 
 struct GatewayCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -60,7 +61,8 @@ struct GatewayRunCommand: AsyncParsableCommand {
                     rules.isEmpty
                         ? "no faults"
                         : (["faults, with seed \(seed):"] + rules.map { "  \($0)" }).joined(separator: "\n"))
-                while !Task.isCancelled { await pause(Duration.settingMax) }
+                // Until Ctrl-C.
+                await ChangeSignal().wait(beyond: 0, atMost: nil)
             }
         }
     }
@@ -115,7 +117,7 @@ struct GatewayStatusCommand: AsyncParsableCommand {
                 use + (node["hasStopped"] == true ? ", stopped at a fault" : ""))
         }
         let counts: String =
-            "\((status["requests"]?.unsigned ?? 0).counted("request")), \((status["disturbed"]?.unsigned ?? 0).counted("fault")) injected"
+            "\(status.counted("requests", as: "request")), \(status.counted("disturbed", as: "fault")) injected"
         options.service.print(
             status, or: (table.lines + ["", counts] + faultLines(of: status)).joined(separator: "\n"))
     }

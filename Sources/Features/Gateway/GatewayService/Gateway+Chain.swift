@@ -3,6 +3,7 @@ import Configuration
 import JSON
 import Primitives
 import RPCServer
+import Waiting
 
 /// What the gateway remembers for the faults that change the chain itself.
 struct ChainFaultState {
@@ -11,9 +12,11 @@ struct ChainFaultState {
     /// The head when it last decided on new blocks.
     fileprivate var decidedAt: Height?
     fileprivate var isDeciding: Bool = false
-    var isReorganizing: Bool = false
+    var isReorganizing: Bool = false { didSet { turns.notify() } }
     /// Requests that a node is working on.
-    var requestCount: Int = 0
+    var requestCount: Int = 0 { didSet { if isReorganizing { turns.notify() } } }
+    /// Requests and reorganizations wait for each other.
+    fileprivate let turns: ChangeSignal = ChangeSignal()
     /// The base fee before the spike, and when it returns. That is not known until the spike's block is mined.
     fileprivate var spike: (baseFee: JSONValue, end: ContinuousClock.Instant?)?
     /// The base fee with which the last spike has ended, and a block that has it.
@@ -55,7 +58,7 @@ extension Gateway {
 
     /// Clients never see a reorganization half done.
     func betweenReorgs<Value>(_ body: () async throws(RPCError) -> Value) async throws(RPCError) -> Value {
-        while chain.isReorganizing, !Task.isCancelled { await pause(Self.waitInterval) }
+        guard await chain.turns.wait(until: { !chain.isReorganizing }) else { throw .timeout }
         chain.requestCount += 1
         defer { chain.requestCount -= 1 }
         return try await body()
@@ -96,11 +99,11 @@ extension Gateway {
     func reorganize(
         _ depths: ClosedRange<Height>, _ handling: ReorgHandling, _ generator: inout SeededGenerator
     ) async throws(RPCError) -> String? {
-        while chain.isReorganizing, !Task.isCancelled { await pause(Self.waitInterval) }
+        guard await chain.turns.wait(until: { !chain.isReorganizing }) else { throw .timeout }
         chain.isReorganizing = true
         defer { chain.isReorganizing = false }
-        let end: ContinuousClock.Instant = .now + Self.drainTimeout
-        while chain.requestCount > 0, .now < end { await pause(Self.waitInterval) }
+        // A request that takes longer waits for a block, and must not prevent the fault.
+        _ = await chain.turns.wait(atMost: Self.drainTimeout) { chain.requestCount == 0 }
         guard await !upstreams.hasProvenFault() else {
             throw .server("a node has stopped at a proven fault, which a reorganization would erase: run `recover`")
         }
@@ -119,14 +122,15 @@ extension Gateway {
             handling == .random ? generator.oneOf([.keep, .reorder, .delay, .drop]) : handling
         var refused: Int = 0
         if handling == .keep, try await rollBackKeepingTransactions(to: head - depth) {
-            _ = try await rebuild(blocks.map { _ in [] }, after: head - depth)
+            _ = try await rebuild(blocks.map { _ in [] }, cheatCodes: [:], after: head - depth)
         } else {
             if handling == .reorder { blocks = Self.reordered(blocks, &generator) }
             if handling == .delay || handling == .drop { blocks = blocks.map { _ in [] } }
+            let cheatCodes: [Height: JSONValue] = try await cheatCodes(after: head - depth + 1...head)
             _ = try await upstreams.call("anvil_rollback", .integer(Int(depth)))
-            refused = try await rebuild(blocks, after: head - depth)
+            refused = try await rebuild(blocks, cheatCodes: cheatCodes, after: head - depth)
             let unmined: [SavedTransaction] = pending.filter { entry in !mined.contains { $0.raw == entry.raw } }
-            refused += await resend((handling == .delay ? mined : []) + unmined)
+            refused += try await resend((handling == .delay ? mined : []) + unmined)
         }
         chain.decidedAt = try await upstreams.height()
         let verb: String = [.keep: "kept", .reorder: "reordered", .delay: "delayed"][handling] ?? "dropped"
@@ -139,33 +143,43 @@ extension Gateway {
     ///
     /// - Returns: False if the upstream has refused, as any but a Firetower node does.
     private func rollBackKeepingTransactions(to height: Height) async throws(RPCError) -> Bool {
-        do {
-            _ = try await upstreams.call(
-                "testnet_goOn", .fields(["block": .quantity(height), "keepTransactions": .bool(true)]))
-            return true
-        } catch {
-            // After a failure of the connection, it may have rolled back.
-            guard error.code == RPCError.server("").code else { throw error }
-            return false
+        try await upstreams.callUnlessRefused(
+            "testnet_goOn", .fields(["block": .quantity(height), "keepTransactions": .bool(true)])) != nil
+    }
+
+    /// By block: the cheat codes that were used after it. Only a Firetower node can tell.
+    private func cheatCodes(after heights: ClosedRange<Height>) async throws(RPCError) -> [Height: JSONValue] {
+        var found: [Height: JSONValue] = [:]
+        for height in heights {
+            guard let codes = try await upstreams.callUnlessRefused("testnet_cheatCodes", .quantity(height)) else {
+                break
+            }
+            if codes.array?.isEmpty == false { found[height] = codes }
         }
+        return found
     }
 
     /// Mines these blocks and an empty one, and returns how many transactions the node has refused.
-    private func rebuild(_ blocks: [[SavedTransaction]], after base: Height) async throws(RPCError) -> Int {
+    private func rebuild(_ blocks: [[SavedTransaction]], cheatCodes: [Height: JSONValue], after base: Height)
+        async throws(RPCError) -> Int
+    {
         // Otherwise a spike would return with the rollback, and the next one would multiply it.
         if let (baseFee, height) = chain.restored, base < height, chain.spike == nil {
             _ = try await upstreams.call("anvil_setNextBlockBaseFeePerGas", baseFee)
             chain.restored = (baseFee, try await upstreams.height() + 1)
         }
-        let minesAtOnce: Bool = try await upstreams.call("anvil_getAutomine") == .bool(true)
         var refused: Int = 0
         for (height, block) in zip((base + 1)..., blocks + [[]]) {
-            let count: Int = await resend(block)
+            if let codes = cheatCodes[height - 1] { _ = try await upstreams.call("testnet_repeatCheatCodes", codes) }
+            let count: Int = try await resend(block)
             refused += count
             // An order for a block would race with the one that the transactions cause.
-            let end: ContinuousClock.Instant = .now + (minesAtOnce && count < block.count ? Self.blockTimeout : .zero)
-            while try await upstreams.height() < height, .now < end { await pause(Self.waitInterval) }
-            if try await upstreams.height() < height { _ = try await upstreams.call("evm_mine") }
+            let minesAtOnce: Bool =
+                count < block.count ? try await upstreams.call("anvil_getAutomine") == .bool(true) : false
+            let poll: Poll = Poll(every: Self.waitInterval, atMost: minesAtOnce ? Self.blockTimeout : .zero)
+            if try await !poll.until({ () throws(RPCError) in try await upstreams.height() >= height }) {
+                _ = try await upstreams.call("evm_mine")
+            }
         }
         return refused
     }
@@ -205,10 +219,10 @@ extension Gateway {
     }
 
     /// - Returns: How many the node has refused, for example because what they depend on comes later now.
-    private func resend(_ transactions: [SavedTransaction]) async -> Int {
+    private func resend(_ transactions: [SavedTransaction]) async throws(RPCError) -> Int {
         var refused: Int = 0
         for transaction in transactions
-        where (try? await upstreams.call("eth_sendRawTransaction", transaction.raw)) == nil {
+        where try await upstreams.callUnlessRefused("eth_sendRawTransaction", transaction.raw) == nil {
             refused += 1
         }
         return refused

@@ -1,5 +1,8 @@
+import ChainClient
 import Configuration
+import Coordination
 import JSON
+import NodeHost
 import Primitives
 import RPCServer
 import ServiceHost
@@ -9,6 +12,7 @@ package enum GatewayMethod: String, Sendable {
     case status = "gateway_status"
     case log = "gateway_log"
     case setFaults = "gateway_setFaults"
+    case position = "gateway_position"
     case reorg = "gateway_reorg"
     case feeSpike = "gateway_feeSpike"
 }
@@ -47,6 +51,11 @@ extension Gateway {
         switch GatewayMethod(rawValue: call.method) {
         case nil: throw .methodNotFound(call.method)
         case .status: return status
+        case .position:
+            let report: PositionReport = try await upstreams.report(on: arguments.positionRequest())
+            // Its own reorganization waits for this response, and updates the feed afterwards.
+            if report.progress == .reached, !chain.isReorganizing { try await feed.update { notify($0, of: $1) } }
+            return report.json
         case .log:
             let known: UInt64 = try number(0) ?? 0
             return .array(disturbances.filter { $0.number > known }.map(\.json))

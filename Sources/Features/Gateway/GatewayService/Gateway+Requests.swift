@@ -3,6 +3,7 @@ import Configuration
 import JSON
 import Primitives
 import RPCServer
+import Waiting
 
 // The way of a request: through the faults of the transport, to a node, and back.
 extension Gateway {

@@ -40,7 +40,7 @@ extension Gateway {
         }
     }
 
-    private func notify(_ subscription: GatewayFeed.Subscription, of result: JSONTree) {
+    func notify(_ subscription: GatewayFeed.Subscription, of result: JSONTree) {
         let socket: GatewaySocket = subscription.socket
         guard socket.isOpen, !socket.isSilent else { return }
         let decisions: [FaultDecision] = schedule.decide(on: .notification, subscription.topic.name, at: age)

@@ -5,6 +5,7 @@ import NIOPosix
 package import Primitives
 import RPCServer
 import ServiceHost
+import Waiting
 
 /// One JSON-RPC address in front of several nodes: a good provider, with the faults that it is given.
 ///
@@ -70,15 +71,14 @@ package actor Gateway {
     }
 
     private func checkUpstreams() async {
-        while !Task.isCancelled {
+        repeat {
             await upstreams.check()
-            await pause(max(settings.pollInterval, Self.checkIntervalMin))
-        }
+        } while await Poll(every: max(settings.pollInterval, Self.checkIntervalMin)).next()
     }
 
     private func followChain() async {
         var problem: RPCError?
-        while !Task.isCancelled {
+        repeat {
             do throws(RPCError) {
                 await disturbChain()
                 try await updateFeed()
@@ -87,8 +87,7 @@ package actor Gateway {
                 if error != problem, !Task.isCancelled { log("cannot follow the chain: \(error.message)") }
                 problem = error
             }
-            await pause(settings.pollInterval)
-        }
+        } while await Poll(every: settings.pollInterval).next()
     }
 
     /// The time since the rules were set.

@@ -5,6 +5,7 @@ import JSON
 import Primitives
 import RPCServer
 import ServiceHost
+import Waiting
 
 /// Follows the chain for filters and subscriptions. They are the gateway's own, so they outlast any node, and the
 /// upstream needs only HTTP. It lives in the gateway's actor.
@@ -23,7 +24,8 @@ final class GatewayFeed {
     private var recentLogCounts: [Int] = []
     /// The node's filter for pending transactions.
     private var pendingFilter: JSONValue?
-    private var isUpdating: Bool = false
+    private var isUpdating: Bool = false { didSet { updates.notify() } }
+    private let updates: ChangeSignal = ChangeSignal()
 
     private static let methods: Set<String> = [
         "eth_newFilter", "eth_newBlockFilter", "eth_newPendingTransactionFilter", "eth_getFilterChanges",
@@ -59,7 +61,7 @@ final class GatewayFeed {
     ///
     /// - Parameter joining: A topic that somebody is about to listen to.
     func update(joining: FeedTopic? = nil, notify: (Subscription, JSONTree) -> Void) async throws(RPCError) {
-        while isUpdating, !Task.isCancelled { await pause(.milliseconds(1)) }
+        guard await updates.wait(until: { !isUpdating }) else { throw .timeout }
         isUpdating = true
         defer { isUpdating = false }
         subscriptions.removeAll { !$0.socket.isOpen }
@@ -84,7 +86,8 @@ final class GatewayFeed {
 
     private func pendingHashes() async throws(RPCError) -> [JSONTree] {
         // After a failover the new node does not know the filter.
-        if let id = pendingFilter, let hashes = try? await upstreams.call("eth_getFilterChanges", id).array {
+        if let id = pendingFilter, let hashes = try await upstreams.callUnlessRefused("eth_getFilterChanges", id)?.array
+        {
             return hashes.map(JSONTree.init)
         }
         pendingFilter = try await upstreams.call("eth_newPendingTransactionFilter")

@@ -1,7 +1,9 @@
 import ChainClient
 package import Configuration
+import Coordination
 package import JSON
 package import NodeHost
+import Platform
 import Primitives
 import RPCServer
 import ServiceHost
@@ -40,5 +42,18 @@ package func gatewayExtension(in node: NodeContext) -> NodeExtension {
         GatewayMethod.status.rawValue,
         "Returns the faults of this network's gateway and the latest requests that they have disturbed, or null if none is running.",
         result: "object or null", .asking { _, writer in writer.value(JSONValue(await file.status() ?? .null)) })
-    return NodeExtension(methods: { _ in [method] })
+    var result: NodeExtension = NodeExtension(methods: { _ in [method] })
+    result.dependents = { purpose in
+        guard purpose != .timeJump, FileManager.default.fileExists(atPath: file.path) else { return [] }
+        return [
+            Contact("the gateway", .dependent(stage: 1)) { request in
+                guard let url = await file.status()?["url"]?.text, let address = try? RPCAddress(parsing: url) else {
+                    return PositionReport(.blocked("not responding"))
+                }
+                return await RPCClient(address.endpoint, timeout: Contact.timeout).reportOrFailure(
+                    on: request, method: GatewayMethod.position.rawValue)
+            }
+        ]
+    }
+    return result
 }

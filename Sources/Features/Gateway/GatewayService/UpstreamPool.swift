@@ -1,10 +1,12 @@
 import ChainAccess
 package import ChainClient
+import Coordination
 import JSON
 import NIOCore
 import Primitives
 import RPCServer
 import ServiceHost
+import Waiting
 
 /// A node or provider behind the gateway.
 package struct Upstream: Sendable {
@@ -141,14 +143,48 @@ final class UpstreamPool {
 
     /// For the gateway's own calls.
     func call(_ method: String, _ parameters: JSONValue...) async throws(RPCError) -> JSONValue {
+        try await outcome(of: method, parameters).mapError { RPCError.server($0.message) }.get()
+    }
+
+    /// Nil if the upstream has refused the call, so that nothing has changed.
+    func callUnlessRefused(_ method: String, _ parameters: JSONValue...) async throws(RPCError) -> JSONValue? {
+        switch try await outcome(of: method, parameters) {
+        case .success(let result): return result
+        case .failure(let error):
+            guard error.data != .string("incomplete"), error.code != RPCError.timeout.code else { throw error }
+            return Optional.none
+        }
+    }
+
+    private func outcome(of method: String, _ parameters: [JSONValue]) async throws(RPCError) -> Result<
+        JSONValue, RPCError
+    > {
         let call = GatewayCall(
             .fields([
                 "jsonrpc": .string("2.0"), "id": .integer(1), "method": .string(method), "params": .array(parameters),
             ]))
         let reply: GatewayReply = try await post(call.json.encoded, isRepeatable: call.isRepeatable).reply
         let response: JSONValue? = reply.responses.first
-        if let result = response?["result"] { return result }
-        throw .server("\(method): \(response?["error"]?["message"]?.string ?? "HTTP status \(reply.status)")")
+        if let result = response?["result"] { return .success(result) }
+        let error: JSONValue? = response?["error"]
+        return .failure(
+            RPCError(
+                code: Int(error?["code"]?.int64 ?? -32000),
+                message: "\(method): \(error?["message"]?.string ?? "HTTP status \(reply.status)")",
+                data: error?["data"]))
+    }
+
+    /// Answers a barrier for the node that serves, and leaves one that does not reach the target.
+    func report(on request: PositionRequest) async throws(RPCError) -> PositionReport {
+        let index: Int = if let current { current } else { try await chosen() }
+        var report: PositionReport = await members[index].prober.reportOrFailure(on: PositionRequest(request.targets))
+        if report.progress != .reached, report.progress != PositionReport.outdated, hasSeveral {
+            abandon(index, because: "it has not passed a barrier")
+            report.progress = .behind("it is changing to another node")
+        } else if let position = report.position, position.era > last?.health.era ?? .max {
+            last = (index, NodeHealth(era: position.era, height: position.height))
+        }
+        return PositionReport(report.progress)
     }
 
     func height() async throws(RPCError) -> Height {
@@ -222,15 +258,15 @@ final class UpstreamPool {
     private func chosen() async throws(RPCError) -> Int {
         let begin: ContinuousClock.Instant = .now
         var target: NodeHealth?
-        while .now - begin < Self.failoverTimeout, !Task.isCancelled {
+        let poll: Poll = Poll(every: Self.failoverInterval, atMost: Self.failoverTimeout)
+        repeat {
             if current == nil, !isChoosing {
                 isChoosing = true
                 await choose(reaching: &target, waited: .now - begin)
                 isChoosing = false
             }
             if let current { return current }
-            await pause(Self.failoverInterval)
-        }
+        } while await poll.next()
         let known: String = last.map { " and has block \($0.health.height), which clients have seen" } ?? ""
         throw .internalError("no upstream node responds\(known)")
     }

@@ -40,6 +40,25 @@ package struct PlasmaWallet: Sendable {
 
     package var hasReadChain: Bool { book.ledger.head != nil }
 
+    package var isSending: Bool { scheduler.isSending }
+
+    /// Whether it waits for the operator or another wallet, of which no block tells.
+    package var awaitsPeers: Bool {
+        isRetryDue || book.coins.values.contains { [.unverified, .sending, .sent].contains(book.status(of: $0)) }
+            || book.histories.values.contains { $0.gap != nil || $0.end < book.ledger.blockCount }
+    }
+
+    /// How many blocks may pass before its next step. Nil if none of its coins is in a challenge period.
+    package var blocksAllowed: UInt64? {
+        guard !isSending else { return 1 }
+        let isOpen: Bool = book.ledger.states.values.contains {
+            $0.exit.map { $0.deadline.block > book.ledger.now.block } == true
+        }
+        return isOpen ? max(1, book.contract.challengePeriod / Self.stepsPerPeriod) : nil
+    }
+
+    private static let stepsPerPeriod: UInt64 = 8
+
     package mutating func takeEvents() -> [WalletEvent] {
         defer { book.events = [] }
         return book.events
@@ -61,6 +80,7 @@ package struct PlasmaWallet: Sendable {
         guard total < available, available - total >= 2 * PlasmaContract.bond else {
             throw WalletRefusal.insufficientFunds(available)
         }
+        isRetryDue = true
         return try book.store(
             stride(from: 0, to: count, by: PlasmaLimits.coinsPerDepositMax).map {
                 WalletDeposit(
@@ -82,7 +102,6 @@ package struct PlasmaWallet: Sendable {
             }
             coin.outgoing = CoinTransfer(coin.id, previous: coin.receivedAt, to: recipient, signedBy: key, in: domain)
         }
-        isRetryDue = true
     }
 
     /// Chooses coins that add up to the amount, and signs their transfers.
@@ -133,6 +152,7 @@ package struct PlasmaWallet: Sendable {
                 try body(&coin, book.status(of: coin), book.histories[id])
                 return coin
             })
+        isRetryDue = true
     }
 
     // MARK: Other wallets

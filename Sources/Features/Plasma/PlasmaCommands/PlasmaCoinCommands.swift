@@ -1,6 +1,7 @@
 import ArgumentParser
 import Chain
 import ChainAccess
+import ChainClient
 import Commands
 import JSON
 import Launcher
@@ -96,7 +97,7 @@ struct PlasmaCoinsCommand: AsyncParsableCommand {
                 all.append(coin)
                 table.add(
                     node.name, coin.coinID, coin.amount("amount").formattedKLAY, coin["status"]?.text ?? "",
-                    (coin["historyBlocks"]?.unsigned ?? 0).counted("block"), coin.notes.joined(separator: "; "))
+                    try coin.countOrZero("historyBlocks").counted("block"), coin.notes.joined(separator: "; "))
             }
         }
         options.print(.array(all), or: all.isEmpty ? "no coins" : table.lines.joined(separator: "\n"))
@@ -159,10 +160,10 @@ struct PlasmaTruncateCommand: AsyncParsableCommand {
         let (fleet, wallet) = (try options.plasma(), selection.wallet)
         let coins = try await selection.resolve(in: fleet, statuses: ["owned"])
         let goal: UInt64 =
-            coins.map { ($0["checkpoint"]?.unsigned ?? 0) + ($0["historyBlocks"]?.unsigned ?? 0) }.min() ?? 0
+            try coins.map { try $0.countOrZero("checkpoint") + $0.countOrZero("historyBlocks") }.min() ?? 0
         try await fleet.wallet(wallet).request("/v1/truncations", ["coins": coins.idList])
         let done = try await fleet.waitForCoins(coins.map(\.coinID), of: wallet, "to be truncated") {
-            $0["checkpoint"]?.unsigned ?? 0 >= goal && $0["status"] != "pending"
+            $0["checkpoint"]?.unsigned.map { $0 >= goal } == true && $0["status"] != "pending"
         }
         options.print(.array(done), or: "the history of \(done.count.counted("coin")) now begins after block \(goal)")
     }
@@ -213,24 +214,26 @@ extension JSONTree {
             notes.insert(self["target"]?.text.map { "to \($0)" }, at: 0)
         }
         if let exit = self["exit"], let claimant = exit["claimant"]?.text {
-            notes.append("exit by \(claimant), open until block \(exit["deadlineBlock"]?.unsigned ?? 0) of the chain")
+            notes.append("exit by \(claimant), open until block \(exit.shown("deadlineBlock")) of the chain")
             notes.append(exit["challenger"]?.text.map { "challenged by \($0)" })
         }
         return notes.compactMap(\.self)
     }
 
     var historyLines: [String] {
-        var rows: [(block: UInt64, cells: [String])] = (self["owners"]?.items ?? []).enumerated().map {
+        var rows: [(block: UInt64, cells: [String])] = (self["owners"]?.items ?? []).enumerated().compactMap {
             index, holding in
-            let block: UInt64 = holding["block"]?.unsigned ?? 0
+            guard let block = holding["block"]?.unsigned else { return nil }
             let how: String =
                 block == 0
                 ? "deposit"
                 : index == 0 ? "checkpoint" : holding["verified"] == true ? "transfer" : "transfer after a gap"
             return (block, [holding["owner"]?.text ?? "", how])
         }
-        rows += (self["skipped"]?.items ?? []).map {
-            ($0["block"]?.unsigned ?? 0, ["(\($0["owner"]?.text ?? ""))", "skipped: not a transfer of the owner"])
+        rows += (self["skipped"]?.items ?? []).compactMap { entry in
+            entry["block"]?.unsigned.map {
+                ($0, ["(\(entry["owner"]?.text ?? ""))", "skipped: not a transfer of the owner"])
+            }
         }
         var table = Table("block", "owner", "by")
         for row in rows.sorted(by: { $0.block < $1.block }) {
@@ -239,9 +242,9 @@ extension JSONTree {
         let title = "coin \(coinID): \(amount("amount").formattedKLAY), \(self["status"]?.text ?? "")"
         guard !rows.isEmpty else { return [title] }
         let size =
-            "\((self["historyBlocks"]?.unsigned ?? 0).counted("block")) after block \(self["checkpoint"]?.unsigned ?? 0)"
+            "\(self.counted("historyBlocks", as: "block")) after block \(self.shown("checkpoint"))"
         return [title] + table.lines + [
-            "\(size), with \((self["proofBytes"]?.unsigned ?? 0).counted("byte")) of proofs"
+            "\(size), with \(self.counted("proofBytes", as: "byte")) of proofs"
         ] + notes
     }
 }

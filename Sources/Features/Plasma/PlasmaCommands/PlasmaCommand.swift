@@ -9,6 +9,7 @@ import PlasmaAgents
 import PlasmaService
 import Primitives
 import ServiceHost
+import Waiting
 
 struct PlasmaCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -44,7 +45,7 @@ extension ServiceOptions {
                 table.add(report.name, "down")
                 continue
             }
-            func count(_ field: String, _ noun: String) -> String { (status[field]?.unsigned ?? 0).counted(noun) }
+            func count(_ field: String, _ noun: String) -> String { status.counted(field, as: noun) }
             let holds: String =
                 report.name == PlasmaFleet.operatorName
                 ? [count("submitted", "block"), count("coins", "coin"), count("openExits", "open exit")].joined(
@@ -127,7 +128,7 @@ struct PlasmaWatchCommand: AsyncParsableCommand {
 
     private static func follow(_ chosen: [String], in fleet: PlasmaFleet, isJSON: Bool) async throws {
         var (seen, silent): ([String: UInt64], Set<String>) = ([:], [])
-        while !Task.isCancelled {
+        repeat {
             for node in try fleet.nodes
             where chosen.isEmpty ? node.name != PlasmaFleet.operatorName : chosen.contains(node.name) {
                 do throws(ChainError) {
@@ -142,8 +143,7 @@ struct PlasmaWatchCommand: AsyncParsableCommand {
                     if !Task.isCancelled, silent.insert(node.name).inserted { Console.complain("warning: \(error)\n") }
                 }
             }
-            await pause(interval)
-        }
+        } while await Poll(every: interval).next()
     }
 }
 

@@ -78,8 +78,8 @@ struct PlasmaFaultRun {
         let coins = try await fleet.deposit(Self.amount, into: thief.name)
         try await fleet.pay(coins, from: thief.name, to: victim.name)
         coin = CoinID(keyBytes: try Bytes(hex: coins.first?.coinID ?? "")[...])
-        paidAt = try await victimsCoin()["receivedAt"]?.unsigned ?? 0
-        knownEvent = try await ServiceClient(victim).status()["lastEvent"]?.unsigned ?? 0
+        paidAt = try await victimsCoin().field("receivedAt").uint64()
+        knownEvent = try await ServiceClient(victim).status().countOrZero("lastEvent")
         firstHeight = try await chain.height()
         return "\(thief.name) paid \(victim.name) coin \(coin.coinText) in block \(paidAt). " + (try await attack())
     }
@@ -123,9 +123,9 @@ struct PlasmaFaultRun {
         let transfer = CoinTransfer(coin, previous: previous, to: key.address, signedBy: key, in: contract.domain)
         let answer = try await fleet.client(PlasmaFleet.operatorName)
             .request("/v1/faults", ["fault": .string(fault), "transfer": .string(transfer.bytes.hex)])
-        let block: UInt64 = answer["block"]?.unsigned ?? 0
+        let block: UInt64 = try answer.field("block").uint64()
         try await fleet.wait(for: "the root of block \(block)", at: fleet.node(PlasmaFleet.operatorName)) {
-            $0["submitted"]?.unsigned ?? 0 >= block
+            $0["submitted"]?.unsigned.map { $0 >= block } == true
         }
         return (block, try Bytes(hex: answer["entry"]?.text ?? ""))
     }

@@ -17,6 +17,8 @@ struct OperatorRole: PlasmaRole {
 
     var isReady: Bool { !agent.hasLostStore }
 
+    var work: PlasmaWork { (agent.isSending, false, nil) }
+
     mutating func step(on chain: ChainClient) async throws -> [String] { try await agent.step(on: chain) }
 
     mutating func answer(_ route: [String], _ body: JSONField, on chain: ChainClient) throws -> JSONTree? {

@@ -1,6 +1,7 @@
 import ChainAccess
 package import ChainClient
 import Configuration
+import Coordination
 import Crypto
 import JSON
 import NIOCore
@@ -23,19 +24,22 @@ protocol PlasmaRole {
     var status: [String: JSONTree] { get }
     var findings: [JSONTree] { get }
     var isReady: Bool { get }
+    var work: PlasmaWork { get }
 }
+
+/// What a node has left to do after a step.
+typealias PlasmaWork = (isSending: Bool, awaitsPeers: Bool, blocksAllowed: UInt64?)
 
 /// A running Plasma node. One task takes steps and answers requests in turn; only the status is served beside it.
 package final class PlasmaHost: Sendable {
     private enum Input: Sendable {
-        case tick
+        case step
         case request(ServiceRequest, ServiceResponder)
     }
 
     private struct State {
         var status: JSONTree = [:]
         var queuedRequests = 0
-        var hasChainFault = false
     }
 
     private let folder: ServiceFolder
@@ -43,10 +47,12 @@ package final class PlasmaHost: Sendable {
     private let identity: [String: JSONTree]
     private let log: @Sendable (String) -> Void
     private let state = Mutex(State())
+    private let follower: ChainFollower = ChainFollower(spacing: tickInterval)
+    private let faults: FaultWatch
     private let inputs = AsyncStream.makeStream(of: Input.self)
 
     private static let tickInterval = Duration.milliseconds(50)
-    private static let faultInterval = Duration.seconds(1)
+    private static let idleInterval: Duration = .milliseconds(500)
     /// A node that has not been able to use the chain for this long is not ready.
     private static let chainTimeout = Duration.seconds(3)
     private static let queuedRequestsMax = 64
@@ -57,6 +63,7 @@ package final class PlasmaHost: Sendable {
         _ log: @escaping @Sendable (String) -> Void
     ) {
         (self.folder, self.chain, self.identity, self.log) = (folder, chain, identity, log)
+        faults = FaultWatch(chain)
     }
 
     /// Runs until it is cancelled.
@@ -77,11 +84,11 @@ package final class PlasmaHost: Sendable {
         let (server, api) = try await listening(on: try folder.endpoints()?.api.port) {
             try await ServiceHTTPHandler.listen(
                 on: $0, loop: MultiThreadedEventLoopGroup.singleton.next(), bodyBytesMax: bodyBytesMax,
-                serve: host.accept)
+                follower: host.follower, serve: host.accept)
         }
         try folder.publish(ServiceFolder.Endpoints(api: api))
         log("\(configuration.role) \(key.address), API at http://\(api)")
-        let watcher = Task { await host.watchForFaults() }
+        let watcher = Task { await host.faults.run() }
         defer { watcher.cancel() }
         if configuration.isOperator {
             let agent = try PlasmaOperator(key: key, contract: contract, records: records)
@@ -93,12 +100,14 @@ package final class PlasmaHost: Sendable {
         try await server.close()
     }
 
-    /// Validators that have sealed an invalid block continue, and the node may be reading one of them.
-    private func watchForFaults() async {
-        while !Task.isCancelled {
-            let hasHalted = await ChainClient.hasHalted(at: chain.addresses, within: Self.faultInterval)
-            state.withLock { $0.hasChainFault = hasHalted }
-            await pause(Self.faultInterval)
+    /// Queues each step among the requests, and waits for its outcome.
+    private func requestSteps(answeredBy outcomes: AsyncStream<StepOutcome>) async {
+        var outcomes: AsyncStream<StepOutcome>.Iterator = outcomes.makeAsyncIterator()
+        follower.follow([chain])
+        await follower.run { isRequested in
+            if isRequested { await faults.refresh() }
+            inputs.continuation.yield(.step)
+            return await outcomes.next(isolation: #isolation)
         }
     }
 
@@ -122,30 +131,38 @@ package final class PlasmaHost: Sendable {
     private func serve(_ role: some PlasmaRole) async throws {
         var role = role
         var (lastContact, lastWarnings): (ContinuousClock.Instant?, [String]) = (nil, [])
-        inputs.continuation.yield(.tick)
+        let outcomes = AsyncStream.makeStream(of: StepOutcome.self)
+        let stepping: Task<Void, Never> = Task { await requestSteps(answeredBy: outcomes.stream) }
+        defer { stepping.cancel() }
         for await input in inputs.stream {
-            let hasChainFault: Bool = state.withLock { $0.hasChainFault }
+            let hasChainFault: Bool = faults.hasFault
             if case .request(let request, let responder) = input {
                 state.withLock { $0.queuedRequests -= 1 }
                 let (status, body) = try await answer(request, &role, hasChainFault: hasChainFault)
                 if request.method == "POST" { publish(role, lastContact: hasChainFault ? nil : lastContact) }
+                if request.method == "POST" { follower.wake() }
                 responder.respond(status, body)
                 continue
             }
+            var outcome: StepOutcome = FaultWatch.outcome
             do {
                 let warnings: [String] = hasChainFault ? [] : try await role.step(on: chain)
                 for warning in warnings.prefix(4) where !lastWarnings.contains(warning) { log(warning) }
                 (lastContact, lastWarnings) = (hasChainFault ? nil : .now, warnings.isEmpty ? lastWarnings : warnings)
+                if !hasChainFault, case let work = role.work {
+                    outcome = StepOutcome(
+                        wakingOn: .block,
+                        orAfter: work.isSending || work.awaitsPeers ? Self.tickInterval : Self.idleInterval)
+                    (outcome.report.isSending, outcome.report.blocksAllowed) = (work.isSending, work.blocksAllowed)
+                }
             } catch let error as ChainError {
+                outcome = StepOutcome(error, retryAfter: Self.tickInterval)
                 let warning = "cannot use the chain: \(error)"
                 if lastWarnings != [warning], !Task.isCancelled { log(warning) }
                 lastWarnings = [warning]
             }
             publish(role, lastContact: lastContact)
-            Task { [inputs] in
-                await pause(Self.tickInterval)
-                inputs.continuation.yield(.tick)
-            }
+            outcomes.continuation.yield(outcome)
         }
     }
 

@@ -37,12 +37,13 @@ struct WalletRole: PlasmaRole {
     }
 
     var isReady: Bool { wallet.hasReadChain && !wallet.hasLostStore }
+    var work: PlasmaWork { (wallet.isSending, wallet.awaitsPeers, wallet.blocksAllowed) }
     var status: [String: JSONTree] { reports.status(of: wallet) }
     var findings: [JSONTree] { reports.findings(of: wallet) }
 
     mutating func step(on chain: ChainClient) async throws -> [String] {
         var warnings: [String] = []
-        do { if steps.isMultiple(of: Self.stepsPerScan) { try scanFolders() } } catch {
+        do { if steps.isMultiple(of: Self.stepsPerScan) || !wallet.awaitsPeers { try scanFolders() } } catch {
             warnings.append("cannot find the other wallets: \(error.readableDescription)")
         }
         steps += 1

@@ -82,7 +82,6 @@ struct ReserveClient: Sendable {
     /// In tenths of a token for each coin.
     static let basket: [(symbol: String, tenths: UInt64)] = [("USD", 5), ("EUR", 3), ("JPY", 300)]
     private static let tokenSupply: UInt256 = UInt64(1_000_000_000_000).klay
-    private static let pollInterval = Duration.milliseconds(50)
 
     init(_ network: LocalNetwork, timeout: Duration = .seconds(30)) throws {
         (self.network, chain, proxy) = (network, network.chainClient(timeout: timeout), try DeploymentProxy())
@@ -195,8 +194,7 @@ struct ReserveClient: Sendable {
                 }
                 return try await ChainClient.requireSoundChain(at: chain.addresses)
             }
-            await notice.reportIfDue()
-            await pause(Self.pollInterval)
+            await notice.waitForChange()
         }
         throw TestnetError.operation("\(transaction.hash) is still pending", reason: "a later block may include it")
     }

@@ -84,20 +84,20 @@ struct ReserveDemo {
     /// The fault changes the first slot that a transaction of the block writes, so the block gets exactly one.
     private func forge() async throws {
         let (chain, lab) = (reserve.chain, FaultLab(network))
-        _ = try await chain.requestOnce(RPCRequest("evm_setAutomine", false))
+        _ = try await chain.requestOnce(.setAutomine(false))
         let transfer = ContractCall(ReserveABI.transfer, (bob.address, Self.coins(10)), to: reserve.address)
         try await chain.submit(reserve.sponsored(transfer, from: alice, by: reserve.dealer))
         _ = try await lab.inject(
             FaultOrder(fault: "wrong-storage-write", level: "S", node: nil, height: .ahead(1), seed: 1))
         // The node that is asked may halt instead of responding. The rangers' proof shows that there was a block.
-        let mining = Task { try await chain.requestOnce(RPCRequest("evm_mine")) }
+        let mining = Task { try await chain.requestOnce(.mine) }
         defer { mining.cancel() }
         var found: NetworkRollback.Fault?
         try await network.wait(
             within: Self.timeout, every: .milliseconds(50), orSay: "no ranger has caught the forgery", "see the logs"
         ) {
             () async throws(TestnetError) in
-            found = await NetworkRollback(network).fault()
+            found = try await NetworkRollback(network).fault()
             return try await !lab.flags().isEmpty && found?.signers.count ?? 0 >= 3
         }
         guard let fault = found else { return }
@@ -113,7 +113,7 @@ struct ReserveDemo {
     private func recover(from fault: NetworkRollback.Fault) async throws {
         _ = try await NetworkRollback(network).rollBack(
             from: fault.lastGood, without: fault.signers, keepsTransactions: true)
-        _ = try await reserve.chain.requestOnce(RPCRequest("evm_setIntervalMining", 250))
+        _ = try await reserve.chain.requestOnce(.setBlockInterval(milliseconds: 250))
         try await network.wait(
             within: Self.timeout, every: .milliseconds(50), orSay: "Alice's transfer was not included again",
             "see the logs"

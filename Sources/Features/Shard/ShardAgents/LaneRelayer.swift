@@ -19,6 +19,9 @@ struct LaneRelayer: Sendable {
     /// The count of received messages while more were waiting, and the root's height since which it has not changed.
     private var backlog: (received: UInt64, since: Height)?
 
+    /// Whether a final block of the source may have messages that have not arrived.
+    private(set) var isBehind: Bool = false
+
     /// Blocks of the root without progress, after which the next ranger takes a lane over.
     static let takeoverBlocks: Height = 3
     /// For the headers and their seals.
@@ -41,6 +44,7 @@ struct LaneRelayer: Sendable {
         let (id, own) = (target.rules.chainID(ofShard: source), chains.child)
         guard let view else { throw .unavailable(reason: "no node of shard \(source) is known") }
         let final: Height = try await chains.root.finalShardBlock(of: id, at: rootHeight).height
+        defer { isBehind = final > 0 && final != drainedAt }
         // Its node may lag behind the one that has endorsed.
         guard final > 0, final != drainedAt, try await view.height() >= final else {
             (idleAt, backlog) = (rootHeight, nil)

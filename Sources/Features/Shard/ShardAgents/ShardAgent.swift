@@ -39,6 +39,8 @@ package struct ShardAgent: Sendable {
     private var head: (height: Height, rootHeight: Height, time: Duration)?
     private var lastRootHeight: Height?
     private var failure: ChainError?
+    /// Whether a fault, a rollback or a failure has kept it from its own duties.
+    private var isUrgent: Bool = true
 
     private static let attest = Relayer.Duty.further(0, isOnParent: true)
     private static let callReserve = Relayer.Duty.further(1, isOnParent: true)
@@ -62,12 +64,17 @@ package struct ShardAgent: Sendable {
 
     package var problems: [ChainError] { relayer.problems + (failure.map { [$0] } ?? []) }
 
-    /// Worth calling whenever the root or the shard has a new block, and every second.
+    /// Whether an empty block may give it work.
+    package var isBusy: Bool {
+        isUrgent || relayer.isBusy || attestor.foreignCheckpointSince != nil || lanes.contains(where: \.isBehind)
+    }
+
+    /// Worth calling whenever the root or the shard has a new block with transactions, and every few seconds.
     ///
     /// - Returns: A log line for each transaction that has succeeded.
     package mutating func step(in world: ShardSurroundings<some ChainView>, at now: Duration) async -> [String] {
         var lines: [String] = await relayer.collectResults(on: world.chains, at: now)
-        var isUrgent: Bool = true
+        isUrgent = true
         do throws(ChainError) {
             isUrgent = try await !performOwnDuties(in: world, at: now)
             failure = nil

@@ -60,7 +60,7 @@ struct ShardDemo {
             LoadOptions(transfersPerSecond: 100, duration: Self.blockTime * 44, kind: .erc20, senders: 16))
         var status: JSONTree = .null
         try await network.wait(for: "the balancer's moves") {
-            status = try await network.ask(ShardRouter.statusMethodName)
+            status = try await network.ask(.shardStatus)
             let moves: [JSONTree] = status["moves"]?.items ?? []
             return !moves.isEmpty && moves.allSatisfy { $0["arrivedAt"]?.unsigned != nil }
         }
@@ -76,8 +76,9 @@ struct ShardDemo {
         let order = FaultOrder(fault: "hidden-mint", level: "S", node: nil, height: .ahead(4), round: nil, seed: 1)
         let height: Height = try await FaultLab(shard).inject(order).height
         try await network.wait(for: "the reserve committee to take over") {
-            let shards: [JSONTree] = try await network.ask(ShardRouter.statusMethodName)["shards"]?.items ?? []
-            return shards.dropFirst(Int(Self.attackedShard) - 1).first?["finalHeight"]?.unsigned ?? 0 > height
+            let shards: [JSONTree] = try await network.ask(.shardStatus)["shards"]?.items ?? []
+            return shards.dropFirst(Int(Self.attackedShard) - 1).first?["finalHeight"]?.unsigned.map { $0 > height }
+                == true
         }
         let verdict = try await root.verdict(
             on: shard.record.chainID, ending: shard.record.genesisHash, through: root.height())

@@ -22,7 +22,7 @@ extension Feature {
         }
         feature.statusLines = { network in
             guard let shards = try? ShardNetwork(around: network), shards.root.folder.path == network.folder.path,
-                let status = try? await shards.ask(ShardRouter.statusMethodName)
+                let status = try? await shards.ask(.shardStatus)
             else { return [] }
             let overview = ShardOverview(status, in: shards)
             return [overview.headline] + overview.table

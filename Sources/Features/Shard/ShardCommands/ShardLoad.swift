@@ -9,6 +9,7 @@ import Launcher
 import Load
 import Primitives
 import ShardService
+import Waiting
 
 /// Sends transactions through the router at a given rate, and measures the time to their receipts.
 struct ShardLoad {
@@ -84,7 +85,7 @@ struct ShardLoad {
     private func balances(of accounts: [Address]) async throws -> [UInt256] {
         // A read waits for a moving account, and on a busy machine that takes longer than a request may.
         try await network.wait(for: "moving accounts to arrive") {
-            let moves: [JSONTree] = try await network.ask(ShardRouter.statusMethodName)["moves"]?.items ?? []
+            let moves: [JSONTree] = try await network.ask(.shardStatus)["moves"]?.items ?? []
             let moving: [JSONTree] = moves.filter { $0["arrivedAt"]?.unsigned == nil }
             return try !moving.contains { accounts.contains(try $0.field("owner").accountAddress()) }
         }
@@ -191,7 +192,7 @@ struct ShardLoad {
     private func offer(_ transactions: [Transaction], noting report: inout Report) async throws(ChainError)
         -> [Transaction]
     {
-        let calls = transactions.map { RPCRequest("eth_sendRawTransaction", .string($0.envelope.hex)) }
+        let calls = transactions.map { RPCRequest.send($0.envelope) }
         var left: [Transaction] = []
         for (transaction, rejection) in zip(transactions, try await router.rejections(of: calls)) {
             switch rejection?.kind {
@@ -207,14 +208,14 @@ struct ShardLoad {
     private func transactions(
         in height: Height, noting report: inout Report, if isOwn: (Hash32) -> Bool
     ) async throws(ChainError) -> [Hash32] {
-        let number: JSONTree = .string(UInt256(height).quantity)
+        let number: BlockID = .height(height)
         // A transfer between accounts without code cannot fail, and the balances are compared at the end.
         guard options.kind != .transfer else {
-            return try await router.request(RPCRequest("eth_getBlockByNumber", number, false)).field("transactions")
+            return try await router.request(.block(number)).field("transactions")
                 .elements()
                 .map { (hash) throws(ChainError) in try hash.hash32() }
         }
-        let receipts = try await router.request(RPCRequest("eth_getBlockReceipts", number)).elements()
+        let receipts = try await router.request(.receipts(of: number)).elements()
             .map { (receipt) throws(ChainError) in try receipt.chainReceipt() }
         report.failed += receipts.count { !$0.succeeded && isOwn($0.transaction) }
         return receipts.map(\.transaction)

@@ -12,6 +12,7 @@ import Primitives
 import ServiceHost
 import ShardContracts
 import ShardService
+import Waiting
 
 /// A root with its shards and their router, as its directory describes them.
 struct ShardNetwork: Sendable {
@@ -81,18 +82,17 @@ struct ShardNetwork: Sendable {
             guard root.record.hosts != nil || routerProcess.state != .stopped else {
                 throw TestnetError.died(node: "the router", log: routerProcess.log)
             }
-            guard !Task.isCancelled else { throw TestnetError.waitGivenUp }
             guard .now < end else {
                 throw TestnetError.operation(
                     "timed out after \(timeout.text) waiting for \(what)", reason: "see \(root.command("shards"))")
             }
             await notice.reportIfDue()
-            await pause(.milliseconds(50))
+            guard await Poll(every: .milliseconds(50)).next() else { throw TestnetError.waitGivenUp }
         }
     }
 
-    func ask(_ method: String, _ parameters: JSONTree...) async throws -> JSONTree {
-        do throws(ChainError) { return try await router.request(RPCRequest(method, parameters: parameters)) } catch {
+    func ask(_ request: RPCRequest) async throws -> JSONTree {
+        do throws(ChainError) { return try await router.request(request) } catch {
             guard error.isUnavailable else { throw error }
             throw TestnetError.operation(
                 "the router is not responding at \(routerURL)", reason: "run \(root.command("up"))")
@@ -108,7 +108,7 @@ struct ShardNetwork: Sendable {
     }
 
     func locate(_ account: Address) async throws -> Location {
-        let found: JSONTree = try await ask("shard_locate", .string(account.hex))
+        let found: JSONTree = try await ask(.shardLocation(account))
         return Location(
             shard: UInt8(clamping: try found.field("shard").uint64()), owner: try found.field("owner").accountAddress(),
             isMoving: found["isMoving"] == true)
@@ -125,7 +125,7 @@ struct ShardNetwork: Sendable {
         guard contracts.count <= ShardABI.groupContractsMax else {
             return "its group has more than \(ShardABI.groupContractsMax) contracts"
         }
-        let counts = try await chain.request(contracts.map { RPCRequest("shard_slotCount", .string($0.hex)) })
+        let counts = try await chain.request(contracts.map { RPCRequest.slotCount($0) })
         let slots: UInt64 = try counts.reduce(0) { try $0 + $1.uint64() }
         guard slots > ShardABI.groupSlotsMax else { return nil }
         return "its group has \(slots.grouped) storage slots, and at most \(ShardABI.groupSlotsMax.grouped) can move"

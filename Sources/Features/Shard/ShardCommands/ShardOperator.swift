@@ -6,6 +6,7 @@ import ChildChainAgents
 import ChildChainContracts
 import Commands
 import Configuration
+import Coordination
 import Crypto
 import EVM
 import JSON
@@ -26,8 +27,8 @@ struct ShardOperator: Sendable {
     private let log: @Sendable (String) -> Void
 
     private static let interval: Duration = .milliseconds(500)
-    /// Without a handover, files and balances are looked at only in every so many turns.
-    private static let maintenanceTurns: Int = 8
+    /// Without a handover, files and balances are looked at only this often.
+    private static let maintenanceInterval: Duration = .seconds(4)
     private static let (stake, rangerFunds): (UInt256, UInt256) = (UInt64(400).klay, UInt64(20).klay)
     /// More than any of its calls takes.
     private static let gas: Gas = 4_000_000
@@ -39,10 +40,16 @@ struct ShardOperator: Sendable {
 
     func run() async {
         var (reserves, epoch): ([Hash32?], UInt64?) = ([], nil)
-        for turn in 0... {
+        var maintainedAt: ContinuousClock.Instant = .now
+        let follower: ChainFollower = ChainFollower(spacing: Self.interval)
+        follower.follow([root])
+        await follower.run { _ in
             do {
                 let current: [Hash32?] = try await registeredReserves()
-                if current != reserves || turn.isMultiple(of: Self.maintenanceTurns) { try await maintain() }
+                if current != reserves || .now - maintainedAt >= Self.maintenanceInterval {
+                    maintainedAt = .now
+                    try await maintain()
+                }
                 reserves = current
                 if let last = router.lastEpoch(), last.number != epoch {
                     // The first one may have been balanced before a restart.
@@ -55,8 +62,8 @@ struct ShardOperator: Sendable {
                 reserves = []
                 if !Task.isCancelled { router.report(operatorProblem: error.readableDescription) }
             }
-            await pause(Self.interval)
-            if Task.isCancelled { return }
+            return StepOutcome(
+                wakingOn: .state, orAfter: reserves.isEmpty ? Self.interval : Self.maintenanceInterval / 2)
         }
     }
 

@@ -31,7 +31,7 @@ struct ShardsStatusCommand: AsyncParsableCommand {
 
     func run() async throws {
         let network = try ShardNetwork(options.folder)
-        guard case .object(var status) = try await network.ask(ShardRouter.statusMethodName) else { return }
+        guard case .object(var status) = try await network.ask(.shardStatus) else { return }
         (status["url"], status["balancer"]) = (.string(network.routerURL), .bool(try network.isBalancing()))
         options.print(.object(status), or: ShardOverview(.object(status), in: network).lines.joined(separator: "\n"))
     }

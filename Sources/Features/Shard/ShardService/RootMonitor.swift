@@ -39,16 +39,19 @@ struct RootMonitor: Sendable {
         var result = NodeExtension(methods: { _ in [nodesMethod, statusMethod] })
         guard node.network != nil else { return result }
         result.healthChecks = { _ in [await healthCheck()] }
-        result.rollbackObjection = { await objection(keepsTransactions: $0.keepsTransactions) }
-        result.afterRollback = {
-            // It answers once it has followed. One that is not running follows when it starts.
-            do {
-                let own = ChainClient([RPCAddress(node.settings.rpc)], chainID: node.chain.rules.chainID)
-                let era: UInt64 = try await own.latestRecovery()?.era ?? 0
-                _ = try await router(timeout: .seconds(20)).call(ShardRouter.followMethodName, .quantity(era))
-            } catch {
-                node.log.info("the router has not confirmed the rollback yet: \(error.readableDescription)")
-            }
+        // Shards drop their transactions in any rollback.
+        result.rollbackObjection = {
+            guard $0.keepsTransactions else { return nil }
+            return
+                "is refused: the shards cannot keep their transactions, because those would run in another order. Leave out --keep-transactions"
+        }
+        result.dependents = { purpose in
+            guard purpose != .timeJump, let endpoint = node.network?.routerEndpoint else { return [] }
+            return [
+                Contact(
+                    "the router", stage: 2, at: endpoint,
+                    process: ServiceFolder(.shards, "router", in: node.networkDirectory).process)
+            ]
         }
         return result
     }
@@ -80,11 +83,11 @@ struct RootMonitor: Sendable {
             })
     }
 
-    private func router(timeout: Duration = Self.timeout) throws -> RPCClient {
+    private func router() throws -> RPCClient {
         guard let endpoint = node.network?.routerEndpoint else {
             throw ChainError.unavailable(reason: "this node does not know its address")
         }
-        return RPCClient(endpoint, timeout: timeout)
+        return RPCClient(endpoint, timeout: Self.timeout)
     }
 
     private func healthCheck() async -> HealthCheck {
@@ -96,13 +99,6 @@ struct RootMonitor: Sendable {
         return HealthCheck("shards", (status["findings"]?.items ?? []).map(HealthFinding.init(reported:)))
     }
 
-    /// Shards drop their transactions in any rollback. A halted root has no other way to continue.
-    private func objection(keepsTransactions: Bool) async -> String? {
-        let nodes: [RPCAddress] = await node.network?.nodes().compactMap { try? RPCAddress(parsing: $0.url) } ?? []
-        guard keepsTransactions, await !ChainClient.hasHalted(at: nodes) else { return nil }
-        return "the shards cannot keep their transactions, because those would run in another order. "
-            + "Leave out --keep-transactions"
-    }
 }
 
 extension HealthFinding {

@@ -5,6 +5,7 @@ import ChainClient
 import ChildChainAgents
 import ChildChainService
 import Configuration
+import Coordination
 import Crypto
 import EthRPC
 import Health
@@ -66,10 +67,8 @@ private final class ShardRanger: Sendable {
     private let root: RPCAddress
     private let problems = Mutex<[(text: String, since: ContinuousClock.Instant)]>([])
 
-    private static let pollInterval: Duration = .milliseconds(50)
-    /// The root's height costs a request. Unless a block is due, it is asked for only this often.
-    private static let rootIntervalMax: Duration = .milliseconds(500)
     private static let stepIntervalMax: Duration = .milliseconds(1_500)
+    private static let idleInterval: Duration = .seconds(4)
     /// Between two searches for nodes, with and without a problem. The root's node reads files for each.
     private static let discoveryInterval: (failing: Duration, working: Duration) = (.seconds(5), .seconds(30))
     private static let failurePause: Duration = .milliseconds(500)
@@ -92,11 +91,13 @@ private final class ShardRanger: Sendable {
         var (agent, parent): (ShardAgent?, ChainClient?) = (nil, nil)
         var shards: [ChainClient?] = shard.rules.numbers.map { _ in nil }
         let (start, own) = (ContinuousClock.now, client([RPCAddress(node.settings.rpc)], of: shard.number))
-        var (discoveredAt, forecast): (ContinuousClock.Instant?, BlockForecast) = (nil, BlockForecast())
-        while !Task.isCancelled {
+        var discoveredAt: ContinuousClock.Instant?
+        let follower: ChainFollower = ChainFollower()
+        await follower.run { _ in
             do throws(ChainError) {
                 let root: ChainClient = if let parent { parent } else { try await connect() }
                 let chains = ChainLineage(ancestors: [root], child: own)
+                if parent == nil { follower.follow([root, own]) }
                 parent = root
                 if agent == nil { agent = ShardAgent(key: key, genesis: try await LineageGenesis(of: chains)) }
                 let interval: Duration =
@@ -106,16 +107,18 @@ private final class ShardRanger: Sendable {
                     shards = try await discover(through: root, known: shards, own: own)
                     discoveredAt = .now
                 }
-                let heads: (root: Height, own: Height) = (try await root.height(), node.headHeight)
                 let world = ShardSurroundings(chains: chains, shards: shards) { [node] contract throws(ChainError) in
                     try node.usedSlots(of: contract)
                 }
                 for line in await agent?.step(in: world, at: .now - start) ?? [] { node.log.info("\(line)") }
                 report(agent?.problems ?? [])
-                try await waitForBlock(after: heads, on: root, &forecast)
+                guard agent?.isBusy == false else {
+                    return StepOutcome(wakingOn: .block, orAfter: Self.stepIntervalMax)
+                }
+                return StepOutcome(wakingOn: .state, orAfter: Self.idleInterval)
             } catch {
                 report([error])
-                await pause(Self.failurePause)
+                return StepOutcome(error, retryAfter: Self.failurePause)
             }
         }
     }
@@ -150,21 +153,6 @@ private final class ShardRanger: Sendable {
             let urls: [JSONTree] = listed.first { $0["shard"]?.unsigned == UInt64(number) }?["nodes"]?.items ?? []
             let addresses: [RPCAddress] = urls.reversed().compactMap { try? RPCAddress(parsing: $0.text ?? "") }
             return addresses.isEmpty || addresses == known?.addresses ? known : client(addresses, of: number)
-        }
-    }
-
-    private func waitForBlock(
-        after heads: (root: Height, own: Height), on root: ChainClient, _ forecast: inout BlockForecast
-    ) async throws(ChainError) {
-        let end: ContinuousClock.Instant = .now + Self.stepIntervalMax
-        var askedAt: ContinuousClock.Instant = .now
-        forecast.note(heads.root)
-        while true {
-            await pause(Self.pollInterval)
-            guard node.headHeight == heads.own, .now < end, !Task.isCancelled else { return }
-            guard forecast.isDue || .now - askedAt >= Self.rootIntervalMax else { continue }
-            askedAt = .now
-            if try await root.height() != heads.root { return }
         }
     }
 

@@ -13,9 +13,8 @@ func eraMethods(_ context: RPCContext, _ eras: any RollbackService) -> [RPCMetho
             "debug_setHead", "Rolls the whole network back to the given block.",
             [.required("block", .block)], result: "null",
             .asking { arguments, writer throws(RPCError) in
-                guard let head = try context.block(arguments.block(0)) else { throw context.noBlock }
-                let order = RollbackRequest(height: head.header.number, block: head.hash, keepsTransactions: false)
-                if case .failure(let refusal) = await eras.rollBack(by: order) { throw .server(refusal.message) }
+                let block: BlockReference = try arguments.block(0)
+                _ = try await eras.rollBack { () throws(RPCError) in try context.request((block, [], false)) }
                 writer.null()
             }),
         RPCMethod(
@@ -23,19 +22,22 @@ func eraMethods(_ context: RPCContext, _ eras: any RollbackService) -> [RPCMetho
             "Rolls the whole network back to a block and resumes from there: {block, without?, keepTransactions?}. "
                 + "Validators listed in without are removed from the council. keepTransactions returns the "
                 + "transactions of the discarded blocks to the pool.",
-            [.required("order", .recovery)], result: "object: era, height, hash",
+            [.required("order", .recovery)], result: "object: era, height, hash, absent",
             .asking { arguments, writer throws(RPCError) in
-                switch await eras.rollBack(by: try context.order(arguments)) {
-                case .failure(let refusal): throw .server(refusal.message)
-                case .success(let recovery):
-                    writer.object { writer in
-                        writer.name("era")
-                        writer.quantity(recovery.era)
-                        writer.name("height")
-                        writer.quantity(recovery.height)
-                        writer.name("hash")
-                        writer.hex(recovery.block)
-                    }
+                let fields = try arguments.read(0, rollbackRequest)
+                guard
+                    let (record, absent) = try await eras.rollBack({ () throws(RPCError) in try context.request(fields)
+                    })
+                else { throw context.noBlock }
+                writer.object { writer in
+                    writer.name("era")
+                    writer.quantity(record.era)
+                    writer.name("height")
+                    writer.quantity(record.height)
+                    writer.name("hash")
+                    writer.hex(record.block)
+                    writer.name("absent")
+                    writer.value(absent)
                 }
             }),
     ]
@@ -44,8 +46,10 @@ func eraMethods(_ context: RPCContext, _ eras: any RollbackService) -> [RPCMetho
 extension RPCContext {
     fileprivate var noBlock: RPCError { .server("block not found: the latest block is \(chain.headHeight)") }
 
-    fileprivate func order(_ arguments: Arguments) throws(RPCError) -> RollbackRequest {
-        let (reference, without, keepsTransactions) = try arguments.read(0, rollbackRequest)
+    fileprivate func request(_ fields: (block: BlockReference, without: [Address], keepsTransactions: Bool))
+        throws(RPCError) -> RollbackRequest
+    {
+        let (reference, without, keepsTransactions) = fields
         guard let found = try block(reference) else { throw noBlock }
         return RollbackRequest(
             height: found.header.number, block: found.hash, without: without, keepsTransactions: keepsTransactions)

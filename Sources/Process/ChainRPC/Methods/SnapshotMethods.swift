@@ -14,7 +14,7 @@ func snapshotMethods(_ context: RPCContext, _ eras: any RollbackService) -> [RPC
     let serial = Serial()
     // Another node may have confirmed a transaction in a block that this one is about to get.
     let snapshot = RPCMethod.Body.asking { _, writer throws(RPCError) in
-        await context.node.catchUp()
+        try await eras.prepareSnapshot()
         writer.quantity(try await context.takeSnapshot(serial: serial.next()).id)
     }
     let revert = RPCMethod.Body.asking { arguments, writer throws(RPCError) in
@@ -110,18 +110,23 @@ extension RPCContext {
 
     /// Returns false if the chain no longer has the snapshot's block, or no running node its pending work.
     fileprivate func revert(to snapshot: ChainMoment, by eras: any RollbackService) async throws(RPCError) -> Bool {
-        await node.catchUp()
-        guard let block = try hash(at: snapshot.height) else { return false }
         var work: PendingWork?
         if let service = cheatCodes.overrides, snapshot.serial & ChainMoment.workFlag != 0 {
             work = try await service.savedWork(snapshot.key, askingOthers: true).orRPCError()
-            guard work?.block == block else { return false }
-        } else if ChainMoment(height: snapshot.height, hash: block, serial: 0).key != snapshot.key {
-            return false
+            guard work != nil else { return false }
         }
-        let order = RollbackRequest(height: snapshot.height, block: block, keepsTransactions: false)
-        _ = try await eras.rollBack(by: order).orRPCError()
-        if let work { try await restore(work) }
+        let result = try await eras.rollBack { [work] () throws(RPCError) in
+            guard let block = try self.hash(at: snapshot.height),
+                work.map({ $0.block == block })
+                    ?? (ChainMoment(height: snapshot.height, hash: block, serial: 0).key == snapshot.key)
+            else { return nil }
+            var request: RollbackRequest = RollbackRequest(
+                height: snapshot.height, block: block, keepsTransactions: false)
+            request.restoring = work?.changes ?? []
+            return request
+        }
+        guard result != nil else { return false }
+        if let work { try await restoreTransactions(of: work) }
         return true
     }
 

@@ -1,5 +1,6 @@
 import Calls
 import Chain
+import Coordination
 import EthRPC
 import EthereumChain
 import Primitives
@@ -8,8 +9,6 @@ import Validation
 
 // How a request for blocks becomes sealed blocks and runs of derived ones.
 extension RPCContext {
-    /// More blocks than this are mined as a run, if the chain allows it.
-    private static var sealedBlocksMax: UInt64 { 64 }
     /// The most blocks of one call if each has to be sealed.
     private static var slowBlocksMax: UInt64 { 1 << 20 }
     /// Snapshot ids have room for heights below this.
@@ -39,24 +38,17 @@ extension RPCContext {
         }
         try checkMining(blocks, secondsBetween: step)
         let mode = try miningMode(at: chain.headHeight)
-        // With automine, the call that sent a transaction has waited for its block.
-        if mode != .onDemand { await node.awaitGossip() }
-        // Whether a run may follow depends on what the first block contains.
-        var count = blocks > Self.sealedBlocksMax ? 1 : blocks
-        let one = Override.Change.mine(step: step, run: 0)
-        var changes = first + [.mine(step: nil, run: 0)] + repeatElement(one, count: Int(count) - 1)
-        var last = try await mine(by: changes, service)
-        var left = blocks - count
-        while left > 0 {
-            count = min(left, try await runLengthMax(after: last))
-            if count > Self.sealedBlocksMax {
-                let interval = await service.clock().timestampInterval
-                changes = [.mine(step: step ?? interval ?? (mode.waits ? 1 : 0), run: count - 2), one]
-            } else {
-                changes = Array(repeatElement(one, count: Int(count)))
-            }
-            last = try await mine(by: changes, service)
-            left -= count
+        var schedule: MiningSchedule = MiningSchedule(blocks: blocks, secondsBetween: step, after: first)
+        var (last, chainLimit): (Height, UInt64) = (0, MiningSchedule.sealedBlocksMax)
+        var serviceLimit: UInt64? = try await cheatCodes.barrier?.waitForServices()
+        while schedule.remaining > 0 {
+            // With automine, the call that sent a transaction has waited for its block.
+            if mode != .onDemand, last == 0 || serviceLimit != nil { await node.awaitGossip() }
+            if last > 0 { chainLimit = try await runLengthMax(after: last) }
+            let runStep: UInt64 = await service.clock().timestampInterval ?? (mode.waits ? 1 : 0)
+            last = try await mine(
+                by: schedule.nextBatch(chainLimit: chainLimit, serviceLimit: serviceLimit, runStep: runStep), service)
+            if serviceLimit != nil { serviceLimit = try await cheatCodes.barrier?.waitForServices() }
         }
         try await submit([], to: service)
         return last + 1 - min(blocks, last)..<last + 1
@@ -68,11 +60,11 @@ extension RPCContext {
         if try blocks.block(at: last)?.block.transactions.isEmpty == false, await node.poolCount().pending > 0 {
             return 1
         }
-        guard try mayDeriveBlocks() else { return Self.sealedBlocksMax }
+        guard try mayDeriveBlocks() else { return MiningSchedule.sealedBlocksMax }
         // The margin is for blocks that others cause meanwhile.
         let head = chain.headHeight
-        let room = try nextVotedChange(after: head).map { $0 - head - min($0 - head, Self.sealedBlocksMax) }
-        return max(room ?? .max, Self.sealedBlocksMax)
+        let room = try nextVotedChange(after: head).map { $0 - head - min($0 - head, MiningSchedule.sealedBlocksMax) }
+        return max(room ?? .max, MiningSchedule.sealedBlocksMax)
     }
 
     /// The first height above `head` from which a vote changes a parameter. A run has the same ones throughout.
@@ -90,7 +82,7 @@ extension RPCContext {
         return heights.min()
     }
 
-    /// Deadlines of the court and of child chains count blocks. If they all passed at once, honest agents would lose.
+    /// Anybody may run a challenger or a relayer, and no barrier knows those. A run would pass all their deadlines at once.
     private func mayDeriveBlocks() throws(RPCError) -> Bool {
         guard case .own(let spec) = profile.rules, spec.rules.allowsEmptyRuns else { return false }
         for contract in [SystemAddress.chainRegistry, SystemAddress.court] {

@@ -6,6 +6,7 @@ import Governance
 import Primitives
 package import RPCServer
 import Validation
+import Waiting
 
 // A cheat code is a pending override. Chains that were created without overrides get a transaction instead.
 extension RPCContext {
@@ -16,6 +17,7 @@ extension RPCContext {
     func apply(_ changes: Override.Change...) async throws(RPCError) { try await apply(changes) }
 
     func apply(_ changes: [Override.Change]) async throws(RPCError) {
+        if changes.contains(where: \.movesClock) { try await waitForUrgentTransactions() }
         guard let service = cheatCodes.overrides else {
             try await carryOut(changes.map { (change) throws(RPCError) in try DevelopmentOrder(change) })
             return
@@ -25,8 +27,31 @@ extension RPCContext {
         if reschedules { reschedules = try !miningMode(at: chain.headHeight).waits }
         try await submit(changes, to: service)
         // A timed block may have been proposed just before. It must not seem to come after the cheat code.
-        if reschedules { await waitForHead(await service.heightUnderWay(), atMost: Self.underWayTimeout) }
+        // A stalled chain seals none, and the cheat code is in effect all the same.
+        guard reschedules, case let height = await service.heightUnderWay(), height > chain.headHeight else { return }
+        if await waitForHead(height, atMost: Self.underWayTimeout) { try await submit([], to: service) }
     }
+
+    /// A deadline passes only when its block and its second both have, and mining stops for the blocks. A jump of the
+    /// clock therefore endangers only what services must send right now.
+    private func waitForUrgentTransactions() async throws(RPCError) {
+        guard try await cheatCodes.barrier?.waitForServices() == 1, try miningMode(at: chain.headHeight) != .byHand
+        else { return }
+        await node.awaitGossip()
+        guard case .changed(let next) = await node.nextBlock(unlessAt: nil, candidatesMax: Self.urgentTransactionsMax)
+        else { return }
+        var pending: ArraySlice<Hash32> = next.candidates.map(\.transaction.hash)[...]
+        let areIncluded: Bool = await events.heads.wait(atMost: Self.orderPatience) {
+            while let hash = pending.first, await node.pendingTransaction(hash) == nil { pending.removeFirst() }
+            return pending.isEmpty
+        }
+        guard areIncluded else {
+            throw .server(
+                "the clock was not changed: a service has a deadline, and no block has included its transaction")
+        }
+    }
+
+    private static var urgentTransactionsMax: Int { 1_024 }
 
     /// Throws unless a block of this chain may carry each of the changes.
     func check(_ changes: [Override.Change]) throws(RPCError) {
@@ -38,12 +63,11 @@ extension RPCContext {
     @discardableResult
     func submit(_ changes: [Override.Change], to service: any OverrideService) async throws(RPCError) -> [UInt64] {
         try check(changes)
-        return try await service.submit(changes).orRPCError()
+        return try await service.submit(changes)
     }
 
-    /// Submits the pending overrides and transactions of a snapshot again.
-    package func restore(_ work: PendingWork) async throws(RPCError) {
-        if !work.changes.isEmpty { try await apply(work.changes) }
+    /// Submits the pending transactions of a snapshot again.
+    package func restoreTransactions(of work: PendingWork) async throws(RPCError) {
         guard !work.envelopes.isEmpty else { return }
         var sent: [SentTransaction] = []
         do throws(TransactionError) {
@@ -77,6 +101,15 @@ extension DevelopmentOrder {
         case .timeIncrease(let seconds): self = .increaseTime(seconds: seconds)
         case .timestamp(let seconds): self = .setNextTimestamp(seconds: seconds)
         default: throw .server("this chain was created without overrides")
+        }
+    }
+}
+
+extension Override.Change {
+    fileprivate var movesClock: Bool {
+        switch self {
+        case .timeIncrease, .timestamp: true
+        default: false
         }
     }
 }

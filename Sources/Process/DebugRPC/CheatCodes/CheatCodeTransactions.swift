@@ -8,12 +8,12 @@ import Governance
 import Primitives
 import RPCServer
 import Validation
+import Waiting
 
 // On a chain without overrides, a cheat code is a transaction to the Development contract with a publicly known key.
 extension RPCContext {
     /// A cheat code is mined at once, so after this long the chain has stalled.
-    private static var orderPatience: Duration { .seconds(20) }
-    private static var orderInterval: Duration { .milliseconds(2) }
+    static var orderPatience: Duration { .seconds(20) }
     private static var orderGas: Gas { 10_000_000 }
 
     /// Sends `orders` and waits until they are in blocks.
@@ -27,6 +27,7 @@ extension RPCContext {
         await accounts.turn.leave()
         var height: Height = 0
         for hash in try sent.get() { height = try await inclusion(of: hash) }
+        try await cheatCodes.barrier?.waitForNodes()
         return height
     }
 
@@ -45,6 +46,7 @@ extension RPCContext {
     func mineByTransaction(_ blocks: UInt64, secondsBetween seconds: UInt64) async throws(RPCError) -> Range<Height> {
         let first = try await carryOut([.mine(blocks: blocks, secondsBetween: seconds)])
         try await waitForBlock(first + blocks - 1)
+        if blocks > 1 { try await cheatCodes.barrier?.waitForNodes() }
         return first..<first + blocks
     }
 
@@ -82,16 +84,16 @@ extension RPCContext {
     }
 
     private func inclusion(of hash: Hash32) async throws(RPCError) -> Height {
-        let start = ContinuousClock.now
-        while true {
-            if let place = try reading({ () throws(ChainReadError) in try chain.location(ofTransaction: hash) }),
-                place.height <= chain.headHeight, let block = try blocks.block(at: place.height)
-            {
-                guard try block.receipts()[place.index].succeeded else { throw try refusal(of: place, in: block) }
-                return place.height
-            }
-            try await pause(since: start, for: "a block")
+        var found: TransactionLocation?
+        let isIncluded: Bool = try await events.heads.wait(atMost: Self.orderPatience) { () throws(RPCError) in
+            found = try reading { () throws(ChainReadError) in try chain.location(ofTransaction: hash) }
+            return found.map { $0.height <= chain.headHeight } ?? false
         }
+        guard isIncluded, let place = found, let block = try blocks.block(at: place.height) else {
+            throw Self.timeout("a block")
+        }
+        guard try block.receipts()[place.index].succeeded else { throw try refusal(of: place, in: block) }
+        return place.height
     }
 
     /// Why the contract did not do it, in its own words.
@@ -107,9 +109,4 @@ extension RPCContext {
                 + "cheat code is still pending and takes effect when block production resumes")
     }
 
-    private func pause(since start: ContinuousClock.Instant, for what: String) async throws(RPCError) {
-        guard ContinuousClock.now - start < Self.orderPatience, !Task.isCancelled else { throw Self.timeout(what) }
-        // It fails only where this task is cancelled, which the next turn tells.
-        try? await Task.sleep(for: Self.orderInterval)
-    }
 }

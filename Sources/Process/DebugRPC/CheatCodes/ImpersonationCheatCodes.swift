@@ -10,21 +10,21 @@ func impersonationCheatCodes(_ context: RPCContext) -> [RPCMethod] {
     let address: [Parameter] = [.required("address", .address)]
     var table = context.cheatCode(
         bothTools("impersonateAccount"),
-        "Lets eth_sendTransaction on this node send from an account without its private key.", address
+        "Lets eth_sendTransaction send from an account without its private key.", address
     ) { arguments throws(RPCError) in try context.impersonation.begin(arguments.address(0)) }
     table += bothTools("stopImpersonatingAccount").map { name in
         let isHardhat = context.dialect(of: name) == .hardhat
         return RPCMethod(
             name, "Stops impersonating an account.", address, result: isHardhat ? "true or false" : "null",
-            .immediate { arguments, writer throws(RPCError) in
-                let wasImpersonated = context.impersonation.end(try arguments.address(0))
+            .asking { arguments, writer throws(RPCError) in
+                let wasImpersonated = try context.impersonation.end(arguments.address(0))
                 if isHardhat { writer.bool(wasImpersonated) } else { writer.null() }
             })
     }
     table += context.cheatCode(
         bothTools("autoImpersonateAccount"), "Turns impersonation of all accounts on or off.",
         [.required("enabled", .flag)]
-    ) { arguments throws(RPCError) in context.impersonation.setAll(try arguments.read(0, booleanArgument)) }
+    ) { arguments throws(RPCError) in try context.impersonation.setAll(arguments.read(0, booleanArgument)) }
     let unsigned = RPCMethod(
         "eth_sendUnsignedTransaction", "Fills in missing fields and sends a transaction from any account.",
         [.required("transaction", .call)], result: "transaction hash",

@@ -17,10 +17,13 @@ func rollbackCheatCodes(_ context: RPCContext, _ eras: any RollbackService) -> [
                 throw ArgumentError("a network cannot fork another chain")
             }
         }
-        let mode = try context.miningMode(at: context.chain.headHeight)
-        try await context.rollBack(to: 0, by: eras)
-        if context.cheatCodes.overrides != nil, try context.miningMode(at: 0) != mode {
-            try await context.apply(.miningMode(mode))
+        _ = try await eras.rollBack { () throws(RPCError) in
+            var request: RollbackRequest = try context.request(keeping: 0)
+            let mode: ChainClock.Rhythm = try context.miningMode(at: context.chain.headHeight)
+            if context.cheatCodes.overrides != nil, mode != context.cheatCodes.initialMining {
+                request.restoring = [.miningMode(mode)]
+            }
+            return request
         }
     }
     table += context.cheatCode(
@@ -28,13 +31,16 @@ func rollbackCheatCodes(_ context: RPCContext, _ eras: any RollbackService) -> [
         [.optional("depth", .count)]
     ) { arguments throws(RPCError) in
         let depth = try arguments.readOptional(0, looseQuantity) ?? 1
-        let height = try await context.height(atDepth: depth)
-        guard try context.clockWord(DevelopmentOrder.blocksDueSlot, at: height) == 0 else {
-            throw .server(
-                "block \(height) is one of several that a single call has mined, so the others would be mined again: "
-                    + "roll back to before that call, or use evm_snapshot")
+        _ = try await eras.rollBack { () throws(RPCError) in
+            let request: RollbackRequest = try context.request(discarding: depth)
+            let height: Height = request.height
+            guard try context.clockWord(DevelopmentOrder.blocksDueSlot, at: height) == 0 else {
+                throw .server(
+                    "block \(height) is one of several that a single call has mined, so the others would be mined again: "
+                        + "roll back to before that call, or use evm_snapshot")
+            }
+            return request
         }
-        try await context.returnToState(at: height, by: eras)
     }
     table += context.cheatCode(
         ["anvil_reorg"], "Replaces the latest blocks with as many new ones. The list of transactions must be empty.",
@@ -44,10 +50,12 @@ func rollbackCheatCodes(_ context: RPCContext, _ eras: any RollbackService) -> [
         guard arguments[1] == nil || arguments[1]?.array?.isEmpty == true else {
             throw .invalidArgument(1, "transactions are not supported: call anvil_rollback and send them afterwards")
         }
-        let height = try await context.height(atDepth: depth)
+        guard
+            let height = try await eras.rollBack({ () throws(RPCError) in try context.request(discarding: depth) })?
+                .record.height
+        else { throw .headerNotFound }
         // The rest of an earlier mining call is mined again by itself.
         let due = min(depth, try context.clockWord(DevelopmentOrder.blocksDueSlot, at: height))
-        try await context.returnToState(at: height, by: eras)
         try await context.waitForBlock(height + due)
         guard context.cheatCodes.overrides != nil else {
             for _ in due..<depth { try await context.mine(1) }
@@ -55,28 +63,53 @@ func rollbackCheatCodes(_ context: RPCContext, _ eras: any RollbackService) -> [
         }
         try await context.mine(depth - due)
     }
-    return table
+    return table + (context.cheatCodes.overrides == nil ? [] : cheatCodeCopyMethods(context))
+}
+
+/// For a client that replaces blocks and wants their cheat codes in the new ones, as the gateway does.
+private func cheatCodeCopyMethods(_ context: RPCContext) -> [RPCMethod] {
+    let read: RPCMethod = RPCMethod(
+        "testnet_cheatCodes", "Returns the lasting cheat codes that were used while a block was the head, each as RLP.",
+        [.required("number", .quantity)], result: "array of strings",
+        .reading { arguments, writer throws(RPCError) in
+            writer.array(try context.lastingChanges(above: arguments.quantity(0))) { writer, change in
+                writer.hex(change.rlp)
+            }
+        })
+    return [read]
+        + context.cheatCode(
+            ["testnet_repeatCheatCodes"], "Applies a result of testnet_cheatCodes again.",
+            [.required("cheatCodes", .words)]
+        ) { arguments throws(RPCError) in
+            try await context.apply(
+                arguments.read(0) { value throws(ArgumentError) -> [Override.Change] in
+                    guard let items = value.array else { throw ArgumentError("expected an array, found \(value.kind)") }
+                    do { return try items.map { try Override.Change(rlp: dataArgument($0)) } } catch {
+                        throw ArgumentError("expected cheat codes: \(error)")
+                    }
+                })
+        }
 }
 
 extension RPCContext {
-    fileprivate func height(atDepth depth: UInt64) async throws(RPCError) -> Height {
-        await node.catchUp()
-        let head = chain.headHeight
+    fileprivate func lastingChanges(above height: Height) throws(RPCError) -> [Override.Change] {
+        guard height <= chain.headHeight else { throw .headerNotFound }
+        return try reading { () throws(ChainReadError) in try chain.overrides(above: height) }.filter(\.isLasting).map(
+            \.change)
+    }
+
+    /// It restores the cheat codes that were used while the last kept block was the head.
+    fileprivate func request(discarding depth: UInt64) throws(RPCError) -> RollbackRequest {
+        let head: Height = chain.headHeight
         guard depth <= head else { throw .invalidArgument(0, "the depth exceeds the chain's height, \(head)") }
-        return head - depth
+        var request: RollbackRequest = try request(keeping: head - depth)
+        request.restoring = try lastingChanges(above: head - depth)
+        return request
     }
 
-    /// Rolls back, and restores the cheat codes that were used while that block was the head.
-    fileprivate func returnToState(at height: Height, by eras: any RollbackService) async throws(RPCError) {
-        let kept = try reading { () throws(ChainReadError) in try chain.overrides(above: height) }.filter(\.isLasting)
-        try await rollBack(to: height, by: eras)
-        if !kept.isEmpty { try await apply(kept.map(\.change)) }
-    }
-
-    /// Discards the later blocks and the pending transactions.
-    fileprivate func rollBack(to height: Height, by eras: any RollbackService) async throws(RPCError) {
+    /// It discards the later blocks and everything that is pending.
+    fileprivate func request(keeping height: Height) throws(RPCError) -> RollbackRequest {
         guard let block = try blocks.block(at: height) else { throw .headerNotFound }
-        let order = RollbackRequest(height: height, block: block.hash, keepsTransactions: false)
-        if case .failure(let refusal) = await eras.rollBack(by: order) { throw .server(refusal.message) }
+        return RollbackRequest(height: height, block: block.hash, keepsTransactions: false)
     }
 }

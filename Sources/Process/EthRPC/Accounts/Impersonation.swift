@@ -2,21 +2,47 @@ package import Primitives
 package import RPCServer
 import Synchronization
 
-/// The accounts that this node lets clients send from without a key.
-package final class Impersonation: Sendable {
-    private static let accountsMax = 4_096
-    private let state = Mutex<(accounts: Set<Address>, areAll: Bool)>(([], false))
+/// Keeps the impersonated accounts where all nodes of a network find them. A nil account stands for all accounts.
+package protocol ImpersonationStore: Sendable {
+    /// Nil unless it has been set.
+    func value(for account: Address?) -> Bool?
+    func set(_ value: Bool?, for account: Address?) throws(RPCError)
+    var count: Int { get throws(RPCError) }
+}
 
-    package func begin(_ address: Address) throws(RPCError) {
-        let isKept = state.withLock { state in
-            guard state.accounts.count < Self.accountsMax else { return false }
-            state.accounts.insert(address)
-            return true
-        }
-        guard isKept else { throw .server("too many impersonated accounts: the limit is \(Self.accountsMax.grouped)") }
+/// The accounts that clients may send from without a key.
+package struct Impersonation: Sendable {
+    private static let accountsMax: Int = 4_096
+    private let store: any ImpersonationStore
+    private let isAutomatic: Bool
+
+    init(_ settings: CheatCodeSettings) {
+        (store, isAutomatic) = (settings.impersonation ?? OwnImpersonations(), settings.autoImpersonate)
     }
 
-    package func end(_ address: Address) -> Bool { state.withLock { $0.accounts.remove(address) != nil } }
-    package func setAll(_ areAll: Bool) { state.withLock { $0.areAll = areAll } }
-    package func holds(_ address: Address) -> Bool { state.withLock { $0.areAll || $0.accounts.contains(address) } }
+    package func begin(_ address: Address) throws(RPCError) {
+        guard try store.count < Self.accountsMax else {
+            throw .server("too many impersonated accounts: the limit is \(Self.accountsMax.grouped)")
+        }
+        try store.set(true, for: address)
+    }
+
+    /// Returns whether the account was impersonated.
+    package func end(_ address: Address) throws(RPCError) -> Bool {
+        guard store.value(for: address) != nil else { return false }
+        try store.set(nil, for: address)
+        return true
+    }
+
+    package func setAll(_ areAll: Bool) throws(RPCError) { try store.set(areAll, for: nil) }
+
+    package func holds(_ address: Address) -> Bool { store.value(for: address) ?? store.value(for: nil) ?? isAutomatic }
+}
+
+private final class OwnImpersonations: ImpersonationStore {
+    private let values: Mutex<[Address?: Bool]> = Mutex([:])
+
+    var count: Int { values.withLock { $0.count } }
+    func value(for account: Address?) -> Bool? { values.withLock { $0[account] } }
+    func set(_ value: Bool?, for account: Address?) { values.withLock { $0[account] = value } }
 }

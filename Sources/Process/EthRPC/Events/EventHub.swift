@@ -1,6 +1,7 @@
 import Chain
 import Primitives
 import Synchronization
+package import Waiting
 
 /// Carries what happens in the node to whoever serves clients. Bounded: a reader that does not read loses the
 /// oldest events, and nobody waits for it.
@@ -23,16 +24,24 @@ public final class EventHub: Sendable {
     }
 
     private let state = Mutex(State())
-    package let heads = HeadSignal()
+    /// Signals every new head, and every change of `stateChanges`.
+    package let heads: ChangeSignal = ChangeSignal()
+    /// Signals blocks with transactions, cheat codes, rollbacks and proven faults.
+    package let stateChanges: ChangeSignal = ChangeSignal()
 
     public init() {}
 
     /// Whether anybody reads events: what costs work to report need not be reported to nobody.
     public var isWatched: Bool { state.withLock { !$0.readers.isEmpty } }
 
+    package func stateChanged() {
+        stateChanges.notify()
+        heads.notify()
+    }
+
     /// Tells every reader. Quick, from any thread; the events of one thread stay in order.
     public func publish(_ event: NodeEvent) {
-        if case .head = event { heads.headMoved() }
+        if case .head = event { heads.notify() }
         let readers = state.withLock { state in
             if case .pending(let transactions) = event {
                 for sent in transactions { state.remember(sent.transaction.hash) }

@@ -4,6 +4,7 @@ import Governance
 package import Primitives
 package import RPCServer
 import Synchronization
+import Waiting
 
 /// Waits for transactions where a chain for development makes a block for each.
 final class BlocksOnDemand: Sendable {
@@ -32,7 +33,7 @@ final class BlocksOnDemand: Sendable {
         let chain = context.chain
         for hash in transactions {
             while ContinuousClock.now < end, !Task.isCancelled {
-                let moves = context.events.heads.moves
+                let moves = context.events.heads.count
                 let place = try? chain.location(ofTransaction: hash)
                 if let place, place.height <= chain.headHeight { break }
                 await context.events.heads.wait(beyond: moves, atMost: end - ContinuousClock.now)

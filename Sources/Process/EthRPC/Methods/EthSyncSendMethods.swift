@@ -3,6 +3,7 @@ import JSON
 import Primitives
 package import RPCServer
 import Synchronization
+import Waiting
 
 /// eth_sendRawTransactionSync (EIP-7966): for those who would poll for the receipt anyway.
 package func ethSyncSendMethods(_ context: RPCContext) -> [RPCMethod] {
@@ -60,28 +61,16 @@ private func millisecondsArgument(_ value: JSONValue) throws(ArgumentError) -> D
 }
 
 extension RPCContext {
-    /// How long a sealed block may go unnoticed by those who wait for it: a tenth of their wait, within these.
-    private static let headGlances: ClosedRange<Duration> = .milliseconds(1) ... .milliseconds(10)
 
     fileprivate func awaitReceipt(
         of hash: Hash32, for timeout: Duration, _ writer: inout JSONWriter
     ) async throws(RPCError) {
-        let deadline = ContinuousClock.now + timeout
-        var seen: Height?
-        while ContinuousClock.now < deadline {
-            // The head is in memory; only a new one is worth a look at the disk.
-            let head = chain.headHeight
-            if head != seen, try receipt(of: hash, to: &writer) { return }
-            seen = head
-            do {
-                let waited = timeout - (deadline - ContinuousClock.now)
-                try await Task.sleep(
-                    for: min(max(waited / 10, Self.headGlances.lowerBound), Self.headGlances.upperBound))
-            } catch {
-                throw .timeout
-            }
+        if try await events.heads.wait(
+            atMost: timeout, until: { () throws(RPCError) in try receipt(of: hash, to: &writer) })
+        {
+            return
         }
-        guard try !receipt(of: hash, to: &writer) else { return }
+        guard !Task.isCancelled else { throw .timeout }
         throw RPCError(
             code: 4,
             message: "The transaction was added to the transaction pool but wasn't processed within \(timeout.goText).",

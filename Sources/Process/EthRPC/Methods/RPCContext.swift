@@ -6,6 +6,7 @@ package import JSON
 package import Primitives
 package import RPCServer
 import Validation
+import Waiting
 
 /// What method bodies work with. A class, since each of some hundred holds on to it.
 package final class RPCContext: Sendable {
@@ -42,7 +43,9 @@ package final class RPCContext: Sendable {
         base: RPCContext? = nil
     ) {
         (self.configuration, latestAccounts) = (configuration, LatestAccounts(chain))
-        (impersonation, demand) = (base?.impersonation ?? Impersonation(), base?.demand ?? BlocksOnDemand())
+        (impersonation, demand) = (
+            base?.impersonation ?? Impersonation(configuration.cheatCodes), base?.demand ?? BlocksOnDemand()
+        )
         (clientVersion, profile, limits) = (configuration.clientVersion, configuration.profile, configuration.limits)
         (self.chain, self.node, self.events) = (chain, node, events)
         blocks = BlockCache(chain: chain, profile: configuration.profile, limits: configuration.limits)
@@ -56,7 +59,6 @@ package final class RPCContext: Sendable {
         pending = base?.pending ?? PendingBlocks()
         subscriptions = base?.subscriptions ?? Subscriptions(limits: configuration.limits)
         largeAnswers = base?.largeAnswers ?? LargeAnswers(limits: configuration.limits)
-        if base == nil, configuration.cheatCodes.autoImpersonate { impersonation.setAll(true) }
     }
 
     /// Reports an eth_call that has run or failed.
@@ -106,19 +108,9 @@ extension RPCContext {
     }
 
     /// Returns whether the head has reached `height` in time.
-    @discardableResult
     package func waitForHead(_ height: Height, atMost timeout: Duration) async -> Bool {
-        let end = ContinuousClock.now + timeout
-        while true {
-            let moves = events.heads.moves
-            if chain.headHeight >= height { return true }
-            guard ContinuousClock.now < end, !Task.isCancelled else { return false }
-            await events.heads.wait(beyond: moves, atMost: min(end - ContinuousClock.now, Self.cancellationPeriod))
-        }
+        await events.heads.wait(atMost: timeout) { chain.headHeight >= height }
     }
-
-    /// How soon a waiting request notices that it was cancelled.
-    private static var cancellationPeriod: Duration { .milliseconds(250) }
 
     /// What the block above `height` means, or would: the council may have taken up later rules by then.
     package func profile(above height: Height) throws(RPCError) -> ChainProfile {

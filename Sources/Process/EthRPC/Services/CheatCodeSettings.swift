@@ -19,5 +19,10 @@ public struct CheatCodeSettings: Sendable {
     /// Nil on a chain without overrides.
     public var overrides: (any OverrideService)?
 
+    /// Nil for a node without peers.
+    package var barrier: (any BarrierService)?
+    /// Nil if this node keeps the impersonated accounts for itself.
+    package var impersonation: (any ImpersonationStore)?
+
     public init() {}
 }

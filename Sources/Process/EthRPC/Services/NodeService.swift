@@ -99,10 +99,6 @@ public protocol NodeService: Sendable {
     /// One fault with its proof, or nil.
     func fault(_ id: Hash32) async -> FaultRecord?
 
-    /// Returns once this node has every block that any of its peers had at the time of the call, or it is clear that it will
-    /// not get them.
-    func catchUp() async
-
     /// Returns once the pool has the transactions that peers had accepted at the time of the call, or after a timeout.
     func awaitGossip() async
 
@@ -135,9 +131,8 @@ public protocol NodeService: Sendable {
 }
 
 extension NodeService {
-    /// What a node without peers has to do for it.
-    public func catchUp() async {}
 
+    /// For a node without peers.
     public func awaitGossip() async {}
 
     /// For a chain without a council.

@@ -1,5 +1,6 @@
 public import Chain
 public import Primitives
+public import RPCServer
 
 /// What a snapshot has to restore besides its block.
 public struct PendingWork: Sendable {
@@ -54,10 +55,10 @@ public struct PendingClock: Sendable {
 
 /// The pending overrides of a running node, on a chain that has overrides.
 public protocol OverrideService: Sendable {
-    /// Returns once the overrides are on this node's disk, and every responsive peer has them and this node's blocks.
+    /// Returns once the overrides are on this node's disk, and every reachable node has them and this node's blocks.
     ///
     /// - Returns: Their ids.
-    func submit(_ changes: [Override.Change]) async -> Result<[UInt64], FaultRefusal>
+    func submit(_ changes: [Override.Change]) async throws(RPCError) -> [UInt64]
 
     /// The height of the recent block that applied an override. Nil while it is pending.
     func height(ofOverride id: UInt64) async -> Height?

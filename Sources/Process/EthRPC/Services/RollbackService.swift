@@ -1,10 +1,30 @@
 public import Chain
+package import JSON
 public import Primitives
+package import RPCServer
 
-/// A chain's way back: for nodes that may decide it for their whole network.
-public protocol RollbackService: Sendable {
-    /// Lets the chain go on from a block of its past. Returns once this node has gone back, and all that it is connected to.
-    func rollBack(by order: RollbackRequest) async -> Result<RecoveryRecord, FaultRefusal>
+/// Snapshots and rollbacks, on a node that may decide them for its whole network (docs/coordination.md).
+package protocol RollbackService: Sendable {
+    /// Returns once this node and a quorum have everything that any node has confirmed.
+    func prepareSnapshot() async throws(RPCError)
+
+    /// Returns once a quorum and every reachable participant have rolled back.
+    ///
+    /// - Parameter plan: Runs when this node has the network's head. If it returns nil, so does this, and nothing changes.
+    func rollBack(_ plan: @escaping @Sendable () async throws(RPCError) -> RollbackRequest?) async throws(RPCError) -> (
+        record: RecoveryRecord, absent: JSONValue
+    )?
+}
+
+/// What cheat codes wait for.
+package protocol BarrierService: Sendable {
+    /// Returns once every reachable node has this node's blocks and overrides.
+    func waitForNodes() async throws(RPCError)
+
+    /// Returns once every service that has deadlines has submitted what the head requires of it.
+    ///
+    /// - Returns: How many blocks may be mined before the next call. Nil if there is no such service.
+    func waitForServices() async throws(RPCError) -> UInt64?
 }
 
 /// From where a chain is to go on, and how.
@@ -20,6 +40,8 @@ public struct RollbackRequest: Hashable, Sendable {
 
     /// Milliseconds since 1970; nil: now. Where several decide the same at once, it has to be one decision.
     public var decidedAt: UInt64?
+    /// The cheat codes that are pending afterwards.
+    public var restoring: [Override.Change] = []
 
     public init(height: Height, block: Hash32, without: [Address] = [], keepsTransactions: Bool) {
         (self.height, self.block, self.without) = (height, block, without)

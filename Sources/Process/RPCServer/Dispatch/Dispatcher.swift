@@ -1,6 +1,7 @@
 package import JSON
 package import NIOCore
 package import Primitives
+import Waiting
 
 /// One call of a request body, checked to be one.
 struct RPCCall: Sendable {
@@ -244,7 +245,7 @@ package final class Dispatcher: Sendable {
     /// While the chain goes back, blocks vanish under the eyes of whoever reads them. Then all is read again.
     private func steadily(_ writer: inout JSONWriter, _ read: (inout JSONWriter) -> Void) async {
         let start = writer.mark
-        let patience = ContinuousClock.now + Self.rollbackTimeout
+        let poll: Poll = Poll(every: Self.rollbackInterval, atMost: Self.rollbackTimeout)
         while true {
             let before = rollbacks()
             if !before.isUnderWay {
@@ -252,18 +253,15 @@ package final class Dispatcher: Sendable {
                 let after = rollbacks()
                 if after.count == before.count, !after.isUnderWay { return }
             }
-            guard ContinuousClock.now < patience, !Task.isCancelled else { break }
             writer.rewind(to: start)
-            // It fails only where this task is cancelled, which the next turn tells.
-            try? await Task.sleep(for: Self.rewindInterval)
+            guard await poll.next() else { break }
         }
-        writer.rewind(to: start)
         read(&writer)
     }
 
     /// Going back takes milliseconds, and longer only where thousands of blocks go.
     private static let rollbackTimeout = Duration.seconds(5)
-    private static let rewindInterval = Duration.milliseconds(1)
+    private static let rollbackInterval = Duration.milliseconds(1)
 
     private func body(of call: RPCCall) -> RPCMethod.Body? { call.place.map { table[$0].body } }
 

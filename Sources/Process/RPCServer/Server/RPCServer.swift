@@ -1,5 +1,6 @@
 import NIOCore
 import NIOPosix
+import Waiting
 
 /// Where a server listens and who may call it.
 package struct ServerOptions: Sendable {
@@ -109,8 +110,9 @@ public final class RPCServer: Sendable {
         let connections = connections
         try? await group.next().submit { connections.value.closeAll() }.get()
         // Requests that are being answered speak to the node, and then to this loop: both must be there.
-        let end = ContinuousClock.now + Self.answersDeadline
-        while await load.waiting > 0, ContinuousClock.now < end { try? await Task.sleep(for: .milliseconds(5)) }
+        _ = await Task {
+            await Poll(every: .milliseconds(5), atMost: Self.answersDeadline).until { await load.waiting == 0 }
+        }.value
         try? await workers.stop()
         try? await group.shutdownGracefully()
     }

@@ -15,6 +15,7 @@ import Platform
 import Primitives
 import RPCServer
 import Storage
+import Waiting
 
 /// A network that is being followed: its chain on disk, what does not agree, and whoever reads both.
 actor FollowRun {
@@ -138,12 +139,7 @@ actor FollowRun {
     private static let noticeDeadline = Duration.seconds(60)
 
     private func waitForNotices() async {
-        let end = ContinuousClock.now + Self.noticeDeadline
-        while untold > 0, ContinuousClock.now < end, !Task.isCancelled {
-            // It fails only where this task is cancelled, which ends the loop.
-            try? await Task.sleep(for: .milliseconds(10))
-        }
-        guard untold > 0 else { return }
+        if await Poll(every: .milliseconds(10), atMost: Self.noticeDeadline).until({ untold == 0 }) { return }
         log.error(
             "timed out before the webhook or command received \(untold.counted("finding")); see \(findings.path)"
         )

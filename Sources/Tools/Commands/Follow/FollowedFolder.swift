@@ -85,7 +85,7 @@ struct FollowedFolder {
         }
         let client = RPCClient(try RPCAddress(parsing: url))
         defer { client.close() }
-        let report = try? await client.call("ranger_status")
+        let report = try? await client.call(.rangerStatus)
         func height(_ name: String) -> UInt64? { report?[name]?.text.flatMap { try? UInt256(hex: $0) }?.asUInt64 }
         let reached = height("validatedHeight").flatMap { checked in
             height("followedHeight").map { (checked: checked, head: $0) }

@@ -43,8 +43,7 @@ struct TraceCommand: AsyncParsableCommand {
         guard network.record.nodes.contains(where: network.isRunning) else { throw network.isDown }
         let chain = network.chainClient()
         let answers = try await chain.request([
-            RPCRequest("eth_getTransactionByHash", .string(hash)),
-            RPCRequest("eth_getTransactionReceipt", .string(hash)), RPCRequest("council_contracts"),
+            .transaction(Hash32(hex: hash)), .receipt(Hash32(hex: hash)), .councilContracts,
         ])
         guard !answers[1].isNull else {
             throw failure(answers[0].isNull ? "this chain has no such transaction" : "it is still pending")

@@ -1,3 +1,4 @@
+internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import JSON
@@ -5,6 +6,7 @@ public import Launcher
 internal import Load
 internal import Platform
 internal import Primitives
+internal import Waiting
 
 /// Measures whole networks on this machine, one figure after another, from one run.
 public struct Bench: Sendable {
@@ -95,7 +97,7 @@ public struct Bench: Sendable {
         do throws(TestnetError) {
             try await work()
         } catch {
-            _ = try? await network.down()
+            do { _ = try await network.down() } catch { Console.complain("warning: \(error)\n") }
             throw error
         }
         _ = try await network.down()
@@ -155,11 +157,6 @@ public struct Bench: Sendable {
         let start = clock.now
         let identity = try network.process(ranger).start(executable: executable)
         try await Readiness(network: network).wait(for: ranger, identity, height: height, within: Self.syncDeadline)
-        // Clients are told of a block once it is on disk.
-        let client = network.client(ranger)
-        while (try? await client.height()) ?? 0 < height, clock.now - start < Self.syncDeadline {
-            await pause(.milliseconds(2))
-        }
         return (height, (clock.now - start).inSeconds)
     }
 
@@ -286,9 +283,9 @@ private struct Snapshot {
         let client = network.client(node)
         defer { client.close() }
         do throws(RPCClientError) {
-            let head = try await client.call("eth_getBlockByNumber", "latest", false)
-            height = head["number"]?.unsigned ?? 0
-            blockBytes = head["size"]?.unsigned ?? 0
+            let head = try await client.call(.block(.latest))
+            height = try client.number(head["number"], "a block number")
+            blockBytes = try client.number(head["size"], "a block size")
         } catch {
             throw .unanswered(node: node.name, error)
         }

@@ -7,6 +7,7 @@ internal import JSON
 internal import Launcher
 internal import Load
 internal import Primitives
+internal import Waiting
 
 /// One transfer after another: how long from sending it at one node until its receipt is there.
 struct LatencyProbe {
@@ -53,12 +54,12 @@ struct LatencyProbe {
         let clock = ContinuousClock()
         let start = clock.now
         guard let receiver else {
-            _ = try await sender.request(RPCRequest("eth_sendRawTransactionSync", .string(transfer.envelope.hex)))
+            _ = try await sender.request(.sendAndWait(transfer.envelope))
             return clock.now - start
         }
         try await sender.submit(transfer)
         // One call per poll: `receipt(of:)` sends five.
-        while try await receiver.request(RPCRequest("eth_getTransactionReceipt", .string(transfer.hash.hex))).isNull {
+        while try await receiver.request(.receipt(transfer.hash)).isNull {
             guard !Task.isCancelled else { throw .cancelled }
             guard clock.now - start < Self.deadline else {
                 throw .failed(

@@ -5,6 +5,7 @@ internal import Launcher
 internal import Load
 internal import Platform
 internal import Primitives
+internal import Waiting
 
 /// The conditions under which something was measured.
 struct MeasuredMachine {
@@ -91,8 +92,7 @@ struct MeasuredMachine {
             var speeds: [Double] = []
             repeat {
                 speeds.append(1 / recover().inSeconds)
-                await pause(.milliseconds(300))
-            } while !Task.isCancelled
+            } while await Poll(every: .milliseconds(300)).next()
             return speeds.reduce(0, +) / Double(speeds.count)
         }
         defer { looking.cancel() }

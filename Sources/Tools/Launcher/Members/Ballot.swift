@@ -23,7 +23,6 @@ struct Ballot: Sendable {
     /// A decision can raise the base fee at once. Votes that are still pending then must not stay in the pool, because
     /// nobody reprices them after the command has ended.
     private static let fees = FeePolicy.withCap(atLeast: 500_000_000_000)
-    private static let interval = Duration.milliseconds(200)
     /// Every member has had so many turns to earn its vote before nobody waits for it any more.
     private static let turnsMax = 3
     private static let miningAdvice = "automine is off, so the votes wait for a mining call such as evm_mine"
@@ -53,8 +52,7 @@ struct Ballot: Sendable {
                     reason: "no new block or vote within \(deadline.text); see \(network.command("status"))")
             }
             guard !Task.isCancelled else { throw .waitGivenUp }
-            await notice.reportIfDue(try await network.miningMode() == "byHand" ? Self.miningAdvice : nil)
-            await pause(Self.interval)
+            await notice.waitForChange(try await network.miningMode() == "byHand" ? Self.miningAdvice : nil)
         }
     }
 

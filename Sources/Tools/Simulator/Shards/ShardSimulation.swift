@@ -19,7 +19,7 @@ extension Simulation {
         while run.violation == nil, await run.step() {}
         var report = SimulationReport(seed: seed, worlds: run.worlds, named: ["root"] + run.shardNames)
         report.plan = run.description
-        report.shardFigures = run.figures
+        report.figures = run.figures
         return report
     }
 }

@@ -26,7 +26,7 @@ extension ShardRouter {
 
     /// - Parameter inFull: Nil leaves the transactions out.
     func json(of block: RouterBlock, transactions inFull: Bool?) async throws(RPCError) -> JSONTree {
-        let request = RPCRequest("eth_getBlockByHash", .string(block.summary.hash.hex), false)
+        let request = RPCRequest.block(withHash: block.summary.hash)
         guard case .object(var members) = try await ask(root, request) else { return .null }
         members["gasUsed"] = .quantity(block.transactions.reduce(0) { $0 + $1.gasUsed })
         members["gasLimit"] = .quantity(block.summary.gasLimit * UInt64(rules.count))
@@ -90,7 +90,7 @@ extension ShardRouter {
         }
         if let (block, index) = place { return try await transactions(index..<index + 1, of: block)[0] }
         guard let home else { return .null }
-        let pending: JSONTree = try await ask(shard(home), RPCRequest("eth_getTransactionByHash", .string(hash.hex)))
+        let pending: JSONTree = try await ask(shard(home), RPCRequest.transaction(hash))
         return pending.setting(["blockHash": .null, "blockNumber": .null, "transactionIndex": .null])
     }
 

@@ -2,15 +2,17 @@ import Chain
 import ChainAccess
 import ChainClient
 import ChildChainAgents
+import Coordination
 import JSON
 import Primitives
 import ShardAgents
 import Synchronization
+import Waiting
 
 // Keeps the index level with the root, and builds it anew after a start or a rollback.
 extension ShardRouter {
-    /// While a block of the root is due, and before.
-    private static let pollInterval: (due: Duration, early: Duration) = (.milliseconds(25), .milliseconds(100))
+    /// For a node of the root that has stalled.
+    private static let idleInterval: Duration = .seconds(1.5)
     private static let failurePause: Duration = .milliseconds(200)
 
     /// What a rebuild has so far, and the logs that subscribers were told before it.
@@ -21,8 +23,10 @@ extension ShardRouter {
     }
 
     func followChains() async {
-        var (rebuild, forecast): (Rebuild?, BlockForecast) = (nil, BlockForecast())
-        while !Task.isCancelled {
+        var rebuild: Rebuild?
+        follower.follow([root])
+        await follower.run { _ in
+            defer { indexChanges.notify() }
             var problem: String?
             do { try await catchUp(&rebuild) } catch { problem = error.readableDescription }
             let isNew: Bool = state.withLock { state in
@@ -30,9 +34,8 @@ extension ShardRouter {
                 return state.problems.index != problem
             }
             if isNew, let problem, !Task.isCancelled { log("cannot index the next block: \(problem)") }
-            forecast.note(state.withLock { $0.rootHead })
-            let interval: Duration = forecast.isDue ? Self.pollInterval.due : Self.pollInterval.early
-            await pause(problem == nil ? interval : Self.failurePause)
+            return problem.map { .failed($0, retryAfter: Self.failurePause) }
+                ?? StepOutcome(wakingOn: .block, orAfter: Self.idleInterval)
         }
     }
 
@@ -128,8 +131,7 @@ extension ShardRouter {
         let block: Block = try await shard(number).sealedBlock(at: height).block
         var receipts: [Receipt] = []
         if !block.transactions.isEmpty {
-            let listed: JSONTree = try await shard(number).request(
-                RPCRequest("debug_getRawReceipts", .quantity(height)))
+            let listed: JSONTree = try await shard(number).request(.rawReceipts(of: height))
             for entry in try listed.elements() {
                 guard let receipt = try? Receipt(envelope: entry.hexData()) else { break }
                 receipts.append(receipt)

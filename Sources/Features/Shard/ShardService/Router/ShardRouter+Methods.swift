@@ -1,14 +1,17 @@
 import Chain
 import ChainAccess
 import ChainClient
+import Coordination
 import Crypto
 import EthRPC
 import JSON
+import NodeHost
 import Primitives
 import RPCServer
 import ServiceHost
 import ShardAgents
 import Synchronization
+import Waiting
 
 // The router's table of methods.
 extension ShardRouter {
@@ -18,7 +21,9 @@ extension ShardRouter {
     private static let feeHistoryBlocksMax: Height = 1_024
 
     var methods: [RPCMethod] {
-        chainMethods + stateMethods + blockMethods + sendingMethods + eventMethods + rollbackMethods + shardMethods
+        chainMethods + stateMethods + blockMethods + sendingMethods + eventMethods + rollbackMethods + shardMethods + [
+            .position { await self.follower.report(on: $0) }
+        ]
     }
 
     /// - Parameter parameters: Their names. One that ends in a question mark is optional.
@@ -50,8 +55,10 @@ extension ShardRouter {
             method("eth_feeHistory", "Returns fees of 0.", "count", "newest", "percentiles?") {
                 arguments throws(RPCError) in
                 guard let last = try await self.height(of: arguments.block(1)) else { throw .headerNotFound }
-                let count: Height = min(
-                    JSONTree(try arguments.required(0)).unsigned ?? 0, last + 1, Self.feeHistoryBlocksMax)
+                guard let wanted = JSONTree(try arguments.required(0)).unsigned else {
+                    throw .invalidArgument(0, "expected a number of blocks")
+                }
+                let count: Height = min(wanted, last + 1, Self.feeHistoryBlocksMax)
                 func repeated(_ value: JSONTree, _ count: Int) -> JSONTree {
                     .array(Array(repeating: value, count: count))
                 }
@@ -186,14 +193,16 @@ extension ShardRouter {
     }
 
     private var rollbackMethods: [RPCMethod] {
-        ["evm_snapshot", "council_decision"].map { name in
+        ["evm_snapshot", "council_decision", "testnet_wait"].map { name in
             method(name, "Asks the root, with which all shards roll back.", "argument?") { arguments throws(RPCError) in
                 let request = RPCRequest(name, parameters: arguments.values.map(JSONTree.init))
-                return try await self.relaying { () throws(ChainError) in try await self.root.requestOnce(request) }
+                return try await self.relaying { () throws(ChainError) in
+                    try await (name == "council_decision" ? self.root : self.coordinator).requestOnce(request)
+                }
             }
         } + [
             method("evm_revert", "Rolls the root and all shards back.", "snapshot") { arguments throws(RPCError) in
-                try await self.revert(RPCRequest("evm_revert", parameters: arguments.values.map(JSONTree.init)))
+                try await self.revert(.revert(to: JSONTree(arguments.required(0))))
             },
             method(Self.followMethodName, "Returns once the router has followed the root's latest rollback.", "era?") {
                 arguments throws(RPCError) in
@@ -209,9 +218,12 @@ extension ShardRouter {
                 throw .server("nothing was reverted: the router needs all shards afterwards. shard\(number): \(error)")
             }
         }
-        // The root responds only once this router has followed.
-        let patient: ChainClient = Self.client(root.addresses, root.chainID, timeout: Self.waitTimeout)
-        return try await relaying { () throws(ChainError) in try await patient.requestOnce(request) }
+        return try await relaying { () throws(ChainError) in try await coordinator.requestOnce(request) }
+    }
+
+    /// For operations to which the root responds only once all participants have.
+    private var coordinator: ChainClient {
+        Self.client(root.addresses, root.chainID, timeout: NetworkOperation.timeout + .seconds(2))
     }
 
     /// - Parameter known: The caller's era. The router's own node of the root may not have rolled back yet.
@@ -219,9 +231,8 @@ extension ShardRouter {
         let era: UInt64 = try await relaying { () throws(ChainError) in
             if let known { known } else { try await root.latestRecovery()?.era ?? 0 }
         }
-        while state.withLock({ $0.era < era }), !Task.isCancelled {
-            _ = try await indexed { $0.head }
-            await pause(.milliseconds(5))
+        guard await indexChanges.wait(atMost: Self.waitTimeout, until: { state.withLock { $0.era >= era } }) else {
+            throw .timeout
         }
     }
 

@@ -11,11 +11,10 @@ import RPCServer
 import ShardAgents
 import ShardContracts
 import Validation
+import Waiting
 
 // A transaction goes to its sender's shard, and again to the next one if the sender moves before it is included.
 extension ShardRouter {
-    private static let resendInterval: Duration = .milliseconds(250)
-    private static let rollbackPollInterval: Duration = .milliseconds(50)
     /// Blocks after which a transaction that a shard has accepted is offered again. The gap doubles each time.
     private static let resendBlocks: Height = 6
     /// Blocks after which a transaction that no shard has included is given up.
@@ -84,7 +83,7 @@ extension ShardRouter {
     private func offer(_ entries: [RouterPool.Entry], to number: UInt8, at head: Height) async -> [Hash32:
         NodeRejection]
     {
-        let calls = entries.map { RPCRequest("eth_sendRawTransaction", .string($0.transaction.envelope.hex)) }
+        let calls = entries.map { RPCRequest.send($0.transaction.envelope) }
         var (accepted, refused): ([Hash32], [(entry: RouterPool.Entry, rejection: NodeRejection)]) = ([], [])
         pool.noteOffer(of: entries.map(\.transaction.hash), acceptedBy: nil, at: head)
         do throws(ChainError) {
@@ -127,9 +126,8 @@ extension ShardRouter {
 
     func resendTransactions() async {
         var last: Height?
-        while !Task.isCancelled {
-            await pause(Self.resendInterval)
-            guard let head = peek({ $0.head }), head != last else { continue }
+        while await indexChanges.wait(until: { peek { $0.head }.map { $0 != last } == true }), !Task.isCancelled {
+            guard let head = peek({ $0.head }) else { continue }
             last = head
             do { try await resend(at: head) } catch { log("cannot update the stored transactions: \(error)") }
         }
@@ -173,6 +171,7 @@ extension ShardRouter {
         // An account keeps its nonce on the shard that it has left.
         let home: UInt8 = try await indexed { $0.placement.home(of: account).shard }
         let end: ContinuousClock.Instant = .now + Self.waitTimeout
+        var changes: ChainSubscription = ChainSubscription(shard(home))
         while true {
             var problem: String = "shard \(home) has not followed the latest rollback yet: try again"
             do throws(ChainError) {
@@ -185,7 +184,7 @@ extension ShardRouter {
                 problem = error.description
             }
             guard .now < end, !Task.isCancelled else { throw .server(problem) }
-            await pause(Self.rollbackPollInterval)
+            await changes.next()
         }
     }
 
@@ -221,11 +220,11 @@ extension ShardRouter {
             data: input ?? data ?? [])
         let nonce: UInt64? = try field("nonce", quantityArgument)
         // Two requests must not get the same nonce.
-        while !pool.beginSigning(for: key.address) {
-            guard !Task.isCancelled else { throw .timeout }
-            await pause(.milliseconds(2))
+        guard await signings.wait(until: { pool.beginSigning(for: key.address) }) else { throw .timeout }
+        defer {
+            pool.endSigning(for: key.address)
+            signings.notify()
         }
-        defer { pool.endSigning(for: key.address) }
         content.nonce = if let nonce { nonce } else { try await pendingNonce(of: key.address) }
         return try await submit([.success(Transaction.signed(content, by: key).envelope)])[0].get()
     }

@@ -79,10 +79,11 @@ extension ShardRouter {
     /// After a failover, a ranger may not have a final block yet.
     private func askFinal(_ number: UInt8, _ request: RPCRequest) async throws(RPCError) -> JSONTree {
         let end: ContinuousClock.Instant = .now + Self.requestTimeout
+        var changes: ChainSubscription = ChainSubscription(shard(number))
         while true {
             do { return try await ask(shard(number), request) } catch {
                 guard error == .headerNotFound, .now < end, !Task.isCancelled else { throw error }
-                await pause(.milliseconds(50))
+                await changes.next()
             }
         }
     }

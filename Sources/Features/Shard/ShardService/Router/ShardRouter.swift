@@ -9,6 +9,7 @@ package import Primitives
 import RPCServer
 import ShardAgents
 import Synchronization
+import Waiting
 
 /// One JSON-RPC endpoint for all shards. It shows only what is final, and keeps nothing that the chains could not tell it
 /// again, except the transactions that it has accepted.
@@ -49,6 +50,9 @@ package final class ShardRouter: Sendable {
     let pool: RouterPool
     let feed: RouterFeed
     let state = Mutex(State())
+    let follower: ChainFollower = ChainFollower(spacing: .milliseconds(25))
+    /// Signals each change of the index, and the end of each signing.
+    let (indexChanges, signings): (ChangeSignal, ChangeSignal) = (ChangeSignal(), ChangeSignal())
     let log: @Sendable (String) -> Void
     private let shards: Mutex<[ChainClient]>
 
@@ -58,7 +62,6 @@ package final class ShardRouter: Sendable {
     static let followMethodName: String = "shard_followRoot"
     /// Below the time after which the server gives up on a request.
     static let waitTimeout: Duration = .seconds(25)
-    private static let waitInterval: Duration = .milliseconds(10)
     static let requestTimeout: Duration = .seconds(10)
 
     /// - Parameter rangers: The rangers of each shard. A committee may lie, so its nodes are never asked.
@@ -116,12 +119,12 @@ package final class ShardRouter: Sendable {
 
     /// Waits until the index is there and `read` has a result, as it has not for an account in transit.
     func indexed<Value: Sendable>(_ read: (RouterIndex) -> Value?) async throws(RPCError) -> Value {
-        let end: ContinuousClock.Instant = .now + Self.waitTimeout
-        while true {
-            if let value = peek(read) { return value }
-            guard .now < end, !Task.isCancelled else { break }
-            await pause(Self.waitInterval)
+        var value: Value?
+        let isFound: Bool = await indexChanges.wait(atMost: Self.waitTimeout) {
+            value = peek(read)
+            return value != nil
         }
+        if isFound, let value { return value }
         throw state.withLock { state in
             .server(
                 state.index == nil
@@ -142,8 +145,4 @@ package final class ShardRouter: Sendable {
                 code: Int(rejection.code), message: rejection.message, data: rejection.data.map(JSONValue.string))
         }
     }
-}
-
-extension JSONTree {
-    static func quantity(_ value: UInt64) -> JSONTree { .string(UInt256(value).quantity) }
 }

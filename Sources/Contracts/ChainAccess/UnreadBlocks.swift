@@ -1,4 +1,3 @@
-package import ChainAccess
 package import Primitives
 
 /// The blocks that an agent must read to be up to date. After a rollback those are all blocks.
@@ -9,6 +8,9 @@ package struct UnreadBlocks: Sendable {
     /// Whether the agent must forget what it has read so far.
     package var isFromStart: Bool { heights.lowerBound == 0 }
 
+    /// The block that the agent had read, if the chain no longer has it.
+    package let discarded: BlockSummary?
+
     /// Nil if `known` is still the latest block.
     package init?(after known: BlockSummary?, on chain: some ChainView) async throws(ChainError) {
         let head = try await chain.head()
@@ -17,7 +19,7 @@ package struct UnreadBlocks: Sendable {
         if let known, known.height < head.height, try await chain.summary(of: .height(known.height)) == known {
             first = known.height + 1
         }
-        (self.head, heights) = (head, first...head.height)
+        (self.head, heights, discarded) = (head, first...head.height, first == 0 ? known : nil)
     }
 }
 

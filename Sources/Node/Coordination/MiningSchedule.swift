@@ -1,0 +1,36 @@
+package import Chain
+
+/// Splits a request for blocks into batches, so that no service misses a deadline inside one.
+package struct MiningSchedule: Sendable {
+    /// More blocks than this are mined as a run, if the chain allows it.
+    package static let sealedBlocksMax: UInt64 = 64
+
+    package private(set) var remaining: UInt64
+    private let step: UInt64?
+    /// What applies to the first block. Nil once that is requested.
+    private var first: [Override.Change]?
+
+    /// - Parameter step: Seconds between the blocks. Nil for the usual timestamps.
+    package init(blocks: UInt64, secondsBetween step: UInt64?, after first: [Override.Change]) {
+        (remaining, self.step, self.first) = (blocks, step, first)
+    }
+
+    /// The overrides of the next batch. Pass a barrier before each.
+    ///
+    /// - Parameters:
+    ///   - chainLimit: The longest batch that the chain allows.
+    ///   - serviceLimit: What the barrier allows. Nil if the network has no services.
+    ///   - runStep: Seconds between the blocks of a run, unless the request has named them.
+    package mutating func nextBatch(chainLimit: UInt64, serviceLimit: UInt64?, runStep: UInt64) -> [Override.Change] {
+        var count: UInt64 = max(1, min(remaining, chainLimit, serviceLimit ?? .max))
+        defer { remaining -= count }
+        let one: Override.Change = .mine(step: step, run: 0)
+        if let first = first.take() {
+            // What may follow depends on the pending transactions that the first block includes.
+            if remaining > Self.sealedBlocksMax || serviceLimit != nil { count = 1 }
+            return first + [.mine(step: nil, run: 0)] + repeatElement(one, count: Int(count) - 1)
+        }
+        guard count > Self.sealedBlocksMax else { return Array(repeating: one, count: Int(count)) }
+        return [.mine(step: step ?? runStep, run: count - 2), one]
+    }
+}

@@ -1,0 +1,97 @@
+package import Primitives
+
+/// A process, or an agent in one, that takes part in a `NetworkOperation`.
+package struct Participant: Hashable, Sendable {
+    package enum Role: Hashable, Sendable {
+        /// A node of the coordinator's chain, and where it listens for peers.
+        case node(Address, endpoint: String)
+        /// It follows that chain or a descendant, and is asked after all participants of lower stages.
+        case dependent(stage: Int, pausesForRollback: Bool = false)
+    }
+
+    package let name: String
+    package let role: Role
+
+    package init(_ name: String, _ role: Role) { (self.name, self.role) = (name, role) }
+
+    var address: Address? { if case .node(let address, _) = role { address } else { nil } }
+    var endpoint: String? { if case .node(_, let endpoint) = role { endpoint } else { nil } }
+    var stage: Int? { if case .dependent(let stage, _) = role { stage } else { nil } }
+    var pauses: Bool { if case .dependent(_, let pauses) = role { pauses } else { false } }
+}
+
+/// A participant that has not confirmed an operation.
+package struct Absence: Hashable, Sendable, CustomStringConvertible {
+    package let name: String
+    package let reason: String
+
+    package init(_ name: String, reason: String) { (self.name, self.reason) = (name, reason) }
+
+    package var description: String { "\(name) (\(reason))" }
+}
+
+extension [Absence] {
+    package var text: String { map(\.description).joined(separator: ", ") }
+}
+
+/// What a coordinator knows about each participant. The first is its own node.
+struct Attendance: Sendable {
+    struct Entry: Sendable {
+        let participant: Participant
+        var report: PositionReport?
+        /// Why nobody waits for it any more.
+        var excuse: String?
+        /// The next three describe the current phase.
+        var isAsked: Bool = false
+        var hasConfirmed: Bool = false
+        var problem: String?
+    }
+
+    var entries: [Entry]
+
+    var nodes: [Int] { entries.indices.filter { entries[$0].participant.address != nil } }
+
+    /// The nodes that have responded, and are not known to have stopped since.
+    var responding: [Int] { nodes.filter { entries[$0].report?.node != nil && entries[$0].excuse == nil } }
+
+    /// The nodes that no injected fault or ban separates from the coordinator.
+    var reachable: [Int] { component { !$0.cut.contains($1.address) && !$1.cut.contains($0.address) } }
+
+    /// The nodes to which a path of open connections leads.
+    var connected: [Int] { component { $0.peers.contains($1.address) && $1.peers.contains($0.address) } }
+
+    func addresses(of indices: [Int]) -> Set<Address> { Set(indices.compactMap { entries[$0].participant.address }) }
+
+    func position(of indices: [Int]) -> Position? {
+        let positions: [Position] = indices.compactMap { entries[$0].report?.position }
+        return positions.first.map { positions.reduce($0) { $0.merged(with: $1) } }
+    }
+
+    /// The endpoints of the reachable nodes to which this one may connect.
+    func links(of index: Int) -> [String] {
+        guard let own = entries[index].report?.node else { return [] }
+        return reachable.filter { other in
+            guard other != index, let facts = entries[other].report?.node else { return false }
+            return !own.cut.contains(facts.address) && !facts.cut.contains(own.address)
+        }.compactMap { entries[$0].participant.endpoint }
+    }
+
+    /// Those that are stopped, paused, blocked or partitioned.
+    var absent: [Absence] {
+        let partitioned: Set<Int> = Set(responding).subtracting(reachable)
+        return entries.indices.compactMap { index in
+            let reason: String? = entries[index].excuse ?? (partitioned.contains(index) ? "partitioned" : nil)
+            return reason.map { Absence(entries[index].participant.name, reason: $0) }
+        }
+    }
+
+    private func component(_ areLinked: (NodeFacts, NodeFacts) -> Bool) -> [Int] {
+        var (found, rest, next): ([Int], [Int], Int) = ([0], responding.filter { $0 != 0 }, 0)
+        while next < found.count, !rest.isEmpty, let own = entries[found[next]].report?.node {
+            let linked: [Int] = rest.filter { entries[$0].report?.node.map { areLinked(own, $0) } == true }
+            rest.removeAll(where: linked.contains)
+            (found, next) = (found + linked, next + 1)
+        }
+        return found
+    }
+}

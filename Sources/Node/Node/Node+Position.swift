@@ -1,0 +1,64 @@
+import Chain
+import Consensus
+package import Coordination
+package import Primitives
+
+// A node as a participant of a `NetworkOperation`.
+extension Node {
+    package var position: Position {
+        Position(
+            chainID: genesis.rules.chainID, era: eras.latest?.era ?? 0, eraID: eras.identity.genesis,
+            height: tail.height, overrides: overrides.latestIDs)
+    }
+
+    package func progress(towards request: PositionRequest) -> PositionReport.Progress {
+        if let halted { return .blocked("halted: \(halted)") }
+        guard !runState.isRollingBack else { return .behind("it is rolling back") }
+        if let endpoint = table.missingLink(among: request.links, council: council(at: tail.height + 1)) {
+            return .behind("it is not connected to \(endpoint)")
+        }
+        let own: Position = position
+        guard let target = request.target(on: own.chainID), !own.isInLaterEra(than: target) else { return .reached }
+        guard own.eraID == target.eraID else { return .behind("it has not followed rollback \(target.era)") }
+        // A node that has stopped at a proven fault is as far as it should be.
+        guard !isFrozen else { return .reached }
+        guard own.height >= target.height else { return .behind("it has block \(own.height) of \(target.height)") }
+        guard target.overrides.allSatisfy({ overrides.has($0, pendingAt: target.overridesHeight) }) else {
+            return .behind("it lacks a pending cheat code")
+        }
+        return request.awaitsReplay && isReplayDue ? .behind("it is including the kept transactions") : .reached
+    }
+
+    /// - Parameter cut: The nodes from which the host's injected faults separate this one.
+    package func report(on request: PositionRequest, cut: [Address]) -> PositionReport {
+        var facts: NodeFacts = NodeFacts(address, headHash: tail.hash, council: VotingSet(council(at: tail.height + 1)))
+        (facts.hasProvenFault, facts.hasPendingTransactions) = (isFrozen, pool.pendingCount + pool.queuedCount > 0)
+        facts.hasCommittedNext = takesPart && consensus.height == tail.height + 1 && consensus.prepared != nil
+        (facts.peers, facts.cut) = (table.peers.filter { $0.hello != nil }.map(\.address), cut + banned)
+        var report: PositionReport = PositionReport(progress(towards: request), at: position)
+        report.node = facts
+        return report
+    }
+
+    /// The report of a peer that can be asked only over its link, from what it has said up to the latest survey.
+    ///
+    /// - Returns: Nil while it has not answered, or has not reached the target.
+    package func report(ofPeer other: Address, on request: PositionRequest) -> PositionReport? {
+        guard let peer = table.peers.first(where: { $0.address == other }) else {
+            return PositionReport(.blocked("not connected"))
+        }
+        guard !overrideGossip[peer.number].isOverdue(at: now) else { return PositionReport(.blocked("not responding")) }
+        guard peer.questionsOpen == 0, isOfOurEra(peer), !runState.isRollingBack else { return nil }
+        var known: Position = position
+        known.height = peer.head
+        if overrideGossip[peer.number].confirmed < overrides.serial { known.overrides = [] }
+        if let target = request.target(on: known.chainID), !known.isInLaterEra(than: target) {
+            guard known.eraID == target.eraID, known.height >= target.height, known.overrides == position.overrides
+            else { return nil }
+        }
+        var report: PositionReport = PositionReport(.reached, at: known)
+        report.node = NodeFacts(other, headHash: .zero, council: VotingSet(council(at: tail.height + 1)))
+        report.node?.peers = [address]
+        return report
+    }
+}

@@ -1,0 +1,58 @@
+import ChainAccess
+import JSON
+import Primitives
+import Waiting
+
+/// What ends a wait on a chain.
+package enum ChainChange: String, CaseIterable, Sendable {
+    /// A block with transactions, a cheat code, a rollback or a proven fault.
+    case state
+    /// Those, and any other block.
+    case block
+
+    package static let method: String = "council_waitForChange"
+}
+
+/// Receives a chain's changes through a request that the node holds until the next one. Other servers are polled.
+package struct ChainSubscription: Sendable {
+    private let chain: ChainClient
+    private let change: ChainChange
+    private let hold: Duration
+    /// It has a connection of its own, which a cancellation closes.
+    private var client: RPCClient?
+    private var cursor: JSONTree = .null
+    private var isPolling: Bool = false
+
+    private static let pollInterval: Duration = .milliseconds(50)
+    private static let retryInterval: Duration = .milliseconds(250)
+    private static let responseTimeout: Duration = .seconds(2)
+
+    /// - Parameter hold: The longest time that `next` waits for a change.
+    package init(_ chain: ChainClient, to change: ChainChange = .block, hold: Duration = .milliseconds(250)) {
+        (self.chain, self.change, self.hold) = (chain, change, hold)
+    }
+
+    /// Returns false only if the node says that nothing has changed since the previous call. After a failure, the
+    /// caller's next read reports the error or fails over.
+    @discardableResult
+    package mutating func next() async -> Bool {
+        if client?.address != chain.address {
+            (client, cursor, isPolling) = (
+                NodeSelector.client(chain.address, timeout: hold + Self.responseTimeout), .null, false
+            )
+        }
+        if let client, !isPolling {
+            let request: RPCRequest = RPCRequest(
+                ChainChange.method, .string(change.rawValue), cursor, .integer(hold.milliseconds))
+            do {
+                let seen: JSONTree = cursor
+                cursor = try await client.cancellableResult(of: request)
+                return cursor != seen
+            } catch {
+                (cursor, isPolling) = (.null, error.rejection == .unknownMethod)
+            }
+        }
+        await pause(isPolling ? Self.pollInterval : Self.retryInterval)
+        return true
+    }
+}

@@ -1,0 +1,34 @@
+import ChainClient
+package import Coordination
+package import Primitives
+
+/// Why a coordinator asks a feature for its participants.
+package enum BarrierPurpose: Sendable {
+    case wait, rollback
+    /// Only those that have deadlines on this chain take part.
+    case timeJump
+}
+
+/// How a coordinator reaches one participant.
+package struct Contact: Sendable {
+    let participant: Participant
+    /// Where the launcher keeps its process. Nil if it has none of its own.
+    package let process: LaunchedProcess?
+    package let ask: @Sendable (PositionRequest) async -> PositionReport
+
+    /// Longer than a participant holds a request.
+    package static let timeout: Duration = ChainFollower.answerTimeout * 2
+
+    package init(
+        _ name: String, _ role: Participant.Role, process: LaunchedProcess? = nil,
+        ask: @escaping @Sendable (PositionRequest) async -> PositionReport
+    ) {
+        (participant, self.process, self.ask) = (Participant(name, role), process, ask)
+    }
+
+    /// A dependent that has JSON-RPC.
+    package init(_ name: String, stage: Int, at endpoint: Endpoint, process: LaunchedProcess) {
+        let client: RPCClient = RPCClient(endpoint, timeout: Self.timeout)
+        self.init(name, .dependent(stage: stage), process: process) { await client.reportOrFailure(on: $0) }
+    }
+}

@@ -1,0 +1,167 @@
+import Chain
+import ChainClient
+import Coordination
+import Crypto
+import EthRPC
+import JSON
+import Node
+import Primitives
+import RPCServer
+import Synchronization
+import Waiting
+
+/// Performs the actions of `NetworkOperation` with JSON-RPC, the node's links and the real clock.
+final class Coordinator: BarrierService {
+    typealias Planner = @Sendable (_ isRecovery: Bool) async -> OperationEvent
+
+    let host: Host
+    /// Nil if no launcher has started the node.
+    let network: (any LaunchedNetwork)?
+    let extensions: [NodeExtension]
+    private let name: String
+    /// They keep their connections from one operation to the next.
+    private let clients: Mutex<[Endpoint: RPCClient]> = Mutex([:])
+
+    private static let connectionsMax: Int = 16
+
+    init(_ name: String, host: Host, network: (any LaunchedNetwork)?, extensions: [NodeExtension]) {
+        (self.name, self.host, self.network, self.extensions) = (name, host, network, extensions)
+    }
+
+    /// The launcher's nodes, if they are processes of this machine. Other nodes are known only while they are connected.
+    var roster: [RosterEntry] { network?.hasOwnProcesses == true ? network?.roster ?? [] : [] }
+
+    func waitForNodes() async throws(RPCError) { _ = try await run(.barrier).confirmed("the cheat code is in a block") }
+
+    func waitForServices() async throws(RPCError) -> UInt64? {
+        let services: [Contact] = try dependents(for: .timeJump)
+        guard !services.isEmpty else { return nil }
+        return try await run(.barrier, with: services).confirmed("the time jump has stopped").blocksAllowed ?? .max
+    }
+
+    func dependents(for purpose: BarrierPurpose) throws(RPCError) -> [Contact] {
+        do { return try extensions.compactMap(\.dependents).flatMap { try $0(purpose) } } catch {
+            throw .server("cannot list the network's services: \(error.readableDescription)")
+        }
+    }
+
+    /// It continues if the client disconnects, so that no rollback is left half done and no service paused.
+    func run(
+        _ goal: OperationGoal, with dependents: [Contact] = [], timeout: Duration = NetworkOperation.timeout,
+        plan: Planner? = nil
+    ) async -> OperationResult {
+        let contacts: [Contact] = await nodes() + dependents
+        return await Task { await drive(goal, contacts, timeout: timeout, plan: plan) }.value
+    }
+
+    private func drive(_ goal: OperationGoal, _ contacts: [Contact], timeout: Duration, plan: Planner?) async
+        -> OperationResult
+    {
+        let (events, sink) = AsyncStream.makeStream(of: OperationEvent.self)
+        let start: ContinuousClock.Instant = .now
+        var operation: NetworkOperation = NetworkOperation(
+            goal, id: .random(in: 0 ... .max), among: contacts.map(\.participant), until: timeout)
+        let ticks: Task<Void, Never> = Task {
+            repeat {
+                sink.yield(.tick)
+            } while await Poll(every: NetworkOperation.tickInterval).next() && !host.hasStopped
+            sink.finish()
+        }
+        defer { ticks.cancel() }
+        for await event in events {
+            for action in operation.handle(event, at: .now - start) {
+                switch action {
+                case .ask(let ticket, let request):
+                    Task { sink.yield(.responded(ticket, await ask(contacts[ticket.participant], request))) }
+                case .check(let index):
+                    if absence(of: contacts[index]) == .paused {
+                        sink.yield(.excused(participant: index, reason: ProcessAbsence.paused.rawValue))
+                    }
+                case .plan(let isRecovery):
+                    Task { sink.yield(await plan?(isRecovery) ?? .objected("no rollback was requested")) }
+                case .apply(let plan):
+                    sink.yield(
+                        await host.apply(plan)
+                            ? .applied
+                            : .objected("this node has halted, or another rollback happened at the same time"))
+                case .finish(let result): return result
+                }
+            }
+        }
+        return .incomplete([Absence(name, reason: "it is stopping")])
+    }
+
+    private func absence(of contact: Contact) -> ProcessAbsence? {
+        contact.process.flatMap { network?.absence(of: $0) }
+    }
+
+    private func ask(_ contact: Contact, _ request: PositionRequest) async -> PositionReport {
+        // Another program may have the port of a stopped service. A node's report names the node.
+        if case .dependent = contact.participant.role, let absence = absence(of: contact), absence != .unknown {
+            return PositionReport(.blocked(absence.rawValue))
+        }
+        let report: PositionReport = await contact.ask(request)
+        guard report.progress != .reached, report.position == nil, let absence = absence(of: contact) else {
+            return report
+        }
+        return PositionReport(.blocked(absence.rawValue))
+    }
+
+    /// This node first.
+    private func nodes() async -> [Contact] {
+        let (host, roster, own): (Host, [RosterEntry], Address) = (host, roster, host.publicKey.address)
+        let listen: String = roster.first { $0.address == own }?.listen.description ?? ""
+        var contacts: [Contact] = [Contact(name, .node(own, endpoint: listen)) { await host.report(on: $0) }]
+        for node in roster where node.address != own {
+            let client: RPCClient = client(of: node, in: roster)
+            contacts.append(
+                Contact(node.name, .node(node.address, endpoint: node.listen.description), process: node.process) {
+                    request in
+                    let report: PositionReport = await client.reportOrFailure(on: request)
+                    if report.progress == PositionReport.outdated {
+                        return await host.report(ofPeer: node.address, on: request)
+                    }
+                    return report.node?.address ?? node.address == node.address
+                        ? report : PositionReport(.behind("another node has its port"))
+                })
+        }
+        for peer in await host.peers where !roster.contains(where: { $0.address == peer.address }) {
+            guard let hello = peer.hello else { continue }
+            contacts.append(
+                Contact(hello.name, .node(peer.address, endpoint: "")) {
+                    await host.report(ofPeer: peer.address, on: $0)
+                })
+        }
+        return contacts
+    }
+
+    private func client(of node: RosterEntry, in roster: [RosterEntry]) -> RPCClient {
+        clients.withLock { clients in
+            if let known = clients[node.rpc] { return known }
+            var options: RPCClientOptions = RPCClientOptions()
+            (options.timeout, options.connectionsMax, options.takesPacked, options.repeatsLost) = (
+                Contact.timeout, Self.connectionsMax, false, true
+            )
+            let client: RPCClient = RPCClient(RPCAddress(node.rpc), options)
+            clients = clients.filter { entry in roster.contains { $0.rpc == entry.key } }
+            clients[node.rpc] = client
+            return client
+        }
+    }
+}
+
+extension OperationResult {
+    /// - Parameter state: What is true if the operation is incomplete.
+    func confirmed(_ state: String) throws(RPCError) -> OperationReceipt {
+        let code: Int = RPCError.server("").code
+        switch self {
+        case .done(let confirmation): return confirmation
+        case .refused(let reason): throw RPCError(code: code, message: reason, data: .string("refused"))
+        case .incomplete(let missing):
+            throw RPCError(
+                code: code,
+                message: "\(state); not confirmed by \(missing.isEmpty ? "enough validators" : missing.text)",
+                data: .string("incomplete"))
+        }
+    }
+}

@@ -1,0 +1,57 @@
+import Chain
+import Coordination
+import Node
+import Primitives
+import Waiting
+
+// The running node as a participant of barriers.
+extension Host {
+    /// How long a request for a position is held. The coordinator then learns of new partitions, and asks again.
+    private static let holdMax: Duration = .seconds(1)
+    /// Without a launcher, only silence shows that a peer is paused or partitioned.
+    private static let silenceMax: Duration = .seconds(5)
+    /// A survey may be lost on a link with injected faults.
+    private static let surveyInterval: Duration = .milliseconds(600)
+
+    func report(on request: PositionRequest) async -> PositionReport {
+        let hasEnded: Bool = await changes.wait(atMost: Self.holdMax) {
+            if case .behind = node.progress(towards: request) { hasStopped } else { true }
+        }
+        if !hasEnded { handle(.foundBehind) }
+        var report: PositionReport = node.report(on: request, cut: cutLinks)
+        if board.head < node.tail.height, !hasStopped { await writeSealed() }
+        if let trouble = patience.trouble { report.progress = .blocked(trouble) }
+        return report
+    }
+
+    func report(ofPeer peer: Address, on request: PositionRequest) async -> PositionReport {
+        var report: PositionReport?
+        let hasResponded: Bool = await survey(atMost: Self.silenceMax) {
+            report = node.report(ofPeer: peer, on: request)
+            return report != nil
+        }
+        guard hasResponded, let report else { return PositionReport(.blocked("not responding")) }
+        return report
+    }
+
+    /// Returns whether the pool has all that these peers had sent at the time of the call. Nil stands for all peers.
+    func receiveGossip(from peers: Set<Address>?, atMost timeout: Duration) async -> Bool {
+        // Under load there is always a batch that is being decoded, so later ones are not waited for.
+        var last: Int?
+        return await survey(atMost: timeout) {
+            if last == nil, !node.silentPeers.contains(where: { peers?.contains($0) ?? true }) {
+                last = admissionsEnded + admissionsOpen
+            }
+            return last.map { admissionsEnded >= $0 } ?? false
+        }
+    }
+
+    private func survey(atMost timeout: Duration, until isDone: () -> Bool) async -> Bool {
+        let end: ContinuousClock.Instant = .now + timeout
+        while .now < end, !Task.isCancelled, !hasStopped {
+            handle(.survey)
+            if await changes.wait(atMost: min(Self.surveyInterval, end - .now), until: isDone) { return true }
+        }
+        return false
+    }
+}

@@ -1,0 +1,123 @@
+import Chain
+import ChainClient
+import Coordination
+import Crypto
+import EthRPC
+import JSON
+import Logging
+import Node
+import Primitives
+import RPCServer
+import Ranger
+import Storage
+import Synchronization
+import Validation
+import Waiting
+
+/// Plans and signs the rollbacks that this node coordinates.
+struct NetworkRollbacks: RollbackService {
+    let coordinator: Coordinator
+    let readers: StoreReaderPool
+    /// The key that the network's nodes trust.
+    let key: NodeKey
+
+    private var host: Host { coordinator.host }
+
+    private static let gossipTimeout: Duration = .seconds(12)
+    /// For proofs against further signers of the block. A validator that is convicted later stays in the council.
+    private static let recoveryDelay: Duration = .milliseconds(500)
+
+    func prepareSnapshot() async throws(RPCError) {
+        let holders: Set<Address> = try await coordinator.run(.snapshot).confirmed("no snapshot was taken")
+            .nodesWithTransactions
+        guard !holders.isEmpty, await !host.receiveGossip(from: holders, atMost: Self.gossipTimeout) else { return }
+        throw .server("no snapshot was taken: timed out waiting for the pending transactions of other nodes")
+    }
+
+    func rollBack(_ choose: @escaping @Sendable () async throws(RPCError) -> RollbackRequest?) async throws(RPCError)
+        -> (record: RecoveryRecord, absent: JSONValue)?
+    {
+        let chosen: Mutex<Result<RecoveryRecord?, RPCError>?> = Mutex(nil)
+        let result: OperationResult = await coordinator.run(.rollback, with: try coordinator.dependents(for: .rollback))
+        { isRecovery in
+            var planned: RollbackPlan?
+            do throws(RPCError) {
+                if let request = try await choose() { planned = try await plan(request, isRecovery: isRecovery) }
+                chosen.withLock { $0 = .success(planned?.decision.recovery) }
+            } catch { chosen.withLock { $0 = .failure(error) } }
+            return planned.map { .planned($0) } ?? .objected("there is no plan")
+        }
+        // The outer nil means that the operation has ended before its plan.
+        let record: RecoveryRecord?? = try chosen.withLock { $0 }.map { outcome throws(RPCError) in try outcome.get() }
+        if case .some(nil) = record { return nil }
+        let done: OperationReceipt = try result.confirmed("the rollback has begun, and will spread")
+        return record?.map { ($0, JSONValue(done.absent.json)) }
+    }
+
+    private func plan(_ request: RollbackRequest, isRecovery: Bool) async throws(RPCError) -> RollbackPlan {
+        try requireEndOfRun(at: request.height)
+        let proposal: ProposedRollback = ProposedRollback(
+            height: request.height, keepsTransactions: request.keepsTransactions,
+            keptHeight: { try await coordinator.extensions.compactMap(\.keptHeight).first?($0, request.height) })
+        for objection in coordinator.extensions.compactMap(\.rollbackObjection) {
+            guard let reason = await objection(proposal) else { continue }
+            // A halted chain has no other way to continue.
+            guard isRecovery else { throw .server("a rollback to block \(request.height) \(reason)") }
+            host.log.warning("the recovery \(reason)")
+        }
+        let (council, eras, peers) = await host.moment {
+            ($0.council(at: request.height + 1), $0.eras, $0.peers.map(\.address))
+        }.answer
+        // The launcher may have deleted validators of that time, and the chain would wait for their votes.
+        let existing: [Address]? = coordinator.network.map { $0.roster.map(\.address) + peers }
+        let staying: [CouncilMember] = council.members.filter {
+            !request.without.contains($0.address) && existing?.contains($0.address) != false
+        }
+        guard let next = try? Council(staying, committeeSize: council.committeeSize) else {
+            throw .server("the council would be empty: use `recover --keep` to keep all validators")
+        }
+        let record: RecoveryRecord = eras.next(
+            from: request.height, request.block, next, decidedAt: request.decidedAt ?? WallClock.milliseconds,
+            keepsTransactions: request.keepsTransactions)
+        return RollbackPlan(
+            Decision(record, of: eras.genesis, by: [key]), of: eras.genesis, restoring: request.restoring,
+            removing: request.without)
+    }
+
+    /// A run of derived blocks is sealed as a whole, so the chain cannot end inside it.
+    private func requireEndOfRun(at height: Height) throws(RPCError) {
+        guard let run = try read({ view throws(StorageError) in try view.run(containing: height + 1) }) else { return }
+        throw .server(
+            "blocks \(run.header.number) to \(run.height) were mined as one run, which cannot be split: roll back to "
+                + "block \(run.header.number - 1) or block \(run.height)")
+    }
+
+    private func read<Value: Sendable>(_ body: @Sendable (StoreView) throws(StorageError) -> Value) throws(RPCError)
+        -> Value
+    {
+        do { return try readers.read(body) } catch { throw .server("cannot read the chain: \(error)") }
+    }
+
+    /// For `recoverByItself`. All honest nodes sign the same record, unless one knows more guilty validators.
+    func recover() async {
+        await pause(Self.recoveryDelay)
+        guard let lastGood = await host.moment({ $0.standstill?.lastGood }).answer else { return }
+        do throws(RPCError) {
+            _ = try await rollBack { () throws(RPCError) in
+                guard let (height, stop) = await host.moment({ $0.standstill }).answer,
+                    let head = try read({ view throws(StorageError) in try view.head(endingAt: height) })
+                else { return nil }
+                var request: RollbackRequest = RollbackRequest(
+                    height: height, block: head.hash, without: stop.guilty, keepsTransactions: true)
+                request.decidedAt = head.extension.timestampMilliseconds
+                return request
+            }
+        } catch {
+            // Another node may have been first.
+            let isHalted: Bool = await host.moment { $0.standstill != nil && !$0.isRollingBack }.answer
+            host.log.log(level: isHalted ? .error : .info, "automatic recovery: \(error.message)")
+            if isHalted { return }
+        }
+        host.log.notice("the network recovered automatically from block \(lastGood)")
+    }
+}

@@ -1,0 +1,38 @@
+import ArgumentParser
+import ChainClient
+import Coordination
+import JSON
+import Launcher
+
+struct WaitCommand: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "wait", abstract: "Wait until every reachable node and service has caught up.",
+        discussion: """
+            Afterwards they all show every block, cheat code and rollback that any node had when the command began. \
+            Stopped, paused and partitioned ones are named. If another one is late, the exit code is 1.
+            """)
+
+    @Option(help: "The longest time to wait, such as 10s (default: as long as the late nodes make progress).")
+    var timeout: DurationArgument?
+    @Flag(help: "Print a JSON object with the fields \"position\" and \"absent\".")
+    var json: Bool = false
+    @OptionGroup var options: FolderOptions
+
+    func validate() throws {
+        guard timeout?.duration != .zero else { throw ValidationError("--timeout: expected more than 0") }
+    }
+
+    func run() async throws {
+        let (network, timeout): (LocalNetwork, Duration?) = (try options.network(), timeout?.duration)
+        let result = try await interruptible { () throws(TestnetError) in
+            try await network.barrier(includingServices: true, timeout: timeout)
+        }
+        guard let (position, absent) = result else {
+            throw TestnetError.operation("cannot wait", reason: "the nodes run an older version; restart them")
+        }
+        guard !json else { return sayJSON(["position": position.json, "absent": absent.json]) }
+        say(
+            "every node and service has reached block \(position.height)"
+                + (absent.isEmpty ? "" : ", except \(absent.text)"))
+    }
+}

@@ -1,0 +1,53 @@
+import ChainAccess
+import ChainClient
+package import Coordination
+import JSON
+import Primitives
+
+extension LocalNetwork {
+    /// How much longer than its own timeout a coordinator may take to respond.
+    private static let responseMargin: Duration = .seconds(5)
+
+    /// Returns once every reachable node has all that any of them had, and they are connected (docs/coordination.md).
+    ///
+    /// - Parameters:
+    ///   - node: The coordinator. By default, one on the side of a partition that has the most validators.
+    ///   - timeout: Nil to wait for as long as the late nodes make progress.
+    /// - Returns: Nil if the nodes run a version without barriers.
+    @discardableResult
+    package func barrier(through node: NodeRecord? = nil, includingServices: Bool = false, timeout: Duration? = nil)
+        async throws(TestnetError) -> (position: Position, absent: [Absence])?
+    {
+        var candidates: ArraySlice<NodeRecord> = (node.map { [$0] } ?? Links(self).groups.first ?? [])[...]
+        let start: ContinuousClock.Instant = .now
+        var patience: Patience = Patience(timeout ?? Readiness.deadline, from: start)
+        while let coordinator = candidates.first {
+            let slice: Duration = max(
+                .milliseconds(1),
+                min(NetworkOperation.timeout, timeout.map { start + $0 - .now } ?? NetworkOperation.timeout))
+            let request: RPCRequest = RPCRequest.barrier(timeout: slice, includingServices: includingServices)
+            do throws(ChainError) {
+                let result: JSONTree = try await client(coordinator, timeout: slice + Self.responseMargin)
+                    .cancellableResult(of: request)
+                return try (Position(result.field("position")), [Absence](absentIn: result))
+            } catch {
+                guard !Task.isCancelled else { throw .waitGivenUp }
+                if case .rejected(let rejection) = error, rejection.data == "incomplete" {
+                    guard patience.isOver(timeout == nil ? rejection.message : nil, at: .now) else { continue }
+                    throw .operation(
+                        "the network has not caught up", reason: "\(rejection.message). See \(command("status"))")
+                }
+                candidates.removeFirst()
+                if candidates.isEmpty, error.rejection == .unknownMethod { return nil }
+                if candidates.isEmpty { throw TestnetError(error) }
+            }
+        }
+        throw isDown
+    }
+
+    /// Continues a paused node, with the link faults that are in force now.
+    package func resume(_ node: NodeRecord) async throws(TestnetError) {
+        try setPaused(false, node)
+        try await Links(self).update(node)
+    }
+}

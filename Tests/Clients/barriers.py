@@ -1,0 +1,105 @@
+#!/usr/bin/env python3
+"""Tests that commands and cheat codes return when they have taken effect. No test sleeps or asks twice.
+
+    barriers.py --program PATH [TEST ...]
+"""
+
+import json
+import unittest
+import urllib.request
+
+from anvil import DEADLINE, DEV0, DEV1, STRANGER
+from network import Network, main
+
+MINORITY = ("partition", "cn1", "/", "cn2,cn3,cn4,rn1")
+
+
+class Case(unittest.TestCase):
+    def expect_balance(self, nodes, amount):
+        self.assertEqual([int(node("eth_getBalance", STRANGER, "latest"), 16) for node in nodes], [amount] * len(nodes))
+
+
+class Nodes(Case):
+    def setUp(self):
+        self.network = Network(self.addCleanup)
+        self.nodes = self.network.nodes
+
+    def test_only_the_side_with_a_quorum_can_revert(self):
+        cn1, cn2, *_ = self.nodes
+        snapshot = cn1("evm_snapshot")
+        cn1("anvil_setBalance", STRANGER, 5)
+        self.network.succeed(*MINORITY)
+        for call in (("evm_revert", snapshot), ("evm_snapshot",)):
+            self.assertEqual(cn1.answer(*call)["error"]["data"], "refused")
+        self.expect_balance(self.nodes, 5)
+        self.assertTrue(cn2("evm_revert", snapshot))
+        self.expect_balance(self.nodes[1:], 0)
+        self.assertEqual(cn1.answer("anvil_setBalance", STRANGER, 9)["error"]["data"], "incomplete")
+        cn2("anvil_setBalance", STRANGER, 7)
+        self.assertEqual(self.network.wait(), {"cn1": "partitioned"})
+        self.network.succeed("heal")
+        self.expect_balance(self.nodes, 7)
+
+    def test_a_node_that_returns_has_what_it_missed(self):
+        cn1, cn2, *_ = self.nodes
+        for command in (MINORITY, ("pause", "cn1"), ("stop", "rn1"), ("heal",)):
+            self.network.succeed(*command)
+        cn2("anvil_setBalance", STRANGER, hex(10**18))
+        cn2("anvil_impersonateAccount", STRANGER)
+        self.assertEqual(self.network.wait(), {"cn1": "paused", "rn1": "stopped"})
+        self.network.succeed("resume", "cn1")
+        self.expect_balance([cn1], 10**18)
+        self.network.succeed("start", "rn1")
+        self.expect_balance(self.nodes, 10**18)
+        self.assertIsNotNone(self.nodes[-1].pay(STRANGER))
+
+    def test_a_snapshot_at_a_slow_node_has_the_confirmed_blocks(self):
+        cn1, *_, ranger = self.nodes
+        self.network.succeed("delay", "rn1", "700ms")
+        cn1.pay()
+        self.assertTrue(cn1("evm_revert", ranger("evm_snapshot")))
+        self.expect_balance(self.nodes, 1)
+
+    def test_kept_transactions_and_cheat_codes_keep_their_order_across_a_restart(self):
+        cn1 = self.nodes[0]
+        first = cn1.pay(DEV0, maxPriorityFeePerGas=hex(10**9))
+        cn1("anvil_setBalance", STRANGER, 10)
+        second = cn1.pay(DEV1, maxPriorityFeePerGas=hex(9 * 10**9))
+        self.network.succeed("rollback", "0", "--keep-transactions")
+        self.expect_balance(self.nodes, 11)
+        cn1("evm_setAutomine", False)
+        for command in (("rollback", "0", "--keep-transactions"), ("down",), ("up",)):
+            self.network.succeed(*command)
+        cn1("evm_mine")
+        self.expect_balance(self.nodes, 11)
+        self.assertEqual([cn1("eth_getTransactionReceipt", sent)["blockNumber"] for sent in (first, second)], ["0x1", "0x2"])
+
+    def test_commands_fail_without_an_answer(self):
+        self.network.succeed("delay", "rn1", "3s")
+        self.nodes[0].pay()
+        self.assertEqual(self.network.command("wait", "--timeout", "200ms").returncode, 1)
+        self.network.succeed("down")
+        self.assertEqual([self.network.command(name).returncode for name in ("recover", "wait", "heal")], [1, 1, 1])
+
+
+class Services(Case):
+    def test_a_hub_answers_a_close_inside_a_time_jump(self):
+        network = Network(self.addCleanup, "--like", "anvil", "--validators", "1", "--rangers", "0")
+        [rpc] = network.nodes
+        network.succeed("channel", "up")
+        network.succeed("channel", "pay", "alice", "hub1", "10")
+        rpc("evm_setAutomine", False)
+
+        def service(name):
+            return next(node for node in rpc("channel_nodes") if node["name"] == name)
+
+        close = urllib.request.Request(service("alice")["url"] + "/v1/channels/hub1/close", json.dumps({"force": True}).encode())
+        urllib.request.urlopen(close, timeout=DEADLINE).close()
+        rpc("hardhat_mine", hex(1_000))
+        rpc("hardhat_mine", hex(5))
+        [settled] = [channel for channel in service("hub1")["status"]["channels"] if channel["state"] == "settled"]
+        self.assertEqual(int(settled["net"]), 10 * 10**18)
+
+
+if __name__ == "__main__":
+    main(__doc__)
