@@ -68,6 +68,21 @@ struct `The repository` {
     }
 
     @Test
+    func `sleeps, ignored failures and missing numbers do not spread`() throws {
+        for rule in [AnswerRules.sleeps, AnswerRules.ignoredFailures, AnswerRules.missingNumbers] {
+            expectNone(try Self.files(in: "Sources").flatMap { AnswerRules.violations(of: rule, in: $0) })
+        }
+    }
+
+    @Test
+    func `requests are typed`() throws {
+        expectNone(try Self.files(in: "Sources").flatMap(AnswerRules.callsByName))
+        #expect(
+            AnswerRules.callsByName(SourceFile(path: "Sources/Tools/Load/A.swift", source: #"c.call("eth_chainId")"#))
+                .count == 1)
+    }
+
+    @Test
     func `no test returns silently when a pattern does not match`() throws {
         expectNone(try Self.files(in: "Tests").flatMap(SilentGuardRules.violations))
     }
