@@ -270,11 +270,9 @@ let tools: [Target] = [
     pure(
         "Simulator",
         uses: [
-            "Primitives", "Health", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs",
-            "Wasm", "ChainAccess", "OffChain", "NativeCalls", "Governance", "EconomyContracts", "EconomyAgents",
-            "ChildChainContracts", "ChildChainAgents", "CourtContracts", "CourtAgents", "ChannelAgents", "PlasmaAgents",
-            "ShardContracts", "ShardAgents", "SystemContracts", "Coordination", "Consensus", "Ranger", "Node",
-            "Misconduct", "Lab",
+            "Primitives", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs",
+            "ChainAccess", "OffChain", "NativeCalls", "EconomyContracts", "EconomyAgents", "ChildChainContracts",
+            "ShardContracts", "SystemContracts", "Coordination", "Consensus", "Ranger", "Node", "Misconduct", "Lab",
         ]),
     // Reads the scenario files of the lab.
     shell("Scenarios", uses: ["Platform", "Primitives", "JSON", "FaultProofs", "Configuration", "Lab"]),
@@ -319,6 +317,36 @@ let tools: [Target] = [
         ]),
 ]
 
+// The simulation of each feature. That of child chains also combines the others.
+let featureSimulators: [Target] = [
+    pure(
+        "CourtSimulator",
+        uses: [
+            "Primitives", "Crypto", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts", "CourtAgents", "Simulator",
+        ]),
+    pure(
+        "ChannelSimulator",
+        uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "OffChain", "ChannelAgents", "Simulator"]),
+    pure(
+        "PlasmaSimulator",
+        uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "OffChain", "PlasmaAgents", "Simulator"]),
+    pure(
+        "ShardSimulator",
+        uses: [
+            "Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "ChainAccess", "NativeCalls",
+            "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents", "Node", "Misconduct",
+            "Simulator",
+        ]),
+    pure(
+        "ChildChainSimulator",
+        uses: [
+            "Primitives", "Health", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess",
+            "Governance", "EconomyContracts", "EconomyAgents", "ChildChainContracts", "ChildChainAgents",
+            "CourtContracts", "CourtAgents", "ChannelAgents", "PlasmaAgents", "Ranger", "Node", "Misconduct",
+            "Simulator", "CourtSimulator", "ChannelSimulator", "PlasmaSimulator", "ShardSimulator",
+        ]),
+]
+
 // The commands of each feature, and its part of the dashboard.
 let featureCommands: [Target] = [
     shell(
@@ -335,7 +363,8 @@ let featureCommands: [Target] = [
         uses: [
             "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "ChainAccess",
             "ChildChainContracts", "ChildChainAgents", "Misconduct", "Configuration", "ChainClient", "NodeHost",
-            "ChildChainService", "Scenarios", "Launcher", "LabRunner", "Commands", .arguments,
+            "ChildChainService", "Simulator", "Scenarios", "Launcher", "LabRunner", "Commands", "ChildChainSimulator",
+            .arguments,
         ], excluding: ["Dashboard"]),
     // Deploys the token bridge between a chain and its child, and moves tokens over it.
     shell(
@@ -350,24 +379,24 @@ let featureCommands: [Target] = [
         "CourtCommands",
         uses: [
             "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts",
-            "CourtAgents", "Configuration", "ChainClient", "NodeHost", "CourtService", "Scenarios", "Launcher",
-            "LabRunner", "Commands", .arguments,
+            "CourtAgents", "Configuration", "ChainClient", "NodeHost", "CourtService", "Simulator", "Scenarios",
+            "Launcher", "LabRunner", "Commands", "CourtSimulator", .arguments,
         ], excluding: ["Dashboard"]),
 
     shell(
         "ChannelCommands",
         uses: [
             "Waiting", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "ChannelAgents", "Configuration",
-            "ChainClient", "ServiceHost", "ChannelService", "Scenarios", "Launcher", "LabRunner", "Commands",
-            .arguments,
+            "ChainClient", "ServiceHost", "ChannelService", "Simulator", "Scenarios", "Launcher", "LabRunner",
+            "Commands", "ChannelSimulator", .arguments,
         ], excluding: ["Dashboard"]),
 
     shell(
         "PlasmaCommands",
         uses: [
             "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "OffChain", "PlasmaAgents",
-            "Configuration", "ChainClient", "ServiceHost", "PlasmaService", "Scenarios", "Launcher", "LabRunner",
-            "Commands", .arguments,
+            "Configuration", "ChainClient", "ServiceHost", "PlasmaService", "Simulator", "Scenarios", "Launcher",
+            "LabRunner", "Commands", "PlasmaSimulator", .arguments,
         ], excluding: ["Dashboard"]),
     shell(
         "ReserveCommands",
@@ -386,7 +415,8 @@ let featureCommands: [Target] = [
         uses: [
             "Platform", "Waiting", "Primitives", "Crypto", "JSON", "ABI", "EVM", "Chain", "ChainAccess", "NativeCalls",
             "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents", "Coordination", "Configuration",
-            "ChainClient", "NodeHost", "ServiceHost", "ShardService", "Launcher", "Load", "Commands", .arguments,
+            "ChainClient", "NodeHost", "ServiceHost", "ShardService", "Simulator", "Launcher", "Load", "Commands",
+            "ShardSimulator", .arguments,
         ], excluding: ["Dashboard"]),
 ]
 
@@ -516,24 +546,29 @@ let tests: [Target] = [
         uses: [
             "Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess", "NativeCalls",
             "Governance", "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Node", "Misconduct",
-            "Simulator", "SampleChain", "ContractCases",
+            "Simulator", "ChildChainSimulator", "SampleChain", "ContractCases",
         ]),
     tests(
         "CourtTests",
         uses: [
             "Primitives", "Crypto", "ABI", "Chain", "Validation", "FaultProofs", "Wasm", "ChainAccess",
             "CourtContracts", "CourtAgents", "SystemContracts", "Misconduct", "Configuration", "Simulator",
-            "SampleChain", "WasmCases", "CourtCases",
+            "CourtSimulator", "SampleChain", "WasmCases", "CourtCases",
         ]),
-    tests("ChannelTests", uses: ["Primitives", "Crypto", "OffChain", "ChannelAgents", "Configuration", "Simulator"]),
+    tests(
+        "ChannelTests",
+        uses: ["Primitives", "Crypto", "OffChain", "ChannelAgents", "Configuration", "Simulator", "ChannelSimulator"]),
     tests(
         "PlasmaTests",
-        uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "PlasmaAgents", "Configuration", "Simulator"]),
+        uses: [
+            "Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "PlasmaAgents", "Configuration", "Simulator",
+            "PlasmaSimulator",
+        ]),
     tests(
         "ShardTests",
         uses: [
             "Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "ChainAccess", "NativeCalls",
-            "ChildChainContracts", "ShardContracts", "ShardAgents", "SystemContracts", "Simulator",
+            "ChildChainContracts", "ShardContracts", "ShardAgents", "SystemContracts", "Simulator", "ShardSimulator",
         ]),
     tests("HealthTests", uses: ["Primitives", "Health", "EconomyAgents", "ChildChainAgents", "CourtAgents"]),
     tests("ConsensusTests", uses: ["Primitives", "Crypto", "Chain", "Consensus"]),
@@ -581,7 +616,8 @@ let tests: [Target] = [
         "SimulatorTests",
         uses: [
             "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts", "Consensus",
-            "Ranger", "Node", "Misconduct", "Configuration", "Lab", "Simulator",
+            "Ranger", "Node", "Misconduct", "Configuration", "Lab", "Simulator", "ShardSimulator",
+            "ChildChainSimulator",
         ]),
     tests(
         "LauncherTests",
@@ -616,7 +652,8 @@ let package = Package(
         folder("Sources/Basics", basics), folder("Sources/Blocks", blocks), folder("Sources/Contracts", contracts),
         features(featureRules), folder("Sources/Contracts", assembly), folder("Sources/Node", node),
         folder("Sources/Process", process), features(featureServices), folder("Sources/Tools", tools),
-        features(featureCommands), executable, folder("Tests", samples), folder("Tests/SampleFeature", sampleFeature),
+        features(featureSimulators), features(featureCommands), executable, folder("Tests", samples),
+        folder("Tests/SampleFeature", sampleFeature),
         trials, tests,
     ].flatMap { $0 },
     swiftLanguageModes: [.v6]
@@ -683,7 +720,8 @@ func folder(_ path: String, _ modules: [Target]) -> [Target] {
 /// Places each module in the folder of its feature: `CourtAgents` is in Sources/Features/Court.
 func features(_ modules: [Target]) -> [Target] {
     for module in modules {
-        let layer = ["Contracts", "Agents", "Service", "Commands"].first(where: module.name.hasSuffix) ?? ""
+        let layer =
+            ["Contracts", "Agents", "Service", "Simulator", "Commands"].first(where: module.name.hasSuffix) ?? ""
         module.path = "Sources/Features/\(module.name.dropLast(layer.count))/\(module.name)"
     }
     return modules

@@ -3,6 +3,7 @@ import Primitives
 import Testing
 
 @testable import ChannelAgents
+@testable import ChannelSimulator
 @testable import Simulator
 
 /// Simulated channel nodes on a chain without faults. Alice pays Bob over hub1 and hub2, or over hub3.
@@ -10,15 +11,15 @@ struct ChannelBench {
     var world: World
     var network: SimulatedChannelNetwork
 
-    static func contracts() throws -> SimulatedContracts { try SimulatedContracts(compiled: ShippedFile.compiled) }
+    static func contracts() throws -> ChannelContracts { try ChannelParties.contracts(ShippedFile.compiled) }
 
     /// - Parameter channels: The first of each pair deposits 1,000 peb.
     init(channels: [(Int, Int)]) async throws {
         var scenario = SimulatedScenario(seed: Seed(1))
         (scenario.council, scenario.rangers, scenario.transfers, scenario.blockTime) = (1, 0, 0, .seconds(1))
-        world = Simulation.channelWorld(scenario, contracts: try Self.contracts().channels)
+        world = Simulation.channelWorld(scenario, contracts: try Self.contracts())
         network = SimulatedChannelNetwork(
-            ChannelParties.members(try Self.contracts().channels), generator: SeededGenerator(seed: 1))
+            ChannelParties.members(try Self.contracts()), generator: SeededGenerator(seed: 1))
         await run(seconds: 1)
         for (one, other) in channels {
             try ask(one) { [partner = account(other)] in try $0.open(with: partner, deposit: 1_000) }

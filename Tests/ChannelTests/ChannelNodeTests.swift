@@ -5,6 +5,7 @@ import Primitives
 import Testing
 
 @testable import ChannelAgents
+@testable import ChannelSimulator
 @testable import Simulator
 
 private let (alice, bob, hub1, hub2, hub3, tower) = (0, 1, 2, 3, 4, 5)

@@ -1,6 +1,7 @@
 import Primitives
 import Testing
 
+@testable import ChildChainSimulator
 @testable import Simulator
 
 /// Two chains with Byzantine nodes in either council, two relayers, and an attacker that corrupts their transactions.

@@ -12,6 +12,7 @@ import Node
 import Primitives
 import Testing
 
+@testable import ChildChainSimulator
 @testable import Simulator
 
 /// The shipping relayer between two honest simulated chains.

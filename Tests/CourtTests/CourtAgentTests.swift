@@ -8,6 +8,7 @@ import Synchronization
 import Testing
 import Validation
 
+@testable import CourtSimulator
 @testable import Simulator
 
 /// Reports that its first jobs took a minute, as on a machine that was suspended.

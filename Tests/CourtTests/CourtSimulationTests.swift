@@ -5,6 +5,7 @@ import Fixtures
 import Primitives
 import Testing
 
+@testable import CourtSimulator
 @testable import Simulator
 
 /// The solver and the challenger that ship, on simulated networks with faults.

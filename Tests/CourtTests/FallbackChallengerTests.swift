@@ -6,6 +6,7 @@ import Primitives
 import Testing
 
 @testable import CourtAgents
+@testable import CourtSimulator
 @testable import Simulator
 
 /// The challenger that rangers run by default.

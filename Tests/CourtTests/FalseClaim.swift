@@ -7,6 +7,7 @@ import Crypto
 import Primitives
 import Testing
 
+@testable import CourtSimulator
 @testable import Simulator
 
 /// One validator and one task with a false claim, whose cheating solver has gone. The test steps an agent by hand.

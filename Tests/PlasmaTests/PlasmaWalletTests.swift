@@ -7,21 +7,22 @@ import Primitives
 import Testing
 
 @testable import PlasmaAgents
+@testable import PlasmaSimulator
 @testable import Simulator
 
 struct PlasmaWalletTests {
-    private let contracts: SimulatedContracts
+    private let contract: PlasmaContract
     private var world: World
     private var nodes: SimulatedPlasmaNodes
     private var coin: CoinID = 0
 
     /// Wallet 0 has deposited a coin.
     init() async throws {
-        contracts = try SimulatedContracts(compiled: ShippedFile.compiled)
+        contract = try PlasmaParties.contract(ShippedFile.compiled)
         var scenario = SimulatedScenario(seed: Seed(1))
         (scenario.council, scenario.rangers, scenario.transfers, scenario.blockTime) = (1, 0, 0, .seconds(1))
-        world = World(scenario, funding: contracts.plasma.proxy.genesisAccounts + PlasmaParties.genesisAccounts)
-        nodes = PlasmaParties(contracts.plasma, hasThief: false, drawingFrom: SeededGenerator(seed: 1)).nodes
+        world = World(scenario, funding: contract.proxy.genesisAccounts + PlasmaParties.genesisAccounts)
+        nodes = PlasmaParties(contract, hasThief: false, drawingFrom: SeededGenerator(seed: 1)).nodes
         nodes.loss = 0
         try await run(seconds: 2)
         coin = try #require(nodes.wallets[0].node?.deposit(5, coins: 1, salt: 1).first)
@@ -96,9 +97,9 @@ struct PlasmaWalletTests {
     }
 
     @Test(arguments: UInt64(1)...4) func `the rightful owner gets the coin`(seed: UInt64) async throws {
-        let report = await Simulation.runPlasma(seed: Seed(seed), contracts: contracts)
+        let report = await Simulation.runPlasma(seed: Seed(seed), contract: contract)
         #expect(report.violation == nil)
-        #expect(await Simulation.runPlasma(seed: Seed(seed), contracts: contracts).digest == report.digest)
+        #expect(await Simulation.runPlasma(seed: Seed(seed), contract: contract).digest == report.digest)
     }
 }
 

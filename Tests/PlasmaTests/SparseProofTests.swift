@@ -5,6 +5,7 @@ import Primitives
 import Testing
 
 @testable import PlasmaAgents
+@testable import PlasmaSimulator
 @testable import Simulator
 
 struct SparseProofTests {

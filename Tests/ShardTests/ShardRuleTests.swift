@@ -12,6 +12,7 @@ import SystemContracts
 import Testing
 import Validation
 
+@testable import ShardSimulator
 @testable import Simulator
 
 /// What the contracts refuse. The simulation has the paths that honest agents take.

@@ -2,6 +2,8 @@ import Configuration
 import Primitives
 import Testing
 
+@testable import ChildChainSimulator
+@testable import ShardSimulator
 @testable import Simulator
 
 /// A few runs in a debug build. `scripts/test simulations` runs many more.

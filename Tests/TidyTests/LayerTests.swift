@@ -49,7 +49,7 @@ struct `The layers` {
     }
 
     @Test func `the core reaches a feature's services and commands only through the feature list`() throws {
-        let parts = try modules(endingIn: "Service") + modules(endingIn: "Commands")
+        let parts = try modules(endingIn: "Service") + modules(endingIn: "Commands") + modules(endingIn: "Simulator")
         try expect(["NodeHost", "Launcher", "Commands", "Simulator"], avoid: parts)
     }
 

@@ -12,6 +12,7 @@ package import NodeHost
 import Page
 package import RPCServer
 import Scenarios
+package import Simulator
 import Synchronization
 
 /// Everything that one feature adds to the program, as plain values.
@@ -39,6 +40,8 @@ package struct Feature: Sendable {
     package var statusFields: (@Sendable (LocalNetwork) async -> [String: JSONTree])?
     /// Runs `load` on a network that the feature routes for. It returns nil for any other.
     package var load: (@Sendable (LocalNetwork, LoadOptions) async throws -> (lines: [String], hasSucceeded: Bool)?)?
+    /// By name, what `simulate --feature` runs. Each loads its contracts, and returns the run of one seed.
+    package var simulations: [String: @Sendable () throws -> SimulationRun] = [:]
     /// What `add` does for a new node.
     package var membership: MembershipHooks?
     /// The steps and expectations that it adds to scenario files.

@@ -59,6 +59,8 @@ struct SimulateCommand: AsyncParsableCommand {
     @Flag(
         help: "Simulate any combination of features and operations, such as rollbacks, drills and forged child blocks.")
     var combined = false
+    @Option(help: ArgumentHelp("Run a feature's simulation, also one that has no flag of its own.", valueName: "name"))
+    var feature: String?
 
     @Option(help: "With --honest: run seeds until this many blocks are sealed in total.")
     var blocks: UInt64?
@@ -110,9 +112,8 @@ struct SimulateCommand: AsyncParsableCommand {
         let others = conspiracy || honest || family || small || reachAll || scenario != nil
         let protocols: [String] = [
             (court, "court"), (channels, "channels"), (plasma, "plasma"), (shards, "shards"),
-            (coordination, "coordination"),
-        ]
-        .filter(\.0).map(\.1)
+            (coordination, "coordination"), (feature != nil, "feature"),
+        ].filter(\.0).map(\.1)
         if let name = protocols.first, others || protocols.count > 1 {
             throw ValidationError(
                 "--\(name) can only be combined with --seed, --count, --jobs, --trace, "
@@ -132,7 +133,7 @@ struct SimulateCommand: AsyncParsableCommand {
 
     func run() async throws {
         if let file = scenario { return try runLab(file) }
-        let contracts = try SimulatedContracts(compiled: ShippedFile.compiled)
+        let simulate: SimulationRun = try chosenRun()
         let series = Series(command: self)
         let clock = ContinuousClock()
         let start = clock.now
@@ -140,7 +141,7 @@ struct SimulateCommand: AsyncParsableCommand {
             for _ in 0..<jobs {
                 group.addTask {
                     while let seed = series.next() {
-                        let report = await simulate(seed, contracts)
+                        let report = await simulate(seed, trace)
                         series.add(report, at: clock.now - start)
                     }
                 }
@@ -154,7 +155,7 @@ struct SimulateCommand: AsyncParsableCommand {
         }
         guard tally.failed.isEmpty else {
             say("failed seeds: \(tally.failed.map { "\($0.seed)" }.joined(separator: " "))")
-            if !small, !first, !family, !court, !channels, !plasma, !shards, !coordination, !combined {
+            if !small, !first, named.isEmpty {
                 tally.failed.prefix(Self.smallMax).forEach { explain($0.seed) }
             }
             throw ExitCode(1)
@@ -162,15 +163,22 @@ struct SimulateCommand: AsyncParsableCommand {
         guard !reachAll || tally.isCovered else { throw ExitCode(1) }
     }
 
-    private func simulate(_ seed: Seed, _ contracts: SimulatedContracts) async -> SimulationReport {
-        if channels { return await Simulation.runChannels(seed: seed, contracts: contracts, keepsTrace: trace) }
-        if plasma { return await Simulation.runPlasma(seed: seed, contracts: contracts, keepsTrace: trace) }
-        if coordination { return Simulation.runCoordination(seed: seed, keepsTrace: trace) }
-        if shards { return await Simulation.runShards(seed: seed, keepsTrace: trace) }
-        if combined { return await Simulation.runCombined(seed: seed, contracts: contracts, keepsTrace: trace) }
-        if court { return await Simulation.runCourt(seed: seed, marketCode: contracts.marketCode, keepsTrace: trace) }
-        if family { return await Simulation.runChildChains(seed: seed, keepsTrace: trace) }
-        return Simulation.run(scenario(seed), keepsTrace: trace, keepsNotes: trace)
+    /// The names of the simulations that the options select in place of the council's.
+    private var named: [String] {
+        let flags: [(Bool, String)] = [
+            (family, "child-chains"), (court, "court"), (channels, "channels"), (plasma, "plasma"), (shards, "shards"),
+            (coordination, "coordination"), (combined, "combined"),
+        ]
+        return flags.filter(\.0).map(\.1) + (feature.map { [$0] } ?? [])
+    }
+
+    private func chosenRun() throws -> SimulationRun {
+        guard let name = named.first else { return { Simulation.run(scenario($0), keepsTrace: $1, keepsNotes: $1) } }
+        if name == "coordination" { return { Simulation.runCoordination(seed: $0, keepsTrace: $1) } }
+        if let prepare = Feature.installed.compactMap({ $0.simulations[name] }).first { return try prepare() }
+        throw ValidationError(
+            "there is no simulation \(name): expected one of \(Feature.installed.flatMap { $0.simulations.keys }.sorted().joined(separator: ", "))"
+        )
     }
 
     /// Says what a failure needs.
@@ -203,12 +211,9 @@ struct SimulateCommand: AsyncParsableCommand {
     }
 
     private var kind: String {
-        let flags = [
-            (conspiracy, "collusion"), (honest, "honest"), (family, "child-chains"), (court, "court"),
-            (channels, "channels"), (plasma, "plasma"), (shards, "shards"), (coordination, "coordination"),
-            (combined, "combined"),
-        ]
-        return flags.filter(\.0).map { " --\($1)" }.joined()
+        (feature.map { "feature \($0)" } ?? named.first ?? (conspiracy ? "collusion" : honest ? "honest" : nil)).map {
+            " --\($0)"
+        } ?? ""
     }
 
     /// How a failing seed is run again.

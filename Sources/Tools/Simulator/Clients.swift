@@ -24,7 +24,7 @@ extension World {
     static var inclusionPatience: Duration { .seconds(100) }
 
     /// One wallet sends a little to another, or calls a contract, through some machine that is up.
-    mutating func transfer() {
+    package mutating func transfer() {
         let index = Int(generator.pick(0...UInt64(scenario.council + scenario.rangers - 1)))
         let wallet = Int(generator.pick(0...UInt64(SimulatedNetwork.walletCount - 1)))
         guard let rules = machines[index].node?.rules else { return }

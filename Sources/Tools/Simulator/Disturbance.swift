@@ -1,4 +1,4 @@
-import Misconduct
+package import Misconduct
 import Node
 
 /// Links disturbed by hand, between pairs of machines: for scenarios of the lab.
@@ -70,7 +70,7 @@ extension World {
     }
 
     /// Hands an order to misbehave to every machine, which finds its part in it.
-    mutating func order(_ injection: Injection) {
+    package mutating func order(_ injection: Injection) {
         if injection.level == .sealed { oracle.laxHeights.insert(injection.height) }
         if injection.level == .fork { oracle.expectsForks = true }
         oracle.liars.formUnion(actors(of: injection))

@@ -4,7 +4,7 @@ public import FaultProofs
 import Node
 public import Primitives
 import Ranger
-import Validation
+package import Validation
 
 /// What must hold in every run, checked as it happens.
 public struct Oracle: Sendable {
@@ -24,14 +24,14 @@ public struct Oracle: Sendable {
     /// Nodes whose disks are damaged: what they send may not hold, and yet they accuse nobody and are not accused.
     public var unreliable: Set<Address> = []
     /// The drill blocks that validators were about to send. A proof against one is no false accusation.
-    var drills: [(validator: Address, height: Height)] = []
+    package var drills: [(validator: Address, height: Height)] = []
     /// Heights whose blocks a lax council may seal although they are wrong.
     public var laxHeights: Set<Height> = []
     /// The lowest height at which it did, and what votes were signed for then.
     private var wrong: (height: Height, era: Hash32)?
     public var wrongHeight: Height? { wrong?.height }
     /// Whether an invalid block was sealed, and no rollback has followed yet.
-    var needsRecovery: Bool { wrong?.era == eras.identity.genesis }
+    package var needsRecovery: Bool { wrong?.era == eras.identity.genesis }
     /// Sealed blocks whose validity was checked.
     public private(set) var checkedCount = 0
 
@@ -46,7 +46,7 @@ public struct Oracle: Sendable {
     private var stateOrder: [Hash32] = []
     private let origin: SimulatedNetwork.Origin
     /// The latest decisions by which a machine goes on.
-    private(set) var eras: Eras
+    package private(set) var eras: Eras
     /// All that honest machines have sealed, in whatever era.
     private var everSealed: [Hash32: CertifiedBlock] = [:]
 
@@ -64,14 +64,14 @@ public struct Oracle: Sendable {
         public var isSameRound: Bool { rounds[0] == rounds[1] }
     }
 
-    init(_ origin: SimulatedNetwork.Origin, withstands: Bool) {
+    package init(_ origin: SimulatedNetwork.Origin, withstands: Bool) {
         self.origin = origin
         eras = Eras(origin.spec.genesis.identity)
         self.withstands = withstands
         keep(State(block: origin.block, ledger: origin.ledger))
     }
 
-    mutating func report(_ violation: Violation) {
+    package mutating func report(_ violation: Violation) {
         if self.violation == nil { self.violation = violation }
     }
 
@@ -171,7 +171,7 @@ public struct Oracle: Sendable {
     }
 
     /// The state after `block`, for machines that have executed it too, so that they need not copy their own.
-    func ledger(after block: Hash32) -> MemoryLedger? { states[block]?.ledger }
+    package func ledger(after block: Hash32) -> MemoryLedger? { states[block]?.ledger }
 
     // MARK: Proofs
 
@@ -189,7 +189,7 @@ public struct Oracle: Sendable {
         }
     }
 
-    mutating func recorded(_ fault: ProvenFault, by machine: String) {
+    package mutating func recorded(_ fault: ProvenFault, by machine: String) {
         faults.append((fault, machine))
         for guilty in fault.guilty where !liars.contains(guilty) {
             guard fault.isSealed || !drills.contains(where: { $0 == (guilty, fault.height) }) else { continue }

@@ -226,7 +226,7 @@ extension World {
     }
 
     /// A view of the running machine among `indices` with the latest era and the highest head.
-    func view(ofFurthest indices: [Int]) -> SimulatedChainView? {
+    package func view(ofFurthest indices: [Int]) -> SimulatedChainView? {
         func progress(_ index: Int) -> (UInt64, Int) {
             (machines[index].disk.eras.latest?.era ?? 0, machines[index].disk.blocks.count)
         }
@@ -250,7 +250,7 @@ extension World {
 }
 
 /// Runs a read that can fail only if the ledger lacks state, which a simulated one never does.
-func readingWholeLedger<Value, Failure>(_ read: () throws(Failure) -> Value) -> Value {
+package func readingWholeLedger<Value, Failure>(_ read: () throws(Failure) -> Value) -> Value {
     do {
         return try read()
     } catch {

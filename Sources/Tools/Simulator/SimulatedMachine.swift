@@ -1,8 +1,8 @@
 public import Chain
 import Consensus
 public import Crypto
-import EconomyAgents
-import FaultProofs
+package import EconomyAgents
+package import FaultProofs
 public import Misconduct
 public import Node
 public import Primitives
@@ -12,17 +12,17 @@ public import Validation
 /// One computer of the simulated network: its disk outlives the node that runs on it.
 public struct SimulatedMachine: Sendable {
     /// What the chain store held at some moment.
-    struct Store: Sendable {
-        var ledger: MemoryLedger
+    package struct Store: Sendable {
+        package var ledger: MemoryLedger
         var tail: ChainHead
-        var blockCount = 0
+        package var blockCount = 0
     }
 
-    struct Disk: Sendable {
+    package struct Disk: Sendable {
         var store: Store
         /// The decisions by which its chain has gone on.
-        var eras: Eras
-        var blocks: [CertifiedBlock] = []
+        package var eras: Eras
+        package var blocks: [CertifiedBlock] = []
         /// Blocks above the validated head that a ranger follows.
         var followed: [CertifiedBlock] = []
         /// What would be left of the store after a power cut, by the time from which on it is safe; oldest first.
@@ -32,10 +32,10 @@ public struct SimulatedMachine: Sendable {
         var lacksVotes = false
         /// The last height that may hold lost votes, once that is known.
         var silentThrough: Height?
-        var faults: [(id: Hash32, fault: ProvenFault)] = []
+        package var faults: [(id: Hash32, fault: ProvenFault)] = []
         var proofs: [(proof: FaultProof, fault: ProvenFault)] = []
         /// The forensic archive of a ranger.
-        var archive: [SignedVote] = []
+        package var archive: [SignedVote] = []
         /// What clients handed in here, in their envelopes.
         var journal: [Bytes] = []
         /// The overrides that have been pending in this era.
@@ -43,13 +43,13 @@ public struct SimulatedMachine: Sendable {
         /// What the latest rollback has kept, until blocks include it.
         var replay: ReplayQueue = ReplayQueue()
         /// The durable injections of this era that an operator has ordered.
-        var injections: [Injection] = []
+        package var injections: [Injection] = []
         /// Heights whose blocks have changed on the medium.
         var damagedBlocks: [Height] = []
         /// The archive is swept when it has grown to so many votes.
         var archiveSweepAt = 4_096
 
-        init(_ origin: SimulatedNetwork.Origin) {
+        package init(_ origin: SimulatedNetwork.Origin) {
             store = Store(ledger: origin.ledger, tail: ChainHead(origin.block, certificate: nil))
             eras = Eras(origin.spec.genesis.identity)
             safe = [(.zero, store)]
@@ -58,29 +58,29 @@ public struct SimulatedMachine: Sendable {
 
     public let index: Int
     public let publicKey: NodePublicKey
-    let settings: NodeSettings
-    var disk: Disk
+    package let settings: NodeSettings
+    package var disk: Disk
     /// nil while it is off.
-    var byzantine: ByzantineNode<SimulatedScheme>?
+    package var byzantine: ByzantineNode<SimulatedScheme>?
     /// How often it was started: what was meant for an earlier life does not arrive.
-    var life = 0
+    package var life = 0
     var timers: [NodeTimer: Int] = [:]
     var timerGeneration = 0
     /// Records on their way to the vote log, oldest first.
     var unsynced: [VoteRecord] = []
     /// After so many more actions it stops, and for how long.
-    var crash: (actions: Int, lasting: Duration)?
+    package var crash: (actions: Int, lasting: Duration)?
     /// When the thread for execution and the one for the vote log have done all they were asked for.
     var ledgerFree = Duration.zero
     var voteLogFree = Duration.zero
     /// Takes care of a ranger's account, where there is an economy.
-    var stakingAgent: StakingAgent?
+    package var stakingAgent: StakingAgent?
     /// Pays the fees of the transactions that its injected faults need.
     var sponsor = SimulatedNetwork.wallet(0)
     /// Milliseconds by which its clock was set wrong.
     var clockError: Int64 = 0
 
-    init(index: Int, publicKey: NodePublicKey, settings: NodeSettings, disk: Disk) {
+    package init(index: Int, publicKey: NodePublicKey, settings: NodeSettings, disk: Disk) {
         self.index = index
         self.publicKey = publicKey
         self.settings = settings
@@ -96,7 +96,7 @@ public struct SimulatedMachine: Sendable {
     /// The identifiers of the fault proofs on its disk.
     public var recordedFaults: [Hash32] { disk.faults.map(\.id) }
 
-    var isOn: Bool { byzantine != nil }
+    package var isOn: Bool { byzantine != nil }
     /// The node that runs on it; nil while it is off.
     public var node: Node<SimulatedScheme>? { byzantine?.node }
     /// What became of the orders to misbehave that it was given since it was started.
@@ -117,12 +117,12 @@ public struct SimulatedMachine: Sendable {
     }
 
     /// Lets `node` run, which was not told to lie yet.
-    mutating func run(_ node: Node<SimulatedScheme>) {
+    package mutating func run(_ node: Node<SimulatedScheme>) {
         let (key, eras) = (publicKey, disk.eras)
         byzantine = ByzantineNode(node, sponsor: sponsor) { Self.signed($0, by: key, eras) }
     }
 
-    func signed(_ vote: Vote) -> SignedVote { Self.signed(vote, by: publicKey, disk.eras) }
+    package func signed(_ vote: Vote) -> SignedVote { Self.signed(vote, by: publicKey, disk.eras) }
 
     private static func signed(_ vote: Vote, by key: NodePublicKey, _ eras: Eras) -> SignedVote {
         let signature = SimulatedScheme().sign(vote.digest(chain: eras.identity(at: vote.height)), by: key)
@@ -138,7 +138,7 @@ public struct SimulatedMachine: Sendable {
 
 extension SimulatedMachine.Disk {
     /// What the host reads after a restart: a proof about the sealed block right above the head freezes it.
-    var frozen: (height: Height, fault: Hash32)? {
+    package var frozen: (height: Height, fault: Hash32)? {
         let next = store.tail.height + 1
         let era = eras.recovery(at: next)?.era ?? 0
         return faults.first { $0.fault.height == next && $0.fault.isSealed && $0.fault.era == era }.map {
@@ -170,7 +170,7 @@ extension SimulatedMachine.Disk {
     /// As many heights of the archive as the store keeps.
     static let archiveHeights: Height = 80
 
-    mutating func archive(_ votes: [SignedVote]) {
+    package mutating func archive(_ votes: [SignedVote]) {
         archive += votes
         guard archive.count > archiveSweepAt else { return }
         defer { archiveSweepAt = 2 * archive.count }
@@ -182,7 +182,7 @@ extension SimulatedMachine.Disk {
     static let voteHeightsKept: Height = 64
     static let votesBeforeSweeping = 1_024
 
-    mutating func append(_ block: CertifiedBlock, leading to: MemoryLedger, safeFrom: Duration) {
+    package mutating func append(_ block: CertifiedBlock, leading to: MemoryLedger, safeFrom: Duration) {
         store.ledger = to
         store.tail = ChainHead(block.block, certificate: block.certificate)
         blocks.append(block)
@@ -196,7 +196,7 @@ extension SimulatedMachine.Disk {
     }
 
     /// Up to `count` sealed blocks from `height` on, in order and without a gap, as the store reads them.
-    func run(from height: Height, count: UInt64) -> [CertifiedBlock] {
+    package func run(from height: Height, count: UInt64) -> [CertifiedBlock] {
         // Both numbers come from a peer: no sum of them may overflow.
         let end = Height(blocks.count + followed.count)
         guard count > 0, height >= 1, height <= end else { return [] }

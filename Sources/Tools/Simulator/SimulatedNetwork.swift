@@ -1,15 +1,15 @@
-import Chain
-import Crypto
+package import Chain
+package import Crypto
 import NativeCalls
-import Primitives
+package import Primitives
 import ShardContracts
 import SystemContracts
-import Validation
+package import Validation
 
 /// The cast of every run: keys, wallets and a genesis that depend on nothing but their number.
-enum SimulatedNetwork {
-    static let chainID: UInt64 = 1_001
-    static let walletCount = 4
+package enum SimulatedNetwork {
+    package static let chainID: UInt64 = 1_001
+    package static let walletCount = 4
     /// Keys and transfers of the first machines and nonces are made once a process; the others each time.
     private static let keptKeys: [NodePublicKey] = (0..<32).map(makeNodeKey)
     private static let keptWallets: [AccountKey] = (0..<walletCount).map(makeWallet)
@@ -26,7 +26,7 @@ enum SimulatedNetwork {
 
     static func nodeSecret(_ index: Int) -> NodeKey { secret("node \(index)") { try NodeKey($0) } }
 
-    static func wallet(_ index: Int) -> AccountKey {
+    package static func wallet(_ index: Int) -> AccountKey {
         index < keptWallets.count ? keptWallets[index] : makeWallet(index)
     }
 
@@ -35,23 +35,23 @@ enum SimulatedNetwork {
     }
 
     /// What every run with a council of one size starts from.
-    struct Origin: Sendable {
+    package struct Origin: Sendable {
         private(set) var spec: ChainSpec
         private(set) var rota: Rota
-        let block: Block
-        let ledger: MemoryLedger
+        package let block: Block
+        package let ledger: MemoryLedger
         /// The sum of the balances in `ledger`.
-        let supply: UInt256
+        package let supply: UInt256
         /// Whether votes and slashing change the council, as on a real network. Otherwise `rota` decides.
         let hasElectedCouncil: Bool
 
-        init(council count: Int, hasEconomy: Bool = false) {
+        package init(council count: Int, hasEconomy: Bool = false) {
             self.init(
                 SimulatedNetwork.genesis(
                     council: count, wallets: SimulatedNetwork.keptWallets, hasEconomy: hasEconomy))
         }
 
-        init(_ genesis: Genesis, hasElectedCouncil: Bool = false) {
+        package init(_ genesis: Genesis, hasElectedCouncil: Bool = false) {
             guard let spec = try? genesis.spec(features: [.shards], verifying: SimulatedScheme()) else {
                 preconditionFailure("a simulated chain has no other features")
             }
@@ -74,7 +74,7 @@ enum SimulatedNetwork {
         }
 
         /// The council of `height`, for a node with this disk.
-        func council(at height: Height, on disk: SimulatedMachine.Disk) -> Council {
+        package func council(at height: Height, on disk: SimulatedMachine.Disk) -> Council {
             let recovery = rota.isSteady ? disk.eras.recovery(at: height) : nil
             if hasElectedCouncil, height > 0 {
                 let blocks = disk.blocks.prefix(Int(height) - 1).dropFirst(Int(recovery?.height ?? 0))
@@ -89,7 +89,7 @@ enum SimulatedNetwork {
         func committee(at height: Height) -> Committee { rota.council(at: height).whole }
     }
 
-    static func origin(council count: Int, hasEconomy: Bool = false) -> Origin {
+    package static func origin(council count: Int, hasEconomy: Bool = false) -> Origin {
         if hasEconomy { return Origin(council: count, hasEconomy: true) }
         return keptOrigins.indices.contains(count - 1) ? keptOrigins[count - 1] : Origin(council: count)
     }
@@ -112,12 +112,12 @@ enum SimulatedNetwork {
         }
     }
 
-    static func member(_ index: Int) -> CouncilMember {
+    package static func member(_ index: Int) -> CouncilMember {
         CouncilMember(publicKey: nodeKey(index), rewardAddress: address("reward \(index)"))
     }
 
     /// Of the machine with this number, where there is an economy.
-    static func rangerAccount(_ index: Int) -> AccountKey { secret("ranger \(index)") { try AccountKey($0) } }
+    package static func rangerAccount(_ index: Int) -> AccountKey { secret("ranger \(index)") { try AccountKey($0) } }
     static let thief = secret("thief") { try AccountKey($0) }
     /// So many machines may be rangers with an account.
     private static let accountsMax = 32
@@ -131,7 +131,7 @@ enum SimulatedNetwork {
         return rules
     }
 
-    static func genesis(council count: Int, wallets: [AccountKey], hasEconomy: Bool = false) -> Genesis {
+    package static func genesis(council count: Int, wallets: [AccountKey], hasEconomy: Bool = false) -> Genesis {
         let players = hasEconomy ? (0..<accountsMax).map(rangerAccount) + [thief] : []
         return genesis(
             council: count, rules(hasEconomy: hasEconomy),
@@ -139,11 +139,12 @@ enum SimulatedNetwork {
     }
 
     /// - Parameter accounts: Beside `counter`.
-    static func genesis(council count: Int, _ rules: ChainRules, _ accounts: [GenesisAccount]) -> Genesis {
+    package static func genesis(council count: Int, _ rules: ChainRules, _ accounts: [GenesisAccount]) -> Genesis {
         genesis(members: (0..<count).map(member), rules, accounts)
     }
 
-    static func genesis(members: [CouncilMember], _ rules: ChainRules, _ accounts: [GenesisAccount]) -> Genesis {
+    package static func genesis(members: [CouncilMember], _ rules: ChainRules, _ accounts: [GenesisAccount]) -> Genesis
+    {
         guard let council = try? Council(members),
             let genesis = try? Genesis(
                 rules: rules, council: council, timestampMilliseconds: World.epoch - 1_000,
@@ -154,16 +155,16 @@ enum SimulatedNetwork {
     }
 
     /// Counts its calls in slot 0 and, for each caller, in the slot of its address; a call with data is reverted.
-    static let counter = address("counter")
+    package static let counter = address("counter")
     // CALLDATASIZE PUSH1 20 JUMPI PUSH0 SLOAD PUSH1 1 ADD DUP1 PUSH0 SSTORE
     // DUP1 CALLER SSTORE PUSH0 MSTORE STOP STOP STOP JUMPDEST PUSH0 PUSH0 REVERT
-    static let counterCode: Bytes = [
+    package static let counterCode: Bytes = [
         0x36, 0x60, 20, 0x57, 0x5f, 0x54, 0x60, 1, 0x01, 0x80, 0x5f, 0x55,
         0x80, 0x33, 0x55, 0x5f, 0x52, 0x00, 0x00, 0x00, 0x5b, 0x5f, 0x5f, 0xfd,
     ]
 
     /// The transaction that a wallet sends with `nonce`: mostly a little money to the next wallet, at times a call.
-    static func transfer(from wallet: Int, nonce: UInt64) -> Transaction {
+    package static func transfer(from wallet: Int, nonce: UInt64) -> Transaction {
         nonce < 32 ? keptTransfers[wallet][Int(nonce)] : makeTransfer(from: wallet, nonce: nonce)
     }
 
@@ -179,7 +180,7 @@ enum SimulatedNetwork {
     /// The same in Klaytn's types, with the first wallet as fee payer; at times an update of the key instead.
     ///
     /// Each key lets the first one sign: clients hand a transaction to any node, however far behind that is.
-    static func sponsored(_ content: Transaction.Content, by sender: AccountKey) -> Transaction {
+    package static func sponsored(_ content: Transaction.Content, by sender: AccountKey) -> Transaction {
         let (nonce, payer) = (content.nonce, wallet(0))
         let isCall = content.to == counter || !content.data.isEmpty
         let purpose: KlaytnType.Purpose =
@@ -196,11 +197,11 @@ enum SimulatedNetwork {
         return transaction
     }
 
-    static func address(_ name: String) -> Address {
+    package static func address(_ name: String) -> Address {
         Address(lastBytesOf: keccak256(Bytes(name.utf8)))
     }
 
-    static func klay(_ amount: UInt64) -> UInt256 {
+    package static func klay(_ amount: UInt64) -> UInt256 {
         UInt256(amount) * 1_000_000_000_000_000_000
     }
 }

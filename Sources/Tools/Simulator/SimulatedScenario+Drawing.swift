@@ -2,7 +2,7 @@ import Chain
 import Crypto
 import Misconduct
 import Node
-import Primitives
+package import Primitives
 
 extension SimulatedScenario {
     /// A scenario with every option drawn from `seed`.
@@ -30,7 +30,7 @@ extension SimulatedScenario {
     }
 
     /// One with the same council throughout.
-    static func drawnSteady(from seed: Seed) -> SimulatedScenario {
+    package static func drawnSteady(from seed: Seed) -> SimulatedScenario {
         var generator = SeededGenerator(seed: seed.value)
         var scenario = SimulatedScenario(seed: seed)
         scenario.council = generator.oneOf([1, 2, 3, 4, 4, 4, 5, 7])
@@ -81,7 +81,7 @@ extension SimulatedScenario {
             fault: generator.oneOf(faults), level: .sealed, height: generator.pick(2...8), seed: generator.next())
     }
 
-    func drawAccident(_ generator: inout SeededGenerator) -> Accident {
+    package func drawAccident(_ generator: inout SeededGenerator) -> Accident {
         let phase = UInt64(safetyPhase.milliseconds)
         let time = Duration.milliseconds(generator.pick(100...phase))
         let lasting = Duration.milliseconds(generator.pick(50...2_000))

@@ -70,7 +70,7 @@ extension SimulatedScenario {
     var doubled: [Int] { Set(accidents.compactMap(\.doubled)).sorted() }
 
     /// Machines that lie without being told to, for whatever reason, ascending.
-    var deceivers: [Int] {
+    package var deceivers: [Int] {
         Set(traitors).union(garblers).union(doubled).union(conspiracy?.liars ?? []).sorted()
     }
 

@@ -18,10 +18,10 @@ public struct SimulationReport: Sendable {
     /// The descendants of `world`.
     var descendants: [World] = []
     /// The features of a combined run, and the operations that took effect, in their order.
-    var combination: (features: [SimulatedFeature], operations: [SimulatedOperation])?
-    var plan: String?
+    package var combination: (features: [SimulatedFeature], operations: [SimulatedOperation])?
+    package var plan: String?
     /// Counts of what has happened, by name.
-    var figures: [(name: String, count: UInt64)] = []
+    package var figures: [(name: String, count: UInt64)] = []
 
     /// What was simulated, on one line.
     public var summary: String { plan ?? scenario.description }
@@ -44,9 +44,7 @@ public enum Simulation {
             _ = world.run(until: scenario.safetyPhase)
             if world.oracle.violation == nil { world.demandProgress() }
         }
-        return SimulationReport(
-            scenario: scenario, violation: world.oracle.violation, height: Height(world.oracle.sealedBlocks.count),
-            digest: world.digest, trace: world.trace, faultsRecorded: world.oracle.faults.count, world: world)
+        return SimulationReport(of: world)
     }
 }
 
@@ -110,3 +108,29 @@ extension SimulatedMachine {
         (node?.ranger.frozen == nil ? node?.tail.height : node?.followedHead) ?? 0
     }
 }
+
+extension SimulationReport {
+    /// Of a root and the chains below it.
+    package init(seed: Seed, worlds: [World], named names: [String]) {
+        var scenario = worlds[0].scenario
+        scenario.seed = seed
+        // What happened on all chains, in the order of time.
+        let lines = zip(names, worlds).flatMap { name, world in
+            world.trace.map { line in
+                let parts = line.split(separator: " ms  ", maxSplits: 1)
+                return (time: Int(parts[0]) ?? 0, text: "\(parts[0]) ms  \(name): \(parts.dropFirst().joined())")
+            }
+        }
+        let trace = lines.enumerated().sorted { ($0.element.time, $0.offset) < ($1.element.time, $1.offset) }
+        self.init(
+            scenario: scenario, violation: worlds.lazy.compactMap(\.oracle.violation).first,
+            height: Height(worlds[0].oracle.sealedBlocks.count), digest: worlds.reduce(0) { $0 ^ $1.digest },
+            trace: trace.map(\.element.text), faultsRecorded: worlds[0].oracle.faults.count, world: worlds[0])
+        descendants = Array(worlds.dropFirst())
+    }
+}
+
+/// Returns the bytes under a key in a file of `configs`.
+package typealias CompiledCode = (_ file: String, _ key: String, _ directory: String) throws -> Bytes
+
+package typealias SimulationRun = @Sendable (Seed, _ keepsTrace: Bool) async -> SimulationReport

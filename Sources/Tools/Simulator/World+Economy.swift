@@ -1,9 +1,9 @@
-import Chain
+package import Chain
 import ChainAccess
 import Crypto
 import EconomyAgents
 import EconomyContracts
-import FaultProofs
+package import FaultProofs
 import Misconduct
 import NativeCalls
 import Node
@@ -29,7 +29,7 @@ extension World {
     public var thiefAddress: Address { SimulatedNetwork.thief.address }
 
     /// A machine has heard of a fault, or found it by itself.
-    mutating func claim(_ proof: FaultProof, _ fault: ProvenFault, of index: Int, isOwn: Bool) {
+    package mutating func claim(_ proof: FaultProof, _ fault: ProvenFault, of index: Int, isOwn: Bool) {
         guard let council = machines[index].node?.councils.inEra(of: proof.recovery).council(at: proof.height)
         else {
             return
@@ -78,7 +78,7 @@ extension World {
     }
 
     /// What a proposer takes: a liar leaves the claims of others out, and puts the thief's transactions first.
-    func chosen(_ candidates: [SentTransaction], by index: Int) -> [SentTransaction] {
+    package func chosen(_ candidates: [SentTransaction], by index: Int) -> [SentTransaction] {
         guard let thief, oracle.liars.contains(machines[index].address) else { return candidates }
         let own = candidates.filter { $0.sender == thief.key.address }
         return own + candidates.filter { $0.sender != thief.key.address && $0.transaction.to != SystemAddress.rangers }

@@ -1,11 +1,11 @@
-import Chain
+package import Chain
 import Consensus
 import Crypto
 import EVM
 import FaultProofs
 import Misconduct
-import Node
-import Primitives
+package import Node
+package import Primitives
 import Ranger
 import Validation
 
@@ -88,7 +88,7 @@ extension World {
         plan(.signed(signed(vote, by: index)), for: index, at: now)
     }
 
-    func signed(_ vote: Vote, by index: Int) -> SignedVote { machines[index].signed(vote) }
+    package func signed(_ vote: Vote, by index: Int) -> SignedVote { machines[index].signed(vote) }
 
     // MARK: Execution
 
@@ -199,7 +199,7 @@ extension World {
 
     // MARK: Transactions
 
-    mutating func entry(for envelope: Bytes, at index: Int) -> OfferedTransaction? {
+    package mutating func entry(for envelope: Bytes, at index: Int) -> OfferedTransaction? {
         guard let known = recover(envelope) else { return nil }
         let ledger = machines[index].disk.store.ledger
         do {
@@ -212,7 +212,7 @@ extension World {
     }
 
     /// Decodes a transaction and recovers its sender, once a run.
-    mutating func recover(_ envelope: Bytes) -> SentTransaction? {
+    package mutating func recover(_ envelope: Bytes) -> SentTransaction? {
         if let known = recovered[envelope] { return known }
         guard let transaction = try? Transaction(envelope: envelope), let sender = try? transaction.recoverSender()
         else { return nil }

@@ -36,7 +36,7 @@ extension World {
         }
     }
 
-    mutating func befall(_ kind: Accident.Kind) {
+    package mutating func befall(_ kind: Accident.Kind) {
         switch kind {
         case .powerCut(let machine, let lasting):
             cutPower(of: machine, lasting: lasting)

@@ -1,6 +1,6 @@
 import Chain
 import Misconduct
-import Node
+package import Node
 import Primitives
 
 /// A connection between two machines; each end knows it by the same number.
@@ -92,13 +92,13 @@ extension World {
         for number in linkByPair.compactMap({ $0 }) where isBroken(links[Int(number) - 1]) { disconnect(number) }
     }
 
-    mutating func plan(_ event: Event, for index: Int, at time: Duration) {
+    package mutating func plan(_ event: Event, for index: Int, at time: Duration) {
         agenda.plan(.event(event, machine: index, life: machines[index].life), at: time)
     }
 
     // MARK: Frames
 
-    mutating func send(_ message: Message, to numbers: [PeerNumber], from index: Int) {
+    package mutating func send(_ message: Message, to numbers: [PeerNumber], from index: Int) {
         let parcel = parcel(message)
         for number in numbers { carry(parcel, over: number, from: index) }
     }

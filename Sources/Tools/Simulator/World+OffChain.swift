@@ -1,11 +1,11 @@
-import Chain
+package import Chain
 import ChainAccess
 import Primitives
 
 // What the simulations of off-chain protocols share.
 extension World {
     /// A chain without features.
-    init(_ scenario: SimulatedScenario, funding accounts: [GenesisAccount]) {
+    package init(_ scenario: SimulatedScenario, funding accounts: [GenesisAccount]) {
         let rules = ChainRules(
             chainID: SimulatedNetwork.chainID, pocFund: SimulatedNetwork.address("poc"),
             kirFund: SimulatedNetwork.address("kir"))
@@ -16,7 +16,7 @@ extension World {
 }
 
 extension SimulationReport {
-    init(of world: World) {
+    package init(of world: World) {
         self.init(
             scenario: world.scenario, violation: world.oracle.violation,
             height: Height(world.oracle.sealedBlocks.count),

@@ -1,10 +1,10 @@
-import Chain
-import Crypto
+package import Chain
+package import Crypto
 import EVM
 import EconomyAgents
 import Misconduct
 import Node
-import Primitives
+package import Primitives
 import Validation
 
 // The chain goes on from a block of its past: somebody decides it, and each disk goes back.
@@ -23,11 +23,13 @@ extension World {
     }
 
     /// The council of `height`, according to the blocks of machine `index`.
-    func council(at height: Height, of index: Int) -> Council { origin.council(at: height, on: machines[index].disk) }
+    package func council(at height: Height, of index: Int) -> Council {
+        origin.council(at: height, on: machines[index].disk)
+    }
 
     /// - Returns: False if the machine is off or has halted.
     @discardableResult
-    mutating func decide(
+    package mutating func decide(
         at index: Int, back blocks: Height, without guilty: [Address] = [], keepsTransactions: Bool = true
     ) -> Bool {
         guard
@@ -65,18 +67,18 @@ extension World {
                 keepsTransactions: keepsTransactions), by: key)
     }
 
-    func hash(at height: Height, of index: Int) -> Hash32 {
+    package func hash(at height: Height, of index: Int) -> Hash32 {
         height == 0 ? genesis.hash : machines[index].disk.blocks[Int(height) - 1].block.hash
     }
 
-    func signed(_ recovery: RecoveryRecord, by key: NodePublicKey = decider) -> Decision {
+    package func signed(_ recovery: RecoveryRecord, by key: NodePublicKey = decider) -> Decision {
         let digest = recovery.identity(of: genesis.identity).genesis
         return Decision(
             recovery, seals: [Seal(validator: key.address, signature: SimulatedScheme().sign(digest, by: key))])
     }
 
     /// Carries out `Action.rollBack`.
-    mutating func rollBack(by eras: Eras, at index: Int) {
+    package mutating func rollBack(by eras: Eras, at index: Int) {
         // Whoever passes a decision on can add seals to it. They neither help nor harm.
         let strange = eras.decisions.first { decision in
             !decision.seals.contains { $0.validator == Self.decider.address }
@@ -165,7 +167,7 @@ extension World {
 }
 
 extension SimulatedMachine.Disk {
-    mutating func rollBack(to store: SimulatedMachine.Store, by eras: Eras, at now: Duration) {
+    package mutating func rollBack(to store: SimulatedMachine.Store, by eras: Eras, at now: Duration) {
         (self.store, self.eras) = (store, eras)
         blocks.removeSubrange(store.blockCount...)
         (followed, votes, safe, silentThrough) = ([], [], [(now, store)], nil)

@@ -4,7 +4,7 @@ import Crypto
 import FaultProofs
 import Misconduct
 public import Node
-import Primitives
+package import Primitives
 import Validation
 
 /// A council and its rangers on a virtual network, clock and disk: the same `Node` as in the processes.
@@ -17,9 +17,9 @@ public struct World: Sendable {
     static let epoch: UInt64 = 1_700_000_000_000
 
     public let scenario: SimulatedScenario
-    public internal(set) var machines: [SimulatedMachine] = []
-    public internal(set) var now: Duration = .zero
-    public internal(set) var oracle: Oracle
+    public package(set) var machines: [SimulatedMachine] = []
+    public package(set) var now: Duration = .zero
+    public package(set) var oracle: Oracle
     /// What the nodes told people, up to `notesMax` notes.
     public internal(set) var notes: [(time: Duration, machine: Int, note: Note)] = []
     static let notesMax = 100_000
@@ -38,14 +38,14 @@ public struct World: Sendable {
     public internal(set) var rangerBlocks: UInt64 = 0
 
     var agenda = Agenda<Happening>()
-    var generator: SeededGenerator
+    package var generator: SeededGenerator
     var links: [Link] = []
     /// The number of the link that is up between two machines, by `pair`.
     var linkByPair: [PeerNumber?]
-    var partition: [Int]?
+    package var partition: [Int]?
     /// Directions in which everything is lost, as `from * machines + to`.
     var lossy: [Int] = []
-    var isCalm = false
+    package var isCalm = false
     /// Links that a scenario of the lab disturbs, machines that it has frozen, and what waits for those.
     var disturbance: Disturbance?
     var paused: [Int] = []
@@ -64,9 +64,9 @@ public struct World: Sendable {
     var calledContracts: Set<Address> = []
     static let recoveredMax = 4_096
     public var genesis: Genesis { origin.spec.genesis }
-    let origin: SimulatedNetwork.Origin
+    package let origin: SimulatedNetwork.Origin
     /// The receipts of each block with transactions that a machine has appended.
-    var receipts: [Hash32: [Receipt]] = [:]
+    package var receipts: [Hash32: [Receipt]] = [:]
     /// The access list of each block that a machine has appended, on a chain with an economy.
     var accessLists: [Hash32: BlockAccessList] = [:]
     let calls = SimulatedCalls()
@@ -113,7 +113,7 @@ public struct World: Sendable {
         self.init(scenario, on: origin.changing(scenario.handovers))
     }
 
-    init(_ scenario: SimulatedScenario, on origin: SimulatedNetwork.Origin) {
+    package init(_ scenario: SimulatedScenario, on origin: SimulatedNetwork.Origin) {
         self.scenario = scenario
         generator = SeededGenerator(seed: scenario.seed.value ^ 0x5eed)
         nonces = Array(repeating: 0, count: SimulatedNetwork.walletCount)
@@ -262,7 +262,7 @@ public struct World: Sendable {
         reveal()
     }
 
-    mutating func deliver(_ event: Event, to index: Int) {
+    package mutating func deliver(_ event: Event, to index: Int) {
         fold(UInt64(index) << 40 ^ UInt64(now.milliseconds))
         witness(event, at: index)
         perform(machines[index].byzantine?.handle(event, at: now) ?? [], of: index)
@@ -281,9 +281,11 @@ public struct World: Sendable {
         }
     }
 
-    func name(_ index: Int) -> String { machines[index].name }
+    package func name(_ index: Int) -> String { machines[index].name }
 
-    var rangers: ArraySlice<SimulatedMachine> { machines[scenario.council..<scenario.council + scenario.rangers] }
+    package var rangers: ArraySlice<SimulatedMachine> {
+        machines[scenario.council..<scenario.council + scenario.rangers]
+    }
 
     // MARK: Trace
 
@@ -292,20 +294,20 @@ public struct World: Sendable {
         digest = (digest ^ word) &* 0x0000_0100_0000_01b3
     }
 
-    mutating func count(_ reach: Reach) { reached[reach.rawValue] += 1 }
+    package mutating func count(_ reach: Reach) { reached[reach.rawValue] += 1 }
 
-    mutating func record(_ text: String) {
+    package mutating func record(_ text: String) {
         guard keepsTrace, trace.count < Self.traceMax else { return }
         trace.append("\(now.milliseconds) ms  \(text)")
     }
 
     /// Adds a line to the digest and the trace.
-    mutating func log(_ text: String) {
+    package mutating func log(_ text: String) {
         for byte in text.utf8 { fold(UInt64(byte)) }
         record(text)
     }
 
-    mutating func take(_ note: Note, of index: Int) {
+    package mutating func take(_ note: Note, of index: Int) {
         fold(note.digestWord)
         if keepsTrace { record("\(name(index)) \(note.logText)") }
         if let reach = note.reach { count(reach) }

@@ -3,6 +3,7 @@ import ChainAccess
 import ChainClient
 import ChannelAgents
 import ChannelService
+import ChannelSimulator
 package import Commands
 import Configuration
 import JSON
@@ -11,6 +12,7 @@ import Launcher
 import Primitives
 import Scenarios
 import ServiceHost
+import Simulator
 
 extension Feature {
     /// Payment channels, after Raiden.
@@ -39,6 +41,10 @@ extension Feature {
         feature.scenarioConditions = [NoChannelLossCondition.self]
         feature.addDashboardFiles()
         feature.dashboardCommands = ["channel up", "channel pay NODE NODE KLAY", "channel inject FAULT"]
+        feature.simulations["channels"] = {
+            let contracts: ChannelContracts = try ChannelParties.contracts(ShippedFile.compiled)
+            return { await Simulation.runChannels(seed: $0, contracts: contracts, keepsTrace: $1) }
+        }
         return feature
     }
 }

@@ -2,10 +2,12 @@ import ArgumentParser
 import ChainAccess
 import ChainClient
 import ChildChainService
+import ChildChainSimulator
 package import Commands
 import Configuration
 import Launcher
 import NodeHost
+import Simulator
 
 extension Feature {
     /// Child chains, their checkpoints and cross-chain messages.
@@ -54,6 +56,11 @@ extension Feature {
         feature.statusLines = { await FamilySurvey.lines(of: $0) }
         feature.statusFields = { await FamilySurvey.above($0).map { ["parent": $0] } ?? [:] }
         feature.addDashboardFiles()
+        feature.simulations["child-chains"] = { { await Simulation.runChildChains(seed: $0, keepsTrace: $1) } }
+        feature.simulations["combined"] = {
+            let contracts: SimulatedContracts = try SimulatedContracts(compiled: ShippedFile.compiled)
+            return { await Simulation.runCombined(seed: $0, contracts: contracts, keepsTrace: $1) }
+        }
         return feature
     }
 }

@@ -1,8 +1,11 @@
 package import Commands
 import CourtAgents
 import CourtService
+import CourtSimulator
 import Launcher
 import NodeHost
+import Primitives
+import Simulator
 
 extension Feature {
     /// Off-chain computation, with disputes decided on chain.
@@ -35,6 +38,10 @@ extension Feature {
         feature.scenarioConditions = [RefutedClaimCondition.self, FinishedTaskCondition.self]
         feature.addDashboardFiles()
         feature.dashboardCommands = ["task market", "task dispute"]
+        feature.simulations["court"] = {
+            let code: Bytes = try ShippedTaskMarket().creationCode
+            return { await Simulation.runCourt(seed: $0, marketCode: code, keepsTrace: $1) }
+        }
         return feature
     }
 }

@@ -7,8 +7,10 @@ import LabRunner
 import Launcher
 import PlasmaAgents
 import PlasmaService
+import PlasmaSimulator
 import Primitives
 import Scenarios
+import Simulator
 
 extension Feature {
     /// Plasma Cash, with exits in two blocks.
@@ -32,6 +34,10 @@ extension Feature {
         feature.dashboardCommands = [
             "plasma up", "plasma pay NODE NODE KLAY", "plasma inject FAULT", "plasma deposit NODE KLAY",
         ]
+        feature.simulations["plasma"] = {
+            let contract: PlasmaContract = try PlasmaParties.contract(ShippedFile.compiled)
+            return { await Simulation.runPlasma(seed: $0, contract: contract, keepsTrace: $1) }
+        }
         return feature
     }
 }

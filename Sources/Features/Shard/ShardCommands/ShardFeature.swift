@@ -4,6 +4,8 @@ import Launcher
 import NativeCalls
 import ShardContracts
 import ShardService
+import ShardSimulator
+import Simulator
 
 extension Feature {
     /// Shards that talk to each other, behind one address.
@@ -35,6 +37,7 @@ extension Feature {
             return (report.lines, report.hasSucceeded)
         }
         feature.addDashboardFiles()
+        feature.simulations["shards"] = { { await Simulation.runShards(seed: $0, keepsTrace: $1) } }
         return feature
     }
 }

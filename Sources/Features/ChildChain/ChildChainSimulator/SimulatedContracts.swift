@@ -1,0 +1,19 @@
+import ChannelAgents
+import ChannelSimulator
+import PlasmaAgents
+import PlasmaSimulator
+package import Primitives
+package import Simulator
+
+/// The contracts that simulated features deploy.
+package struct SimulatedContracts: Sendable {
+    /// The creation code of contracts/TaskMarket.vy.
+    package let marketCode: Bytes
+    let channels: ChannelContracts
+    let plasma: PlasmaContract
+
+    package init(compiled: CompiledCode) throws {
+        marketCode = try compiled("TaskMarket", "bytecode", "court")
+        (channels, plasma) = try (ChannelParties.contracts(compiled), PlasmaParties.contract(compiled))
+    }
+}
