@@ -53,6 +53,22 @@ class Nodes(Case):
         self.expect_balance(self.nodes, 10**18)
         self.assertIsNotNone(self.nodes[-1].pay(STRANGER))
 
+    def test_commands_avoid_a_node_behind_very_slow_links(self):
+        self.network.succeed("delay", "cn1", "10s")
+        self.nodes[1]("anvil_setBalance", STRANGER, 5)
+        self.assertEqual(self.network.wait(), {"cn1": "partitioned"})
+        self.network.succeed("rollback", "0")
+        self.expect_balance(self.nodes[1:], 0)
+
+    def test_a_revert_does_not_need_the_node_that_took_the_snapshot(self):
+        cn1, cn2, *_ = self.nodes
+        cn1("anvil_setBalance", STRANGER, 5)
+        snapshot = cn1("evm_snapshot")
+        cn1.pay()
+        self.network.succeed("pause", "cn1")
+        self.assertTrue(cn2("evm_revert", snapshot))
+        self.expect_balance(self.nodes[1:], 5)
+
     def test_a_snapshot_at_a_slow_node_has_the_confirmed_blocks(self):
         cn1, *_, ranger = self.nodes
         self.network.succeed("delay", "rn1", "700ms")

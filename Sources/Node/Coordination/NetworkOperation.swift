@@ -21,6 +21,7 @@ package struct NetworkOperation: Sendable {
     /// Below the 30 s after which servers and clients give up on a request.
     package static let timeout: Duration = .seconds(25)
     package static let tickInterval: Duration = .milliseconds(100)
+    static let linkDelayMax: Duration = .seconds(4)
     /// A service resumes by itself this long after a request to pause, in case the coordinator has crashed.
     package static let pauseLease: Duration = .seconds(3)
     /// Services have deadlines on chain, so no operation pauses them for longer.
@@ -183,6 +184,8 @@ package struct NetworkOperation: Sendable {
         case .catchUp, .replay:
             // The restored cheat codes and the replayed blocks are part of what the others must reach.
             if plan != nil, let own = attendance.position(of: [0]) { raiseTarget(to: own) }
+        // The services follow the larger side of a partition, and the plan is about to be refused.
+        case .pauseServices where !hasQuorum(attendance.reachable, for: nil): break
         case .pauseServices, .dependents:
             for entry in attendance.entries where entry.hasConfirmed {
                 guard let position = entry.report?.position else { continue }
@@ -281,7 +284,7 @@ package struct NetworkOperation: Sendable {
 
     private var lackOfQuorum: String {
         "\(attendance.entries[0].participant.name) cannot reach a quorum of the validators"
-            + (attendance.absent.isEmpty ? "" : ": \(attendance.absent.text)")
+            + (attendance.absent.isEmpty ? "" : "; absent: \(attendance.absent.text)")
     }
 
     private var confirmation: OperationReceipt {

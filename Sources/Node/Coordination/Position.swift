@@ -114,3 +114,8 @@ package struct VotingSet: Hashable, Sendable {
 
     func hasQuorum(without nodes: Set<Address>) -> Bool { members.count { !nodes.contains($0) } >= quorum }
 }
+
+/// Whether injected faults make a link useless for barriers, which may need several messages over it before their timeout.
+package func countsAsCut(isCut: Bool, delay: Duration, lossPercent: UInt64) -> Bool {
+    isCut || lossPercent == 100 || delay > NetworkOperation.linkDelayMax
+}

@@ -74,6 +74,9 @@ struct HostOverrides: OverrideService {
                 failure = error
             }
         }
+        for node in coordinator.roster {
+            if let bytes = try SavedWork(in: "\(node.process.network)/\(node.name)/data").peek(key) { return bytes }
+        }
         if let failure { throw failure }
         return nil
     }

@@ -1,5 +1,6 @@
 import Chain
 import Configuration
+import Coordination
 import EthRPC
 import Logging
 import Misconduct
@@ -102,13 +103,13 @@ extension FaultRequest {
 }
 
 extension Host {
-    /// A slower link counts as cut, because a barrier may need several messages over it before its timeout.
-    private static let linkDelayMax: Duration = .seconds(4)
 
     /// - Returns: How many live connections a rule is about.
     func setLinks(_ rules: [Address: LinkRule], seed: UInt64) -> Int {
         log.warning("network faults are injected on \(rules.count.counted("link"))")
-        cutLinks = rules.filter { $1.isCut || $1.lossPercent == 100 || $1.delay + $1.jitter > Self.linkDelayMax }.map(
+        cutLinks = rules.filter {
+            countsAsCut(isCut: $1.isCut, delay: $1.delay + $1.jitter, lossPercent: $1.lossPercent)
+        }.map(
             \.key)
         return network?.setLinks(rules, seed: seed) ?? 0
     }

@@ -29,6 +29,12 @@ final class SavedWork: Sendable {
 
     func read(_ key: UInt64) throws -> Bytes? { try withFiles { try use(key, in: &$0) } }
 
+    /// For the folder of a node that is stopped or paused. It changes nothing.
+    func peek(_ key: UInt64) throws -> Bytes? {
+        FileManager.default.fileExists(atPath: path(of: key))
+            ? Bytes(try Data(contentsOf: URL(filePath: path(of: key)))) : nil
+    }
+
     private func use(_ key: UInt64, in files: inout [(key: UInt64, bytes: Int)]) throws -> Bytes? {
         guard let position = files.lastIndex(where: { $0.key == key }) else { return nil }
         files.append(files.remove(at: position))

@@ -1,5 +1,6 @@
 internal import ChainClient
 internal import Configuration
+internal import Coordination
 internal import JSON
 package import Primitives
 
@@ -185,11 +186,13 @@ public struct Links: Sendable {
 
     /// The running nodes in groups that no partition divides. The group with the most validators comes first.
     var groups: [[NodeRecord]] {
-        let state: [Edge: Disturbance] = inForce
+        let cut: [Edge: Disturbance] = inForce.filter {
+            countsAsCut(isCut: $1.isCut, delay: $1.delay + $1.jitter, lossPercent: $1.lossPercent)
+        }
         var groups: [[NodeRecord]] = []
         for node in network.record.nodes where network.isRunning(node) {
             let linked: [[NodeRecord]] = groups.filter {
-                $0.contains { state[Edge($0.name, node.name)]?.isCut != true }
+                $0.contains { cut[Edge($0.name, node.name)] == nil }
             }
             groups = groups.filter { !linked.contains($0) } + [linked.joined() + [node]]
         }

@@ -108,7 +108,7 @@ extension RPCContext {
         throw .internalError("no snapshot id is free")
     }
 
-    /// Returns false if the chain no longer has the snapshot's block, or no running node its pending work.
+    /// Returns false if the chain no longer has the snapshot's block, or no node its pending work.
     fileprivate func revert(to snapshot: ChainMoment, by eras: any RollbackService) async throws(RPCError) -> Bool {
         var work: PendingWork?
         if let service = cheatCodes.overrides, snapshot.serial & ChainMoment.workFlag != 0 {

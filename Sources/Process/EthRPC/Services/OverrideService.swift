@@ -73,6 +73,6 @@ public protocol OverrideService: Sendable {
     /// Keeps `work` under `key`. Returns false if other work has that key.
     func save(_ work: PendingWork, as key: UInt64) -> Result<Bool, FaultRefusal>
 
-    /// What this node keeps under `key`, or else, with `askingOthers`, any running node of its network.
+    /// What this node keeps under `key`, or else, with `askingOthers`, any node of its network.
     func savedWork(_ key: UInt64, askingOthers: Bool) async -> Result<PendingWork?, FaultRefusal>
 }
