@@ -18,7 +18,9 @@ build_release() { is_current "$node_program" || record_build "$node_program" bui
 build_tests() { record_build "$quick_program" build_debug tests; }
 
 # Runs `swift test` on the output of build_tests.
-run_built_tests() { FIRETOWER_EMBEDDED_FILES=$embedded_files swift test --skip-build "$@"; }
+run_built_tests() {
+    FIRETOWER_EMBEDDED_FILES=$embedded_files swift test --skip-build --enable-swift-testing --disable-xctest "$@"
+}
 
 # build_debug PRODUCT|tests. All calls share their options, because other options would compile everything again.
 build_debug() {

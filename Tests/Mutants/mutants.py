@@ -152,7 +152,8 @@ def simulate(bug, witness, options):
 
 def test(bug, witness):
     """The first test that fails with `bug`, or None."""
-    output, code = run(["swift", "test", "--skip-build", "--package-path", COPY, "--filter", "^" + re.escape(witness)], bug)
+    command = ["swift", "test", "--skip-build", "--enable-swift-testing", "--disable-xctest"]
+    output, code = run([*command, "--package-path", COPY, "--filter", "^" + re.escape(witness)], bug)
     if code == 0:
         return None
     failed = re.search(r'^✘ Test (.+?) (?:recorded an issue|failed)', output, re.MULTILINE)
