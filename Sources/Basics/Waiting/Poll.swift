@@ -1,5 +1,6 @@
 /// Sleeps, and returns early if the task is cancelled. Only code whose purpose is a delay or a rate may call it.
 package func pause(_ duration: Duration) async {
+    // The one asynchronous sleep in the program: timeouts and `Poll` are built on it.
     do { try await Task.sleep(for: duration) } catch { precondition(error is CancellationError) }
 }
 

@@ -6,9 +6,8 @@ import Primitives
 import Ranger
 import Validation
 
-// The chain may go on from a block of its past (`RecoveryRecord`). A node that trusts the decision goes back there, begins
-// anew with the peers that it has, and tells them. Whoever has not followed, or has gone on already, signs for something
-// else: until both say the same, the two do not listen to each other.
+// A node that trusts a `RecoveryRecord` rolls back, restarts with the peers that it has, and sends them the record. Nodes
+// in different eras sign for different identities, so they ignore each other's blocks and votes until they agree.
 extension Node {
     /// The decisions by which the chain has come about.
     public var eras: Eras { settings.chain.eras }

@@ -10,7 +10,7 @@ import Primitives
 import Storage
 import Validation
 
-// The chain goes on from a block of its past: the disk first, then the node.
+// A rollback changes the disk first, and then the node.
 extension Host {
     /// Returns whether the node has accepted the record.
     func apply(_ plan: RollbackPlan) -> Bool {

@@ -88,7 +88,7 @@ public struct NetworkRollback: Sendable {
         do { return try await fault()?.recoveryAdvice(command: network.command) } catch { return "\(error)" }
     }
 
-    /// - Throws: Where it is the chain above that decides.
+    /// - Throws: For a child chain, whose parent decides.
     public func requireOwnDecision() throws(TestnetError) {
         guard network.parentNode != nil else { return }
         throw .operation(
@@ -98,7 +98,7 @@ public struct NetworkRollback: Sendable {
                 + "rollback; `status` on the parent chain shows its progress")
     }
 
-    /// Goes on from block `height`, and returns once all running nodes have the next one.
+    /// Rolls back to block `height`. If blocks are timed, it returns once the reachable nodes have the next one.
     ///
     /// - Parameters:
     ///   - guilty: Who loses its seat in the council.

@@ -64,7 +64,7 @@ public struct Oracle: Sendable {
         public var isSameRound: Bool { rounds[0] == rounds[1] }
     }
 
-    package init(_ origin: SimulatedNetwork.Origin, withstands: Bool) {
+    init(_ origin: SimulatedNetwork.Origin, withstands: Bool) {
         self.origin = origin
         eras = Eras(origin.spec.genesis.identity)
         self.withstands = withstands

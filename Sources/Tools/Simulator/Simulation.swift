@@ -110,7 +110,7 @@ extension SimulatedMachine {
 }
 
 extension SimulationReport {
-    /// Of a root and the chains below it.
+    /// Of a root chain and its descendants.
     package init(seed: Seed, worlds: [World], named names: [String]) {
         var scenario = worlds[0].scenario
         scenario.seed = seed

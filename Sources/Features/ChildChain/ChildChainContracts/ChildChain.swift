@@ -267,7 +267,7 @@ struct ChildChain {
         try write(&call)
     }
 
-    /// Forgets what came after the commitment at `index`: the child goes on from there by `recovery`.
+    /// Discards the checkpoints after the one at `index`. The child resumes from there with `recovery`.
     mutating func rollBack<State: StateReader>(
         by recovery: RecoveryRecord, of genesis: ChainIdentity, after index: UInt64, under rules: ChainRules,
         _ call: inout SystemCall<State>

@@ -27,7 +27,7 @@ package protocol BarrierService: Sendable {
     func waitForServices() async throws(RPCError) -> UInt64?
 }
 
-/// From where a chain is to go on, and how.
+/// The block to roll back to, and what to keep.
 public struct RollbackRequest: Hashable, Sendable {
     /// The last block that stays.
     public var height: Height
