@@ -152,12 +152,13 @@ struct Farewell {
             guard try await parent.registration(of: network.record.chainID)?.isFrozen != true else {
                 return try await leave(by: ForcedExit(parent: parent, child: child))
             }
+            // Before the balances: a deposit that arrives between the two reads must show in one of them.
+            let sent = try await parent.messageCounts(with: child.chainID).sent
+            let isOnItsWay = try await sent > child.messageCounts(with: parent.chainID).received
             let rest = try await together(accounts()) {
                 key throws(TestnetError) -> Result<Bool, ChainError> in
                 do throws(ChainError) { return .success(try await sendHome(key)) } catch { return .failure(error) }
             }
-            let sent = try await parent.messageCounts(with: child.chainID).sent
-            let isOnItsWay = try await sent > child.messageCounts(with: parent.chainID).received
             if !isOnItsWay, rest.allSatisfy({ (try? $0.get()) == false }) { break }
             // Somebody may be spending it in the meantime, or the parent is about to freeze the chain.
             for case .failure(let error) in rest { trouble = error.description }
