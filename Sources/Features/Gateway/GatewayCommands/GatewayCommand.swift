@@ -46,7 +46,7 @@ struct GatewayRunCommand: AsyncParsableCommand {
 
     func run() async throws {
         let (rules, seed, settings) = (try faults.rules(), faults.chosenSeed(), try settings())
-        if let network = settings.network, let url = await GatewayFile(in: network).status()?["url"]?.text {
+        if let network = settings.network, let url = try await GatewayFile(in: network).status()?["url"]?.text {
             throw TestnetError.operation(
                 "this network has a gateway at \(url)",
                 reason: "change its faults with `firetower gateway set`, or use --upstream")

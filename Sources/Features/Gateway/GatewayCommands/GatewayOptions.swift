@@ -61,7 +61,7 @@ struct RunningGatewayOptions: ParsableArguments {
 
     func ask(_ method: GatewayMethod, _ parameters: JSONTree...) async throws -> JSONTree {
         let found: String? =
-            if let url { url } else { await GatewayFile(in: service.folder.folder.path).status()?["url"]?.text }
+            if let url { url } else { try await GatewayFile(in: service.folder.folder.path).status()?["url"]?.text }
         guard let found else {
             throw TestnetError.operation(
                 "no gateway is running for \(service.folder.folder.path)",

@@ -1,4 +1,4 @@
-import ChainClient
+package import ChainClient
 package import Configuration
 import Coordination
 package import JSON
@@ -24,11 +24,22 @@ package struct GatewayFile: Sendable {
 
     /// With the gateway's `url`. Nil if none is running: the file outlasts one that was killed, and another network's
     /// gateway may have that port by now.
-    package func status() async -> JSONTree? {
-        guard let url = (try? JSONTree(file: path))?["url"]?.text, let address = try? RPCAddress(parsing: url),
-            let status = try? await RPCClient(address.endpoint, timeout: Self.timeout).call(
-                GatewayMethod.status.rawValue),
-            let served = status["network"]?.text, ServiceFolder.realPath(served) == ServiceFolder.realPath(network)
+    ///
+    /// - Throws: If a server has the port, and does not respond.
+    package func status() async throws(RPCClientError) -> JSONTree? {
+        guard let url = (try? JSONTree(file: path))?["url"]?.text, let address = try? RPCAddress(parsing: url) else {
+            return nil
+        }
+        let status: JSONTree
+        do throws(RPCClientError) {
+            status = try await RPCClient(address.endpoint, timeout: Self.timeout).call(GatewayMethod.status.rawValue)
+        } catch {
+            switch error {
+            case .timedOut, .busy: throw error
+            default: return nil
+            }
+        }
+        guard let served = status["network"]?.text, ServiceFolder.realPath(served) == ServiceFolder.realPath(network)
         else { return nil }
         return status.setting(["url": .string(url)])
     }
@@ -41,14 +52,23 @@ package func gatewayExtension(in node: NodeContext) -> NodeExtension {
     let method = RPCMethod(
         GatewayMethod.status.rawValue,
         "Returns the faults of this network's gateway and the latest requests that they have disturbed, or null if none is running.",
-        result: "object or null", .asking { _, writer in writer.value(JSONValue(await file.status() ?? .null)) })
+        result: "object or null",
+        .asking { _, writer throws(RPCError) in
+            do throws(RPCClientError) { writer.value(JSONValue(try await file.status() ?? .null)) } catch {
+                throw .server("the gateway is not responding: \(error)")
+            }
+        })
     var result: NodeExtension = NodeExtension(methods: { _ in [method] })
     result.dependents = { purpose in
         guard purpose != .timeJump, FileManager.default.fileExists(atPath: file.path) else { return [] }
         return [
             Contact("the gateway", .dependent(stage: 1)) { request in
-                guard let url = await file.status()?["url"]?.text, let address = try? RPCAddress(parsing: url) else {
-                    return PositionReport(.blocked("not responding"))
+                let url: String?
+                do throws(RPCClientError) { url = try await file.status()?["url"]?.text } catch {
+                    return PositionReport(.behind(error.description))
+                }
+                guard let url, let address = try? RPCAddress(parsing: url) else {
+                    return PositionReport(.blocked(ProcessAbsence.stopped.rawValue))
                 }
                 return await RPCClient(address.endpoint, timeout: Contact.timeout).reportOrFailure(
                     on: request, method: GatewayMethod.position.rawValue)
