@@ -61,7 +61,7 @@ extension Node {
                 "its timestamp is more than \(rules.timestampDriftMilliseconds.grouped) ms ahead of this node's clock"
             return refuse(candidate.block, hash: candidate.hash, why: why)
         }
-        if let why = objection(toRulesOf: candidate.block) {
+        if let why = objection(toRulesOf: candidate.block) ?? objection(toOrderOf: candidate) {
             return refuse(candidate.block, hash: candidate.hash, why: why)
         }
         time.beginWork(on: candidate.hash)

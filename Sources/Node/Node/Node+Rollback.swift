@@ -1,6 +1,7 @@
 public import Chain
 import Consensus
 import Crypto
+import EVM
 import FaultProofs
 import Primitives
 import Ranger
@@ -152,6 +153,26 @@ extension Node {
 
     /// Whether kept transactions make the next block due.
     var isReplayDue: Bool { !replay.isEmpty && clock.rhythm != .byHand }
+
+    /// A validator that has missed the discarded blocks does not know their order, so the next proposer takes its turn.
+    /// Later rounds accept any order, because the chain must continue even if the validators' queues differ.
+    func objection(toOrderOf candidate: QBFT.Candidate) -> String? {
+        guard let batch = nextReplay, !candidate.isReproposal, candidate.round <= consensus.committee.faultTolerance
+        else { return nil }
+        let reason: String = "it changes the order of the kept transactions"
+        var rest: ArraySlice<Transaction> = candidate.block.transactions[...]
+        let mayOmit: Bool = nextOverrides.isFull
+        for entry in batch.transactions {
+            if rest.first?.hash == entry.transaction.hash {
+                rest.removeFirst()
+            } else if !mayOmit, pool.contains(entry.transaction.hash),
+                pool.account(entry.sender)?.nonce == entry.transaction.nonce
+            {
+                return reason
+            }
+        }
+        return rest.isEmpty && candidate.block.extension.cheats.overrides.allSatisfy(batch.carries) ? nil : reason
+    }
 
     /// What the next block repeats. One request to mine includes as much as it can.
     var nextReplay: ReplayQueue.Batch? { replay.next(gasLimit: nextGasLimit, merging: clock.rhythm == .byHand) }
