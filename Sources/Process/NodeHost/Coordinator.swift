@@ -22,6 +22,7 @@ final class Coordinator: BarrierService {
     /// They keep their connections from one operation to the next.
     private let clients: Mutex<[Endpoint: RPCClient]> = Mutex([:])
 
+    private static let gossipTimeout: Duration = .seconds(12)
     private static let connectionsMax: Int = 16
 
     init(_ name: String, host: Host, network: (any LaunchedNetwork)?, extensions: [NodeExtension]) {
@@ -32,6 +33,19 @@ final class Coordinator: BarrierService {
     var roster: [RosterEntry] { network?.hasOwnProcesses == true ? network?.roster ?? [] : [] }
 
     func waitForNodes() async throws(RPCError) { _ = try await run(.barrier).confirmed("the cheat code is in a block") }
+
+    func waitForTransactions() async throws(RPCError) {
+        guard await !host.receiveGossip(from: nil, atMost: Host.gossipTime) else { return }
+        try await receiveTransactions(after: .barrier, otherwise: "the pending transactions are not known")
+    }
+
+    /// - Parameter state: What is true if this fails.
+    func receiveTransactions(after goal: OperationGoal, otherwise state: String) async throws(RPCError) {
+        let holders: Set<Address> = try await run(goal).confirmed(state).nodesWithTransactions.subtracting(
+            host.cutLinks)
+        guard !holders.isEmpty, await !host.receiveGossip(from: holders, atMost: Self.gossipTimeout) else { return }
+        throw .server("\(state): timed out waiting for the pending transactions of other nodes")
+    }
 
     func waitForServices() async throws(RPCError) -> UInt64? {
         let services: [Contact] = try dependents(for: .timeJump)

@@ -10,6 +10,8 @@ extension Host {
     private static let holdMax: Duration = .seconds(1)
     /// Without a launcher, only silence shows that a peer is paused or partitioned.
     private static let silenceMax: Duration = .seconds(5)
+    /// Peers usually answer a survey within this time. A paused one delays every `eth_sendTransaction` by it.
+    static let gossipTime: Duration = .milliseconds(100)
     /// A survey may be lost on a link with injected faults.
     private static let surveyInterval: Duration = .milliseconds(600)
 
@@ -25,12 +27,16 @@ extension Host {
     }
 
     func report(ofPeer peer: Address, on request: PositionRequest) async -> PositionReport {
+        func head() -> Height? { node.peers.first { $0.address == peer }?.head }
+        let before: Height? = head()
         var report: PositionReport?
         let hasResponded: Bool = await survey(atMost: Self.silenceMax) {
             report = node.report(ofPeer: peer, on: request)
             return report != nil
         }
-        guard hasResponded, let report else { return PositionReport(.blocked("not responding")) }
+        guard hasResponded, let report else {
+            return PositionReport(head() == before ? .blocked("not responding") : .behind("it is catching up"))
+        }
         return report
     }
 

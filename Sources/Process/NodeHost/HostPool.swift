@@ -3,30 +3,28 @@ import Crypto
 import EthRPC
 import JSON
 import Primitives
+import RPCServer
 
 /// Drops pending transactions. Other nodes are asked by JSON-RPC, at the addresses that the launcher knows.
 struct HostPool: PoolService {
-    let service: HostService
-    /// Nil if no launcher has started this node.
-    let neighbours: (any LaunchedNetwork)?
+    let coordinator: Coordinator
 
     /// Gossip that is in flight during one pass arrives before the next, so passes repeat until one finds nothing. The
     /// limit ends this if a client keeps sending.
     private static let passesMax = 5
-    private static let gossipTimeout: Duration = .milliseconds(500)
 
-    func dropHere(_ selection: PoolSelection) async -> Int {
-        // The gossip of a slower peer is left to the next pass.
-        _ = await service.host.receiveGossip(from: nil, atMost: Self.gossipTimeout)
-        return await service.host.drop(selection)
+    func dropHere(_ selection: PoolSelection) async throws(RPCError) -> Int {
+        try await coordinator.waitForTransactions()
+        return await coordinator.host.drop(selection)
     }
 
     func dropEverywhere(_ selection: PoolSelection) async -> Result<Bool, FaultRefusal> {
-        let others = await neighbours?.running(besides: service.host.publicKey.address) ?? []
+        let others = await coordinator.network?.running(besides: coordinator.host.publicKey.address) ?? []
         var wasPending = false
         var failures: [String: String] = [:]
         for _ in 0..<Self.passesMax {
-            var count = await dropHere(selection)
+            var count: Int
+            do { count = try await dropHere(selection) } catch { return .failure(FaultRefusal(error.message)) }
             for node in others where failures[node.name] == nil {
                 do {
                     count += try await drop(selection, at: node)

@@ -111,11 +111,8 @@ struct HostService: NodeService {
 
     func fault(_ id: Hash32) async -> FaultRecord? { board.fault(id) }
 
-    /// Short, because a paused peer delays every `eth_sendTransaction` by it.
-    private static let gossipTimeout: Duration = .milliseconds(100)
-
-    /// The transactions of a slower peer come in a later block.
-    func awaitGossip() async { _ = await host.receiveGossip(from: nil, atMost: Self.gossipTimeout) }
+    /// Only for choosing a nonce: as on any network, a slower peer may have another transaction with the same one.
+    func awaitGossip() async { _ = await host.receiveGossip(from: nil, atMost: Host.gossipTime) }
 
     func evidence(of fault: FaultRecord) async -> Bytes {
         // It was read when it was recorded.

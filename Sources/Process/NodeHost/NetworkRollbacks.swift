@@ -23,15 +23,11 @@ struct NetworkRollbacks: RollbackService {
 
     private var host: Host { coordinator.host }
 
-    private static let gossipTimeout: Duration = .seconds(12)
     /// For proofs against further signers of the block. A validator that is convicted later stays in the council.
     private static let recoveryDelay: Duration = .milliseconds(500)
 
     func prepareSnapshot() async throws(RPCError) {
-        let holders: Set<Address> = try await coordinator.run(.snapshot).confirmed("no snapshot was taken")
-            .nodesWithTransactions
-        guard !holders.isEmpty, await !host.receiveGossip(from: holders, atMost: Self.gossipTimeout) else { return }
-        throw .server("no snapshot was taken: timed out waiting for the pending transactions of other nodes")
+        try await coordinator.receiveTransactions(after: .snapshot, otherwise: "no snapshot was taken")
     }
 
     func rollBack(_ choose: @escaping @Sendable () async throws(RPCError) -> RollbackRequest?) async throws(RPCError)

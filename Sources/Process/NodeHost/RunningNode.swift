@@ -238,7 +238,7 @@ package struct RunningNode {
             configuration.cheatCodes = settings.cheatCodes
             configuration.cheatCodes.barrier = coordinator
             configuration.cheatCodes.impersonation = neighbours?.impersonationPath.map(ImpersonationFolder.init)
-            configuration.cheatCodes.pool = HostPool(service: service, neighbours: neighbours)
+            configuration.cheatCodes.pool = HostPool(coordinator: coordinator)
         }
         if chain.rules.hasOverrides {
             configuration.cheatCodes.overrides = HostOverrides(

@@ -43,7 +43,9 @@ extension RPCContext {
         var serviceLimit: UInt64? = try await cheatCodes.barrier?.waitForServices()
         while schedule.remaining > 0 {
             // With automine, the call that sent a transaction has waited for its block.
-            if mode != .onDemand, last == 0 || serviceLimit != nil { await node.awaitGossip() }
+            if mode != .onDemand, last == 0 || serviceLimit != nil {
+                try await cheatCodes.barrier?.waitForTransactions()
+            }
             if last > 0 { chainLimit = try await runLengthMax(after: last) }
             let runStep: UInt64 = await service.clock().timestampInterval ?? (mode.waits ? 1 : 0)
             last = try await mine(

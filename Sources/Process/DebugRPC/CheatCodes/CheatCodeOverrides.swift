@@ -37,7 +37,7 @@ extension RPCContext {
     private func waitForUrgentTransactions() async throws(RPCError) {
         guard try await cheatCodes.barrier?.waitForServices() == 1, try miningMode(at: chain.headHeight) != .byHand
         else { return }
-        await node.awaitGossip()
+        try await cheatCodes.barrier?.waitForTransactions()
         guard case .changed(let next) = await node.nextBlock(unlessAt: nil, candidatesMax: Self.urgentTransactionsMax)
         else { return }
         var pending: ArraySlice<Hash32> = next.candidates.map(\.transaction.hash)[...]

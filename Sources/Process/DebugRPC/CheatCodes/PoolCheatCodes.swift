@@ -32,7 +32,7 @@ func poolCheatCodes(_ context: RPCContext, _ pool: any PoolService) -> [RPCMetho
         "Removes transactions from this node's pool only, and returns how many: {hash}, {from}, or {} for all.",
         [.required("filter", Parameter.Kind("object: hash or from"))], result: "number",
         .asking { arguments, writer throws(RPCError) in
-            writer.number(await pool.dropHere(try arguments.read(0, poolSelection)))
+            writer.number(try await pool.dropHere(arguments.read(0, poolSelection)))
         })
     return table + [local]
 }

@@ -21,6 +21,9 @@ package protocol BarrierService: Sendable {
     /// Returns once every reachable node has this node's blocks and overrides.
     func waitForNodes() async throws(RPCError)
 
+    /// Returns once the pool has the transactions that any reachable node had accepted at the time of the call.
+    func waitForTransactions() async throws(RPCError)
+
     /// Returns once every service that has deadlines has submitted what the head requires of it.
     ///
     /// - Returns: How many blocks may be mined before the next call. Nil if there is no such service.
