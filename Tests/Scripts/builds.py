@@ -84,6 +84,15 @@ class BuildTests(unittest.TestCase):
         stage = subprocess.check_output(["bash", "-c", ". scripts/lib.sh; build_stage plan node log"], cwd=self.root, text=True)
         self.assertRegex(stage, r"^\D+1\D+2\D+$")
 
+    def test_a_filter_runs_the_selected_swift_test(self):
+        (self.root / "Package.swift").write_text(MANIFEST.replace('"node")', '"node"), .testTarget(name: "SampleTests")'))
+        (self.root / "Tests/SampleTests").mkdir(parents=True)
+        shutil.copy(REPOSITORY / "Tests/XCTMain.swift", self.root / "Tests")
+        (self.root / "Tests/SampleTests/Sample.swift").write_text("import Testing\n@Test func planted() { #expect(1 + 1 == 3) }\n")
+        run = subprocess.run([self.root / "scripts/test", "--filter", "planted"], capture_output=True, text=True, check=False)
+        self.assertEqual(run.returncode, 1)
+        self.assertIn("Sample.swift:2", run.stdout + run.stderr)
+
     def manifest(self, **variables):
         shutil.copy(REPOSITORY / "Package.swift", self.root)
         return subprocess.check_output(["swift", "package", "dump-package"], cwd=self.root, env=os.environ | variables, text=True)
