@@ -13,8 +13,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Clients"))
 
-from dashboard import Network
 from gateways import gateway
+from network import Network
 from nodes import expect
 
 SCRIPT = """

@@ -18,7 +18,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Clients"))
 from eth_account import Account
 from web3 import Web3
 
-from dashboard import Network
+from network import Network
 from nodes import expect
 from sharded import ShardedNetwork
 

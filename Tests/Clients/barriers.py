@@ -5,6 +5,7 @@
 """
 
 import json
+import signal
 import unittest
 import urllib.request
 
@@ -21,14 +22,14 @@ class Case(unittest.TestCase):
 
 class Nodes(Case):
     def setUp(self):
-        self.network = Network(self.addCleanup)
-        self.nodes = self.network.nodes
+        self.network = self.enterContext(Network(like="anvil", rangers=1))
+        self.nodes = self.network.clients
 
     def test_only_the_side_with_a_quorum_can_revert(self):
         cn1, cn2, *_ = self.nodes
         snapshot = cn1("evm_snapshot")
         cn1("anvil_setBalance", STRANGER, 5)
-        self.network.succeed(*MINORITY)
+        self.network.run(*MINORITY)
         for call in (("evm_revert", snapshot), ("evm_snapshot",)):
             self.assertEqual(cn1.answer(*call)["error"]["data"], "refused")
         self.expect_balance(self.nodes, 5)
@@ -37,27 +38,27 @@ class Nodes(Case):
         self.assertEqual(cn1.answer("anvil_setBalance", STRANGER, 9)["error"]["data"], "incomplete")
         cn2("anvil_setBalance", STRANGER, 7)
         self.assertEqual(self.network.wait(), {"cn1": "partitioned"})
-        self.network.succeed("heal")
+        self.network.run("heal")
         self.expect_balance(self.nodes, 7)
 
     def test_a_node_that_returns_has_what_it_missed(self):
         cn1, cn2, *_ = self.nodes
         for command in (MINORITY, ("pause", "cn1"), ("stop", "rn1"), ("heal",)):
-            self.network.succeed(*command)
+            self.network.run(*command)
         cn2("anvil_setBalance", STRANGER, hex(10**18))
         cn2("anvil_impersonateAccount", STRANGER)
         self.assertEqual(self.network.wait(), {"cn1": "paused", "rn1": "stopped"})
-        self.network.succeed("resume", "cn1")
+        self.network.run("resume", "cn1")
         self.expect_balance([cn1], 10**18)
-        self.network.succeed("start", "rn1")
+        self.network.run("start", "rn1")
         self.expect_balance(self.nodes, 10**18)
         self.assertIsNotNone(self.nodes[-1].pay(STRANGER))
 
     def test_commands_avoid_a_node_behind_very_slow_links(self):
-        self.network.succeed("delay", "cn1", "10s")
+        self.network.run("delay", "cn1", "10s")
         self.nodes[1]("anvil_setBalance", STRANGER, 5)
         self.assertEqual(self.network.wait(), {"cn1": "partitioned"})
-        self.network.succeed("rollback", "0")
+        self.network.run("rollback", "0")
         self.expect_balance(self.nodes[1:], 0)
 
     def test_a_revert_does_not_need_the_node_that_took_the_snapshot(self):
@@ -65,13 +66,13 @@ class Nodes(Case):
         cn1("anvil_setBalance", STRANGER, 5)
         snapshot = cn1("evm_snapshot")
         cn1.pay()
-        self.network.succeed("pause", "cn1")
+        self.network.run("pause", "cn1")
         self.assertTrue(cn2("evm_revert", snapshot))
         self.expect_balance(self.nodes[1:], 5)
 
     def test_a_snapshot_at_a_slow_node_has_the_confirmed_blocks(self):
         cn1, *_, ranger = self.nodes
-        self.network.succeed("delay", "rn1", "700ms")
+        self.network.run("delay", "rn1", "700ms")
         cn1.pay()
         self.assertTrue(cn1("evm_revert", ranger("evm_snapshot")))
         self.expect_balance(self.nodes, 1)
@@ -81,29 +82,66 @@ class Nodes(Case):
         first = cn1.pay(DEV0, maxPriorityFeePerGas=hex(10**9))
         cn1("anvil_setBalance", STRANGER, 10)
         second = cn1.pay(DEV1, maxPriorityFeePerGas=hex(9 * 10**9))
-        self.network.succeed("rollback", "0", "--keep-transactions")
+        self.network.run("rollback", "0", "--keep-transactions")
         self.expect_balance(self.nodes, 11)
         cn1("evm_setAutomine", False)
         for command in (("rollback", "0", "--keep-transactions"), ("down",), ("up",)):
-            self.network.succeed(*command)
+            self.network.run(*command)
         cn1("evm_mine")
         self.expect_balance(self.nodes, 11)
         self.assertEqual([cn1("eth_getTransactionReceipt", sent)["blockNumber"] for sent in (first, second)], ["0x1", "0x2"])
 
+    def test_a_validator_that_missed_the_discarded_blocks_cannot_reorder_them(self):
+        cn1 = self.nodes[0]
+        self.network.run("stop", "cn2")
+        for turn in range(5):
+            cn1("anvil_setBalance", STRANGER, 10 * turn)
+            cn1.pay()
+        cn1("evm_setAutomine", False)
+        for command in (("rollback", "0", "--keep-transactions"), ("start", "cn2")):
+            self.network.run(*command)
+        cn1("evm_mine")
+        # A block shows the cheat codes that were called while it was the head.
+        self.assertEqual([int(cn1("eth_getBalance", STRANGER, hex(height)), 16) for height in range(1, 6)], [10, 20, 30, 40, 41])
+
+    def test_mining_and_dropping_cover_what_a_slow_node_has_accepted(self):
+        cn1, *_, ranger = self.nodes
+        cn1("evm_setAutomine", False)
+        self.network.run("delay", "rn1", "700ms")
+        ranger.pay()
+        cn1("evm_mine")
+        self.expect_balance(self.nodes, 1)
+        ranger.pay()
+        cn1("anvil_dropAllTransactions")
+        cn1("evm_mine")
+        self.expect_balance(self.nodes, 1)
+
     def test_commands_fail_without_an_answer(self):
-        self.network.succeed("delay", "rn1", "3s")
+        self.network.run("delay", "rn1", "3s")
         self.nodes[0].pay()
-        self.assertEqual(self.network.command("wait", "--timeout", "200ms").returncode, 1)
-        self.network.succeed("down")
-        self.assertEqual([self.network.command(name).returncode for name in ("recover", "wait", "heal")], [1, 1, 1])
+        self.assertEqual(self.network.exit_code("wait", "--timeout", "200ms"), 1)
+        self.network.run("down")
+        self.assertEqual([self.network.exit_code(name) for name in ("recover", "wait", "heal")], [1, 1, 1])
 
 
 class Services(Case):
+    def test_a_silent_gateway_is_late_and_a_killed_one_is_absent(self):
+        network = self.enterContext(Network(council=1, rangers=0))
+        gateway = self.enterContext(network.start("gateway", "--port", 0))
+        self.addCleanup(gateway.kill)
+        gateway.stdout.readline()
+        self.assertEqual(network.wait(), {})
+        gateway.send_signal(signal.SIGSTOP)
+        self.assertEqual(network.exit_code("wait", "--timeout", "3s"), 1)
+        gateway.kill()
+        gateway.wait()
+        self.assertEqual(network.wait(), {"the gateway": "stopped"})
+
     def test_a_hub_answers_a_close_inside_a_time_jump(self):
-        network = Network(self.addCleanup, "--like", "anvil", "--validators", "1", "--rangers", "0")
-        [rpc] = network.nodes
-        network.succeed("channel", "up")
-        network.succeed("channel", "pay", "alice", "hub1", "10")
+        network = self.enterContext(Network(like="anvil", council=1, rangers=0))
+        [rpc] = network.clients
+        network.run("channel", "up")
+        network.run("channel", "pay", "alice", "hub1", "10")
         rpc("evm_setAutomine", False)
 
         def service(name):

@@ -19,8 +19,8 @@ from eth_utils import keccak
 from web3.exceptions import ContractLogicError
 from web3.logs import DISCARD
 
-from dashboard import Network
 from environments import environment
+from network import Network
 from nodes import expect
 from vyper_contracts import REPOSITORY, shipped
 
@@ -303,7 +303,6 @@ def main():
     reference = raidens()
     with Network(options.program, council=1, rangers=0) as network:
         node = network.nodes["cn1"]
-        node.ask("evm_setAutomine", True)
         check_deadlines(node, reference, code)
         check_wrapper(node, reference, code)
         compare(node, reference, code, options.seeds)

@@ -19,7 +19,8 @@ from pathlib import Path
 
 from web3 import Web3
 
-from dashboard import PICTURES, Dashboard, Network
+from dashboard import PICTURES, Dashboard
+from network import Network
 from nodes import expect
 
 SAMPLE = Path(__file__).resolve().parents[2] / "samples/channels/quotes.py"

@@ -6,7 +6,8 @@
 
 import argparse
 
-from dashboard import Dashboard, Network, open_overview
+from dashboard import Dashboard, open_overview
+from network import REAL_TIME, Network
 from nodes import expect
 
 RECIPIENT = "0x00000000000000000000000000000000000A11cE"
@@ -110,7 +111,7 @@ def main():
     parser.add_argument("--program", required=True)
     program = parser.parse_args().program
     for manifest, checks in SERIES:
-        with Network(program, **manifest) as network, Dashboard() as page:
+        with Network(program, **REAL_TIME | manifest) as network, Dashboard() as page:
             page.check_all(network, [open_overview, *checks])
 
 

@@ -1,15 +1,11 @@
-"""What the dashboard's tests share: the dashboard in a browser, and a temporary network."""
+"""What the dashboard's tests share: the dashboard in a browser."""
 
 import json
-import subprocess
 import sys
-import tempfile
-import time
-import traceback
 from pathlib import Path
 
 from browser import Browser
-from nodes import Difference, Node, expect
+from nodes import Difference, expect
 
 PICTURES = Path(__file__).resolve().parents[2] / ".build/page"
 PROJECTOR, PHONE = (1440, 900), (390, 844)
@@ -111,69 +107,3 @@ class Dashboard(Browser):
 def open_overview(page, network):
     page.open(network.url)
     page.find("#health[data-status=healthy]")
-
-
-class Network:
-    """A network in a temporary directory, on free ports."""
-
-    def __init__(self, program, **manifest):
-        self.program, self.manifest = program, {"blockTime": "500ms"} | manifest
-
-    def __enter__(self):
-        self.scratch = tempfile.TemporaryDirectory(prefix="firetower-dashboard-")
-        self.directory = Path(self.scratch.name)
-        try:
-            (self.directory / "manifest.json").write_text(json.dumps(self.manifest), encoding="utf-8")
-            self.run("up", "--manifest", "manifest.json", "--base-port", 0)
-        except BaseException:
-            self.__exit__()
-            raise
-        record = json.loads((self.directory / ".testnet/network.json").read_text(encoding="utf-8"))
-        self.nodes = {node["name"]: Node(node["rpcUrl"]) for node in record["nodes"]}
-        self.names = {node["address"].lower(): node["name"] for node in record["nodes"]}
-        self.url = self.nodes["cn1"].url
-        return self
-
-    def __exit__(self, *_):
-        self.start("reset", "--force", stdout=subprocess.DEVNULL).wait()
-        self.scratch.cleanup()
-
-    def start(self, *words, stdout=subprocess.PIPE):
-        command = [Path(self.program).resolve(), *map(str, words)]
-        return subprocess.Popen(command, cwd=self.directory, stdout=stdout, stderr=stdout, text=True)
-
-    def run(self, *words, check=True):
-        process = self.start(*words)
-        output, errors = process.communicate()
-        expect(process.returncode == 0 or not check, f"{words}: exit code {process.returncode}: {output}{errors}")
-        return output
-
-    def json(self, *words, code=0):
-        process = self.start(*words, "--json")
-        output, errors = process.communicate()
-        expect(process.returncode == code, f"{words}: exit code {process.returncode}: {output}{errors}")
-        return json.loads(output or "null")
-
-    def set_balance(self, account, peb):
-        """Services see the change only once a block has it."""
-        self.nodes["cn1"].ask("anvil_setBalance", account, hex(peb))
-        self.nodes["cn1"].ask("evm_mine")
-
-    def check_services(self, feature, subject, checks):
-        """Runs the checks in turn. If one fails, exits with the status and the logs of the feature's services."""
-        for check in checks:
-            start = time.monotonic()
-            try:
-                check(subject)
-            except Exception as error:
-                traceback.print_exc()
-                logs = sorted(self.directory.glob(f".testnet/{feature}-*/log"))
-                lines = [line for log in logs for line in log.read_text(encoding="utf-8").splitlines()[-12:]]
-                sys.exit("\n".join([self.run(feature, "status", check=False), *lines, f"{check.__name__}: {error!r}"]))
-            print(f"{check.__name__}: {time.monotonic() - start:.0f} s", flush=True)
-
-    def health(self):
-        """The status, and the code and subject of each problem, according to `firetower status`."""
-        report = json.loads(self.run("status", "--json", check=False))[0]["health"]
-        problems = [finding for finding in report["findings"] if finding["severity"] != "notice"]
-        return report["status"], {f"{finding['code']} {finding['subject']}" for finding in problems}

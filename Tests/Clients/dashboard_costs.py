@@ -14,7 +14,8 @@ import subprocess
 import time
 from pathlib import Path
 
-from dashboard import Dashboard, Network
+from dashboard import Dashboard
+from network import Network
 
 LOADS = 5
 LOADING_SECONDS = 2

@@ -26,8 +26,9 @@ from web3.exceptions import BlockNotFound, TransactionNotFound, Web3RPCError
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 
-from dashboard import PICTURES, Dashboard, Network
+from dashboard import PICTURES, Dashboard
 from gateways import gateway
+from network import Network
 from vyper_contracts import REPOSITORY, compiled, deploy
 
 TOKEN = (REPOSITORY / "samples/token/Token.vy").read_text(encoding="utf-8")

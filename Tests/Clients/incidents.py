@@ -14,8 +14,9 @@ import subprocess
 import sys
 import time
 
-from dashboard import PICTURES, Dashboard, Network, open_overview
+from dashboard import PICTURES, Dashboard, open_overview
 from market import compiled
+from network import REAL_TIME, Network
 from nodes import Node, expect
 
 LATENCY_MAX = 2
@@ -213,7 +214,7 @@ def main():
     options = parser.parse_args()
     for name in options.series:
         manifest, situations = SERIES[name]
-        with Network(options.program, **manifest) as network, Dashboard() as page:
+        with Network(options.program, **REAL_TIME | manifest) as network, Dashboard() as page:
             page.check_all(network, situations)
     if options.strict and max(latencies.values()) > LATENCY_MAX:
         sys.exit(f"incidents.py: expected incidents to be named within {LATENCY_MAX} s, found {latencies}")

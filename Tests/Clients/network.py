@@ -1,53 +1,115 @@
-"""A network for one test. By default it mines on request, so that nothing happens unless the test causes it."""
+"""A network for one test. Without a `blockTime` it mines on request, so that nothing happens unless the test causes it."""
 
 import argparse
 import json
-import pathlib
 import subprocess
 import sys
+import tempfile
+import time
+import traceback
 import unittest
+from pathlib import Path
 
-from anvil import DEADLINE, Client, temporary_folder
+from anvil import Client
+from nodes import Node, expect
 
-ON_REQUEST = ("--like", "anvil", "--validators", "4", "--rangers", "1")
+# For tests that need blocks to come by the clock.
+REAL_TIME = {"blockTime": "500ms"}
 
 
 class Network:
+    """A network in a temporary directory, on free ports."""
+
+    # Set by `main`.
     program = None
 
-    def __init__(self, add_cleanup, *options):
-        self.folder = temporary_folder(add_cleanup) / "net"
-        add_cleanup(self.command, "reset", "--force")
-        self.succeed("up", "--base-port", "0", *(options or ON_REQUEST))
+    def __init__(self, program=None, **manifest):
+        self.program = program or self.program
+        self.manifest = manifest if manifest.keys() & {"blockTime", "like"} else {"automine": True} | manifest
 
-    def command(self, *words):
-        return subprocess.run([self.program, *words, "--dir", self.folder], capture_output=True, text=True, timeout=2 * DEADLINE)
+    def __enter__(self):
+        self.scratch = tempfile.TemporaryDirectory(prefix="firetower-test-")
+        self.directory = Path(self.scratch.name)
+        self.folder = self.directory / ".testnet"
+        try:
+            (self.directory / "manifest.json").write_text(json.dumps(self.manifest), encoding="utf-8")
+            self.run("up", "--manifest", "manifest.json", "--base-port", 0)
+        except BaseException:
+            self.__exit__()
+            raise
+        record = json.loads((self.folder / "network.json").read_text(encoding="utf-8"))
+        self.nodes = {node["name"]: Node(node["rpcUrl"]) for node in record["nodes"]}
+        self.names = {node["address"].lower(): node["name"] for node in record["nodes"]}
+        self.url = self.nodes["cn1"].url
+        return self
 
-    def succeed(self, *words):
-        done = self.command(*words)
-        if done.returncode != 0:
-            raise AssertionError(f"{words}: {done.stdout}{done.stderr}")
-        return done.stdout
+    def __exit__(self, *_):
+        self.exit_code("reset", "--force")
+        self.scratch.cleanup()
+
+    def start(self, *words, stdout=subprocess.PIPE):
+        command = [Path(self.program).resolve(), *map(str, words)]
+        return subprocess.Popen(command, cwd=self.directory, stdout=stdout, stderr=stdout, text=True)
+
+    def exit_code(self, *words):
+        return self.start(*words, stdout=subprocess.DEVNULL).wait()
+
+    def run(self, *words, check=True):
+        process = self.start(*words)
+        output, errors = process.communicate()
+        expect(process.returncode == 0 or not check, f"{words}: exit code {process.returncode}: {output}{errors}")
+        return output
+
+    def json(self, *words, code=0):
+        process = self.start(*words, "--json")
+        output, errors = process.communicate()
+        expect(process.returncode == code, f"{words}: exit code {process.returncode}: {output}{errors}")
+        return json.loads(output or "null")
+
+    def set_balance(self, account, peb):
+        """Services see the change only once a block has it."""
+        self.nodes["cn1"].ask("anvil_setBalance", account, hex(peb))
+        self.nodes["cn1"].ask("evm_mine")
+
+    def check_services(self, feature, subject, checks):
+        """Runs the checks in turn. If one fails, exits with the status and the logs of the feature's services."""
+        for check in checks:
+            start = time.monotonic()
+            try:
+                check(subject)
+            except Exception as error:
+                traceback.print_exc()
+                logs = sorted(self.directory.glob(f".testnet/{feature}-*/log"))
+                lines = [line for log in logs for line in log.read_text(encoding="utf-8").splitlines()[-12:]]
+                sys.exit("\n".join([self.run(feature, "status", check=False), *lines, f"{check.__name__}: {error!r}"]))
+            print(f"{check.__name__}: {time.monotonic() - start:.0f} s", flush=True)
+
+    def health(self):
+        """The status, and the code and subject of each problem, according to `firetower status`."""
+        report = json.loads(self.run("status", "--json", check=False))[0]["health"]
+        problems = [finding for finding in report["findings"] if finding["severity"] != "notice"]
+        return report["status"], {f"{finding['code']} {finding['subject']}" for finding in problems}
 
     def wait(self):
         """Passes the barrier, and returns why each absent participant has not."""
-        return {entry["name"]: entry["reason"] for entry in json.loads(self.succeed("wait", "--json"))["absent"]}
+        return {entry["name"]: entry["reason"] for entry in self.json("wait")["absent"]}
 
     @property
-    def nodes(self):
+    def clients(self):
+        """Plain JSON-RPC clients of the present nodes."""
         return [Client(node["rpcUrl"]) for node in json.loads((self.folder / "network.json").read_text("utf-8"))["nodes"]]
 
     def everywhere(self, method, *parameters):
         """The distinct answers of all nodes."""
-        return {json.dumps(node(method, *parameters)) for node in self.nodes}
+        return {json.dumps(node(method, *parameters)) for node in self.clients}
 
     def faults(self):
-        return [fault for node in self.nodes for fault in node("ranger_getFaults")]
+        return [fault for node in self.clients for fault in node("ranger_getFaults")]
 
 
 def main(description):
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--program", required=True, type=pathlib.Path)
+    parser.add_argument("--program", required=True, type=Path)
     arguments, tests = parser.parse_known_args()
     Network.program = arguments.program.resolve()
     unittest.main(argv=[sys.argv[0], *tests])

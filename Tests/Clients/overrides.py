@@ -10,7 +10,7 @@ import json
 import subprocess
 import unittest
 
-from anvil import CONTRACT, DEADLINE, DEV0, DEV1, STRANGER, temporary_folder, wait_until
+from anvil import CONTRACT, DEADLINE, DEV0, DEV1, STRANGER, wait_until
 from network import Network, main
 
 # Returns slot 0.
@@ -54,16 +54,16 @@ def receipt(rpc, sent):
 class Start(unittest.TestCase):
     def test_up_returns_once_a_rollback_would_reach_every_node(self):
         for _ in range(3):
-            network = Network(self.addCleanup, "--like", "anvil", "--rangers", "1")
+            network = self.enterContext(Network(like="anvil", rangers=1))
             self.assertEqual(network.everywhere("net_peerCount"), {'"0x4"'})
-            network.succeed("down")
+            network.run("down")
 
 
 class Automine(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.network = Network(cls.addClassCleanup, "--like", "anvil", "--rangers", "1")
-        cls.nodes = cls.network.nodes
+        cls.network = cls.enterClassContext(Network(like="anvil", rangers=1))
+        cls.nodes = cls.network.clients
         cls.rpc, cls.ranger = cls.nodes[0], cls.nodes[-1]
 
     def tearDown(self):
@@ -232,9 +232,9 @@ class Automine(unittest.TestCase):
 
 class Together(unittest.TestCase):
     def test_a_slow_revert_restores_automine_before_a_timed_block(self):
-        network = Network(self.addCleanup, "--council", "1", "--rangers", "1", "--block-time", "100ms")
-        rpc = network.nodes[0]
-        network.succeed("delay", "rn1", "200ms")
+        network = self.enterContext(Network(council=1, rangers=1, blockTime="100ms"))
+        rpc = network.clients[0]
+        network.run("delay", "rn1", "200ms")
         rpc("evm_setAutomine", True)
         snapshot, height = rpc("evm_snapshot"), rpc("eth_blockNumber")
         rpc("evm_mine")
@@ -242,23 +242,23 @@ class Together(unittest.TestCase):
         self.assertEqual((rpc("eth_blockNumber"), rpc("anvil_getAutomine")), (height, True))
 
     def test_load_waits_for_a_validator_that_lags(self):
-        network = Network(self.addCleanup, "--rangers", "0", "--block-time", "250ms")
-        network.succeed("delay", "cn4", "400ms")
-        self.assertRegex(network.command("load", "--tps", "40", "--duration", "1s").stdout, r"included +40\b")
+        network = self.enterContext(Network(rangers=0, blockTime="250ms"))
+        network.run("delay", "cn4", "400ms")
+        self.assertRegex(network.run("load", "--tps", "40", "--duration", "1s", check=False), r"included +40\b")
 
     def test_overrides_and_runs_survive_crashes_snapshots_and_a_resync(self):
-        network = Network(self.addCleanup, "--like", "anvil", "--rangers", "1")
-        rpc = network.nodes[0]
+        network = self.enterContext(Network(like="anvil", rangers=1))
+        rpc = network.clients[0]
         rpc("anvil_addBalance", STRANGER, 1)
         rpc("anvil_mine", 1_000)
-        network.succeed("kill", "cn2")
+        network.run("kill", "cn2")
         rpc("anvil_addBalance", STRANGER, 2)
         snapshot = rpc("evm_snapshot")
-        network.succeed("snapshot", "save", "pending")
+        network.run("snapshot", "save", "pending")
         for name in ["cn1", "cn3", "cn4", "rn1"]:
-            network.succeed("kill", name)
-        network.succeed("up")
-        network.succeed("resync", "rn1")
+            network.run("kill", name)
+        network.run("up")
+        network.run("resync", "rn1")
         wait_until("every node has both", lambda: network.everywhere("eth_getBalance", STRANGER) == {'"0x3"'})
         rpc("anvil_addBalance", STRANGER, 4)
         rpc("anvil_mine", 4)
@@ -266,29 +266,29 @@ class Together(unittest.TestCase):
         self.assertIs(rpc("evm_revert", snapshot), True)
         self.assertEqual(balance(rpc), 3)
         rpc("anvil_addBalance", STRANGER, 8)
-        network.succeed("snapshot", "restore", "pending")
-        network.succeed("up")
-        rpc = network.nodes[0]
+        network.run("snapshot", "restore", "pending")
+        network.run("up")
+        rpc = network.clients[0]
         rpc("anvil_mine", 4)
         self.assertEqual([balance(rpc), rpc.head("number"), network.faults()], [3, 1_004, []])
 
     def test_a_forged_block_after_a_run_is_proven_and_recovery_keeps_the_overrides(self):
-        network = Network(self.addCleanup, "--like", "anvil", "--rangers", "1")
-        rpc = network.nodes[0]
+        network = self.enterContext(Network(like="anvil", rangers=1))
+        rpc = network.clients[0]
         rpc("anvil_setCoinbase", CONTRACT)
         rpc("anvil_mine", 100_000)
         rpc("anvil_addBalance", STRANGER, 5)
-        network.succeed("inject", "hidden-mint", "--level", "sealed", "--wait", "60s")
-        self.assertEqual(network.nodes[-1].error_code("anvil_setBalance", STRANGER, 1), -32000)
-        network.succeed("recover", "--keep")
+        network.run("inject", "hidden-mint", "--level", "sealed", "--wait", "60s")
+        self.assertEqual(network.clients[-1].error_code("anvil_setBalance", STRANGER, 1), -32000)
+        network.run("recover", "--keep")
         rpc("evm_mine")
         self.assertEqual(network.everywhere("eth_getBalance", STRANGER), {'"0x5"'})
 
     def test_votes_and_commands_cope_with_runs(self):
-        network = Network(self.addCleanup, "--like", "anvil", "--council", "1", "--rangers", "0")
-        [rpc] = network.nodes
-        network.succeed("vote", "reward.mintingamount", "1000000000000000000", "--height", "5000")
-        network.succeed("vote", "block.gaslimit", "20000000", "--height", "9000")
+        network = self.enterContext(Network(like="anvil", council=1, rangers=0))
+        [rpc] = network.clients
+        network.run("vote", "reward.mintingamount", "1000000000000000000", "--height", "5000")
+        network.run("vote", "block.gaslimit", "20000000", "--height", "9000")
         start, unminted = rpc.head("number"), supply(rpc) - minted(rpc)
         rpc("anvil_mine", 10_000_000)
         self.assertEqual([rpc.head("number"), supply(rpc) - minted(rpc)], [start + 10_000_000, unminted])
@@ -297,12 +297,12 @@ class Together(unittest.TestCase):
         done = subprocess.run([*follow, "--dir", network.folder.parent / "audit"], capture_output=True, timeout=2 * DEADLINE)
         self.assertEqual(done.returncode, 2, done.stdout + done.stderr)
         sent = rpc.pay()
-        network.succeed("rollback", str(start), "--keep-transactions")
+        network.run("rollback", str(start), "--keep-transactions")
         self.assertEqual(receipt(rpc, sent)["blockNumber"], hex(start + 1))
 
     def test_an_economy_accounts_for_new_money_and_seals_every_block(self):
-        network = Network(self.addCleanup, "--economy", "--council", "1", "--rangers", "1", "--block-time", "200ms")
-        rpc, ranger = network.nodes
+        network = self.enterContext(Network(economy={}, council=1, rangers=1, blockTime="200ms"))
+        rpc, ranger = network.clients
         rpc("evm_setAutomine", True)
         rpc("anvil_setBalance", STRANGER, 10**30)
         self.assertEqual(rpc.error_code("anvil_setCoinbase", STRANGER), -32000)
@@ -314,17 +314,15 @@ class Together(unittest.TestCase):
         self.assertEqual(network.faults(), [])
 
     def test_a_timed_chain_stays_healthy_while_its_timestamps_stand_still(self):
-        network = Network(self.addCleanup, "--council", "1", "--rangers", "0", "--block-time", "50ms")
-        [rpc] = network.nodes
+        network = self.enterContext(Network(council=1, rangers=0, blockTime="50ms"))
+        [rpc] = network.clients
         rpc("anvil_setBlockTimestampInterval", 0)
         wait_until("the chain is far behind", lambda: int(rpc("council_status")["clock"]["behindMilliseconds"], 16) > 12_000)
         self.assertEqual(rpc("council_health")["status"], "healthy")
-        network.succeed("status")
+        network.run("status")
 
     def test_a_chain_without_overrides_keeps_its_transactions(self):
-        manifest = temporary_folder(self.addCleanup) / "manifest.json"
-        manifest.write_text('{"council": 1, "rangers": 0, "like": "anvil", "features": {"overrides": false}}', "utf-8")
-        [rpc] = Network(self.addCleanup, "--manifest", manifest).nodes
+        [rpc] = self.enterContext(Network(council=1, rangers=0, like="anvil", features={"overrides": False})).clients
         rpc("anvil_setBalance", STRANGER, 5)
         rpc("evm_increaseTime", 1_000)
         rpc("anvil_mine", 3)

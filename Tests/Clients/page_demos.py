@@ -7,7 +7,8 @@
 import argparse
 import json
 
-from dashboard import PICTURES, Dashboard, Network, open_overview
+from dashboard import PICTURES, Dashboard, open_overview
+from network import REAL_TIME, Network
 from nodes import Node, expect
 
 KLAY = 10**18
@@ -146,7 +147,7 @@ def main():
         parser.error(f"unknown demos: {', '.join(unknown)}")
     for demo, manifest in DEMOS.items():
         if demo.__name__ in (options.demos or names):
-            with Network(options.program, **manifest) as network, Dashboard() as page:
+            with Network(options.program, **REAL_TIME | manifest) as network, Dashboard() as page:
                 page.check_all(network, [open_overview, demo])
 
 

@@ -10,7 +10,8 @@ import runpy
 import time
 from pathlib import Path
 
-from dashboard import PICTURES, Dashboard, Network
+from dashboard import PICTURES, Dashboard
+from network import Network
 from nodes import expect
 
 request = runpy.run_path(Path(__file__).resolve().parents[2] / "samples/channels/quotes.py")["request"]

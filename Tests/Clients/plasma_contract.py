@@ -18,7 +18,7 @@ from eth_utils import keccak
 from web3.exceptions import ContractLogicError
 from web3.logs import DISCARD
 
-from dashboard import Network
+from network import Network
 from nodes import expect
 from vyper_contracts import REPOSITORY, deploy, shipped
 
@@ -221,7 +221,7 @@ def main():
     program = parser.parse_args().program
     embedded = json.loads((REPOSITORY / "configs/plasma/contracts.json").read_text(encoding="utf-8"))
     expect(embedded == runpy.run_path(REPOSITORY / "samples/court/build.py")["plasma"](), "run samples/court/build.py plasma")
-    with Network(program, council=1, rangers=0, automine=True) as network:
+    with Network(program, council=1, rangers=0) as network:
         node = network.nodes["cn1"]
         record = json.loads((network.directory / ".testnet/network.json").read_text(encoding="utf-8"))
         accounts = [Account.from_key(account["privateKey"]) for account in record["accounts"][:4]]

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from web3.exceptions import ContractLogicError
 
-from dashboard import Network
+from network import Network
 from nodes import expect
 from vyper_contracts import REPOSITORY, compiled, deploy, shipped, source_of
 
@@ -129,7 +129,7 @@ def main():
     options = parser.parse_args()
     embedded = json.loads((REPOSITORY / "configs/reserve/contracts.json").read_text(encoding="utf-8"))
     expect(embedded == runpy.run_path(REPOSITORY / "samples/court/build.py")["reserve"](), "run samples/court/build.py reserve")
-    with Network(options.program, council=1, rangers=1, automine=True) as network:
+    with Network(options.program, council=1, rangers=1) as network:
         backing_survives_random_operations(network.nodes["cn1"], options.operations)
         shortfall_is_shared_and_stops_minting(network.nodes["cn1"])
         commands_work(network)

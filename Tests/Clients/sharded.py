@@ -5,7 +5,7 @@ import json
 from eth_abi import decode
 from web3 import Web3
 
-from dashboard import Network
+from network import Network
 from nodes import Node, expect
 
 REGISTRY, MAILBOX, SHARDS = (Web3.to_checksum_address(f"0x{number:040x}") for number in (0x406, 0x407, 0x40A))

@@ -331,7 +331,7 @@ def main():
     parser.add_argument("--program", required=True)
     parser.add_argument("checks", nargs="*")
     options = parser.parse_args()
-    with ShardedNetwork(options.program, shards=3, rangers=1, council=1) as network:
+    with ShardedNetwork(options.program, shards=3, rangers=1, council=1, blockTime="500ms") as network:
         network.run("shards", "balancer", "off")
         expect(Node(network.url).eth.chain_id != network.router.eth.chain_id, "root and shards share a chain id")
         network.check_services("shards", network, [one for one in CHECKS if one.__name__ in options.checks or not options.checks])

@@ -41,6 +41,7 @@ from firetower import program
 def test_the_shop(firetower):
     subprocess.run([program(), "example", "shop"], check=True)
     subprocess.run([sys.executable, "shop/story.py", "--node", firetower.url], check=True)
+    assert firetower.wait() == {}
 """
 
 

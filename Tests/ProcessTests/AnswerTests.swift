@@ -17,7 +17,7 @@ extension Processes {
 
         @Test
         func `says who noticed, when and by which proof, and which faults are known`() async throws {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 let none = try await run(network, "faults", "--expect", "none")
                 #expect(
                     none.status == 0 && none.output.hasSuffix("As expected: no fault.\n"), "\(none.testDescription)")
@@ -64,7 +64,7 @@ extension Processes {
 
         @Test
         func `does not count a fault that a rollback has undone, but one that was recovered from`() async throws {
-            try await TestNetwork.run(rangers: 1) { network in
+            try await TestNetwork.run(rangers: 1, blockTime: .realTime) { network in
                 func check(_ cases: [(arguments: [String], status: Int32)]) async throws {
                     for (arguments, status) in cases {
                         let run = try await NodeProgram.run(
@@ -88,7 +88,7 @@ extension Processes {
         @Test
         func `counts validators whether the rangers are partitioned or dead, unless a ranger is required`() async throws
         {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 try #require(try await run(network, "partition", "cn1,cn2,cn3,cn4", "/", "rn1,rn2").succeeded)
                 for killed in [[], ["rn1", "rn2"]] {
                     for ranger in killed { try #require(try await run(network, "kill", ranger).succeeded) }
@@ -105,7 +105,7 @@ extension Processes {
 
         @Test
         func `is no where the fault is called off, or the network ends first`() async throws {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 // Each order repeats the one before, whose cancellation must not be taken for its result.
                 let far = ["testnet", "inject", "double-commit", "--height", "200", "--wait", "10s"]
                 func order() async throws -> NodeProgram.Job {
@@ -164,7 +164,7 @@ extension Processes {
 
         @Test
         func `is neither yes nor no where it cannot be asked for`() async throws {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 for (arguments, status, words) in [
                     (["inject", "double-comit", "--wait", "5s"], Int32(2), "did you mean double-commit?"),
                     (["inject", "double-commit", "--node", "cn9", "--wait", "5s"], 2, "no node cn9"),
@@ -194,7 +194,7 @@ extension Processes {
 
         @Test
         func `has the fault occur although the links are too slow for the first round`() async throws {
-            try await TestNetwork.run(rangers: 1) { network in
+            try await TestNetwork.run(rangers: 1, blockTime: .realTime) { network in
                 try #require(try await run(network, "delay", "all", "400ms").succeeded)
                 let sealed = try await run(network, "inject", "wrong-state-root", "--wait", "20s", "--json")
                 let convicted = try sealed.json()["convicted"]?.items
@@ -204,7 +204,7 @@ extension Processes {
 
         @Test
         func `stays true while a validator is down`() async throws {
-            try await TestNetwork.run(rangers: 1) { network in
+            try await TestNetwork.run(rangers: 1, blockTime: .realTime) { network in
                 let committee = try network.network.genesis().council.committee(at: 1, parent: .zero, sizeMax: 4)
                 let names = (0..<4).map {
                     network.record.name(of: committee.proposer(height: $0, round: 0).address.hex)
@@ -227,7 +227,7 @@ extension Processes {
 
         @Test
         func `comes from validators where no ranger runs, who cannot say that there are no faults`() async throws {
-            try await TestNetwork.run(rangers: 0) { network in
+            try await TestNetwork.run(rangers: 0, blockTime: .realTime) { network in
                 let refused = try await run(network, "inject", "wrong-state-root", "--level", "P", "--wait", "10s")
                 #expect(refused.status == 0, "\(refused.testDescription)")
                 #expect(refused.output.contains("validators rejected the proposal"), "\(refused.testDescription)")

@@ -22,7 +22,7 @@ extension Processes {
 
         @Test func `a payment arrives exactly once when the node in use is partitioned, paused or killed`() async throws
         {
-            try await TestNetwork.run(rangers: 0) { network in
+            try await TestNetwork.run(rangers: 0, blockTime: .realTime) { network in
                 let (chain, key) = try await connect(to: network)
                 let payment = ContractCall(to: friend, value: 5)
                 func nodeInUse() throws -> NodeRecord {
@@ -50,7 +50,7 @@ extension Processes {
         }
 
         @Test func `fund uses a node that follows the chain, and reports the new balance`() async throws {
-            try await TestNetwork.run(rangers: 0) { network in
+            try await TestNetwork.run(rangers: 0, blockTime: .realTime) { network in
                 _ = try await Links(network.network).partition([["cn1"], ["cn2", "cn3", "cn4"]])
                 try await network.advance(3, Array(network.record.nodes.dropFirst()))
                 #expect(try await network.network.fund(friend, with: 5) == 5)
@@ -58,7 +58,7 @@ extension Processes {
         }
 
         @Test func `catching up leaves a node that is behind, and no other`() async throws {
-            try await TestNetwork.run(council: 1, rangers: 1) { network in
+            try await TestNetwork.run(council: 1, rangers: 1, blockTime: .realTime) { network in
                 let (validator, ranger) = (network.record.nodes[0], network.record.nodes[1])
                 _ = try await Links(network.network).partition([["cn1"], ["rn1"]])
                 try await network.advance(3, [validator])
@@ -71,7 +71,7 @@ extension Processes {
         }
 
         @Test func `a task's default deposit follows the base fee`() async throws {
-            try await TestNetwork.run(council: 1, rangers: 0) { network in
+            try await TestNetwork.run(council: 1, rangers: 0, blockTime: .realTime) { network in
                 let (chain, _) = try await connect(to: network)
                 let vote = try await NodeProgram.run(
                     "vote", "kip71.lowerboundbasefee", "50000000000", "--dir", network.folder.path)
@@ -82,7 +82,7 @@ extension Processes {
         }
 
         @Test func `a rollback is noticed, and the next transaction reuses the discarded nonce`() async throws {
-            try await TestNetwork.run(council: 1, rangers: 0) { network in
+            try await TestNetwork.run(council: 1, rangers: 0, blockTime: .realTime) { network in
                 let (chain, key) = try await connect(to: network)
                 let snapshot = try await chain.requestOnce(RPCRequest("evm_snapshot"))
                 try await chain.send(ContractCall(to: friend, value: 1), from: key)

@@ -64,7 +64,9 @@ extension Processes {
         private func withTree(
             _ manifest: TestnetManifest = TestnetManifest(), _ body: (Tree, TestNetwork) async throws -> Void
         ) async throws {
-            try await TestNetwork.run(council: 1, rangers: 0, manifest) { try await body(Tree(folder: $0.folder), $0) }
+            try await TestNetwork.run(council: 1, rangers: 0, blockTime: .realTime, manifest) {
+                try await body(Tree(folder: $0.folder), $0)
+            }
         }
 
         @Test func `has followed a revert of its root when that returns, and relays again`() async throws {
@@ -125,7 +127,7 @@ extension Processes {
         @Test func `withdraws nothing to a root that has sealed an invalid block, until that has recovered`()
             async throws
         {
-            try await TestNetwork.run(council: 1, rangers: 1) { root in
+            try await TestNetwork.run(council: 1, rangers: 1, blockTime: .realTime) { root in
                 let tree = Tree(folder: root.folder)
                 try await tree.create("shop")
                 try await tree.run("inject", "wrong-state-root", "--wait", "30s")

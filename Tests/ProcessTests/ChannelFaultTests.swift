@@ -13,7 +13,7 @@ extension Processes {
 
         @Test
         func `a fault is not reported as injected if a channel has too little for it`() async throws {
-            try await TestNetwork.run(council: 1, rangers: 0) { network in
+            try await TestNetwork.run(council: 1, rangers: 0, blockTime: .realTime) { network in
                 try await channel("up", in: network)
                 try await channel("pay hub1 bob 99.5", in: network)
                 for fault in ["disappear", "withhold-secret"] {
@@ -29,7 +29,7 @@ extension Processes {
 
         @Test
         func `a jam is noticed right after another`() async throws {
-            try await TestNetwork.run(council: 1, rangers: 0) { network in
+            try await TestNetwork.run(council: 1, rangers: 0, blockTime: .realTime) { network in
                 try await channel("up", in: network)
                 for _ in 0..<2 { try await channel("inject jam --wait", in: network) }
             }
@@ -37,7 +37,7 @@ extension Processes {
 
         @Test
         func `a hub that disappears is restarted even if it is slow to exit`() async throws {
-            try await TestNetwork.run(council: 1, rangers: 0) { network in
+            try await TestNetwork.run(council: 1, rangers: 0, blockTime: .realTime) { network in
                 try await channel("up", in: network)
                 try await channel("kill hub1", in: network)
                 let folder = try TemporaryFolder()

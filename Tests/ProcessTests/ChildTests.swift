@@ -26,7 +26,9 @@ extension Processes {
             var top = TestnetManifest()
             // As a parent that has run for days: it has more blocks than one question for logs may cover.
             top.limits[.logBlocksMax] = 32
-            try await TestNetwork.run(rangers: 0, top) { try await below([$0], generations, council, body) }
+            try await TestNetwork.run(rangers: 0, blockTime: .realTime, top) {
+                try await below([$0], generations, council, body)
+            }
         }
 
         private func below(
@@ -37,7 +39,7 @@ extension Processes {
             var manifest = TestnetManifest()
             manifest.stand(below: try await parent.network.chainClient().placement())
             (manifest.parentNode, manifest.children) = (parent.record.nodes[0].url, true)
-            try await TestNetwork.run(council: council, rangers: 1, manifest) { child in
+            try await TestNetwork.run(council: council, rangers: 1, blockTime: .realTime, manifest) { child in
                 #expect(try await child.network.settle())
                 #expect(try await !child.network.settle(), "once is enough")
                 try await below(family + [child], generations, council, body)
@@ -219,7 +221,7 @@ extension Processes {
 
         @Test
         func `reprices a checkpoint that the parent's base fee has overtaken`() async throws {
-            try await TestNetwork.run(council: 1, rangers: 0, TestnetManifest()) { parent in
+            try await TestNetwork.run(council: 1, rangers: 0, blockTime: .realTime, TestnetManifest()) { parent in
                 try await below([parent], 2, 1) { chains in
                     let (child, node, client) = (chains[1], parent.record.nodes[0], parent.network.chainClient())
                     let account = child.record.accounts[9].address

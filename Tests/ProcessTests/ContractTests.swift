@@ -82,7 +82,7 @@ extension Processes.`A fault` {
     /// Level S: what a contract wrote is not what the council says is there.
     @Test
     func `inside a contract call is flagged by every ranger, with a proof that names the sealers`() async throws {
-        try await TestNetwork.run { network in
+        try await TestNetwork.run(blockTime: .realTime) { network in
             var token = try await TestToken.deployed(network, through: network.node("cn1"))
             // Blocks are mined on request, so that the faulty one cannot be sealed before the transfer is sent.
             _ = try await network.call(network.node("cn1"), "evm_setAutomine", false)

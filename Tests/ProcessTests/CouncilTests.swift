@@ -16,7 +16,7 @@ extension Processes {
     struct `A council that votes` {
         @Test
         func `takes in a node that has watched so far, and lets another go`() async throws {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 try await waitForRewards(in: network)
                 let load = try NodeProgram.Job(
                     ["testnet", "load", "--tps", "50", "--duration", "8s", "--dir", network.folder.path])
@@ -52,7 +52,7 @@ extension Processes {
 
         @Test
         func `grows from four members to seven and shrinks to three, under load`() async throws {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 let place = ["--dir", network.folder.path]
                 let load = try NodeProgram.Job(["load", "--tps", "50", "--duration", "15s"] + place)
                 let grown = try await run(["add", "council", "--count", "3"] + place)
@@ -77,7 +77,7 @@ extension Processes {
         func `grows on a chain without empty blocks`() async throws {
             var manifest = TestnetManifest()
             manifest.blockReward = 1
-            try await TestNetwork.run(council: 2, rangers: 0, manifest) { network in
+            try await TestNetwork.run(council: 2, rangers: 0, blockTime: .realTime, manifest) { network in
                 _ = try await network.call(network.node("cn1"), "evm_setAutomine", true)
                 let grown = try await run(["add", "council", "--dir", network.folder.path])
                 #expect(grown.succeeded, "\(grown.testDescription)")
@@ -88,7 +88,7 @@ extension Processes {
 
         @Test
         func `votes on parameters too, and faults are proven under them`() async throws {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 try await waitForRewards(in: network)
                 let place = ["--dir", network.folder.path]
                 for words in [

@@ -29,7 +29,7 @@ extension Processes {
 
         @Test
         func `return from a send with automine only when a slow validator has mined it`() async throws {
-            try await TestNetwork.run(council: 1, rangers: 1) { network in
+            try await TestNetwork.run(council: 1, rangers: 1, blockTime: .realTime) { network in
                 let (rn1, validator) = (try network.node("rn1"), network.network.process(try network.node("cn1")))
                 let account = JSONTree.string(network.record.accounts[0].address.hex)
                 _ = try await network.call(rn1, "evm_setAutomine", true)
@@ -47,7 +47,7 @@ extension Processes {
         @Test
         func `leave transactions waiting until a block is ordered, through orders, a way back and a stop`() async throws
         {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 let cn1 = try network.node("cn1")
                 func call(_ method: String, _ parameters: JSONTree...) async throws -> JSONTree {
                     let client = RPCClient(cn1.rpc, timeout: .seconds(10))
@@ -86,7 +86,7 @@ extension Processes {
 
         @Test
         func `are the same on all nodes, and nobody finds a fault in them`() async throws {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 let (cn1, rn1) = (try network.node("cn1"), try network.node("rn1"))
                 let whale: JSONTree = "0x00000000000000000000000000000000000a11ce"
                 #expect(try await network.call(rn1, "hardhat_setBalance", whale, "0xde0b6b3a7640000") == true)

@@ -14,7 +14,7 @@ extension Processes {
     struct `A node and its disk` {
         @Test
         func `waits while another program holds its database, says so, and goes on`() async throws {
-            try await TestNetwork.run(council: 1, rangers: 0) { network in
+            try await TestNetwork.run(council: 1, rangers: 0, blockTime: .realTime) { network in
                 let node = try network.node("cn1")
                 try await network.advance()
                 let browser = try WriterLock(network.folder.directory(of: "cn1") + "/data/chain.sqlite")

@@ -37,7 +37,7 @@ extension Processes {
 
         @Test
         func `up funds a ranger again whose funding was rolled back`() async throws {
-            try await TestNetwork.run(EconomyDemo.manifest) { network in
+            try await TestNetwork.run(blockTime: .realTime, EconomyDemo.manifest) { network in
                 let place = ["--dir", network.folder.path]
                 let before = try await network.network.chainClient().height()
                 for command in [["add", "ranger"], ["rollback", "\(before)"], ["up"]] {
@@ -57,7 +57,7 @@ extension Processes {
 
         @Test
         func `readmits a validator directly after a recovery, and slashes it once`() async throws {
-            try await TestNetwork.run(EconomyDemo.manifest) { network in
+            try await TestNetwork.run(blockTime: .realTime, EconomyDemo.manifest) { network in
                 let place = ["--dir", network.folder.path]
                 for command in [["inject", "wrong-state-root", "--wait", "60s"], ["recover"]] {
                     let result = try await run(command + place)
@@ -81,7 +81,7 @@ extension Processes {
         @Test
         func `gives new members their stake, holds drills, and counts contributions from the file`() async throws {
             let manifest = EconomyDemo.manifest
-            try await TestNetwork.run(manifest) { network in
+            try await TestNetwork.run(blockTime: .realTime, manifest) { network in
                 let place = ["--dir", network.folder.path]
                 let grown = try await run(["add", "council"] + place)
                 #expect(grown.succeeded && grown.output.contains("has staked 1,000 KLAY"), "\(grown.testDescription)")

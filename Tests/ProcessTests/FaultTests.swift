@@ -16,7 +16,7 @@ extension Processes {
         func `that a lax council seals freezes every ranger below it, with a proof that names the sealers`()
             async throws
         {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 let height = try await network.inject("wrong-state-root", level: "S")
                 let lax = try (0..<3).map { try network.proposer(at: height, round: $0) }.map { address in
                     try #require(network.record.council.first { $0.address == address })
@@ -123,7 +123,7 @@ extension Processes {
         func `that is proposed is refused by the council, and rangers hold the proposer's signature on it`()
             async throws
         {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 let height = try await network.inject("wrong-transactions-root", level: "P")
                 let proposer = try network.proposer(at: height, round: 0).hex
                 for flag in try await network.flagged(at: height) {
@@ -155,7 +155,7 @@ extension Processes {
         /// Level G, B18.
         @Test
         func `of too few seals convicts nobody, and is refused with the count in the log`() async throws {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 // A ranger checks only the block after its head, so one that lags needs another attempt.
                 var height: Height = 0
                 try await until("every ranger logs a refusal") {
@@ -176,7 +176,7 @@ extension Processes {
         func `of two statements by one validator is flagged as what it is, and the chain goes on`(
             fault: String, rule: String
         ) async throws {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 let height = try await network.inject(fault)
                 let flags = try await network.flagged(at: height)
                 for flag in flags {
@@ -200,9 +200,8 @@ extension Processes {
             try await TestNetwork.run { network in
                 // It lies at once, to those whom it is connected to.
                 let liar = try network.node("rn1")
-                try await until("rn1 is connected to all", within: TestNetwork.blockDeadline) {
-                    try await network.call(liar, "net_peerCount").unsigned == 5
-                }
+                try await network.advance(1)
+                try await network.wait()
                 _ = try await network.inject("lying-ranger", node: "rn1")
                 for node in network.record.nodes where node != liar {
                     try await until("\(node.name) rejects the report") {

@@ -12,7 +12,7 @@ extension Processes {
         @Test
         func `a wrong block that the council sealed is flagged from outside, and its file convicts them`() async throws
         {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 try await network.advance(3)
                 let (genesis, folder) = (network.folder.genesisPath, "\(network.folder.path)/followed")
                 let arguments = ["follow"] + network.record.council.map { $0.rpc.description }

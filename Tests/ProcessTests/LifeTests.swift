@@ -74,7 +74,7 @@ extension Processes {
 
         @Test
         func `goes on without one member, which catches up and seals again when it is back`() async throws {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 let victim = try network.node("cn2")
                 let others = network.record.nodes.filter { $0 != victim }
                 try await network.advance()
@@ -101,7 +101,7 @@ extension Processes {
         func `loses nothing that was sealed when all its processes are killed, and seals again within 5 s`()
             async throws
         {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 let wallet = try TestAccounts(network)
                 let sent = try await wallet.transfer(from: 0, nonce: 0, through: network.node("cn1"))
                 try await until("the transfer is in a block", within: TestNetwork.blockDeadline) {

@@ -42,7 +42,7 @@ extension Processes {
                 .poolPerSenderMax: 2, .poolTipMin: 5, .poolReplacementPercent: 50, .callGasMax: 500_000_000,
                 .callTimeout: 100, .logBlocksMax: 1,
             ]
-            try await TestNetwork.run(council: 1, rangers: 0, manifest) { network in
+            try await TestNetwork.run(council: 1, rangers: 0, blockTime: .realTime, manifest) { network in
                 let (node, send) = (try network.node("cn1"), "eth_sendRawTransaction")
                 for nonce: UInt64 in [5, 6] {
                     _ = try await network.call(node, send, try envelope(network, nonce: nonce))

@@ -17,7 +17,7 @@ extension Processes {
 
         @Test
         func `outlives a kill where a client sent it, and is told again to those that have forgotten`() async throws {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 let wallet = try TestAccounts(network)
                 let (home, council) = (try network.node("rn1"), network.record.nodes.filter { $0.name.hasPrefix("cn") })
                 let late = try await wallet.transfer(from: 0, nonce: 1, through: home)
@@ -69,7 +69,7 @@ extension Processes {
 
         @Test
         func `comes again after a way back, though it counts on what others sent`() async throws {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 let node = try network.node("cn1")
                 func sealed(_ hash: JSONTree) async throws {
                     try await until("\(hash) is in a block", within: TestNetwork.blockDeadline) {
@@ -95,7 +95,7 @@ extension Processes {
 
         @Test
         func `is in blocks later, though the node that took it has lost its disk and its era`() async throws {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 let (wallet, home) = (try TestAccounts(network), try network.node("cn2"))
                 func counts() async throws -> [UInt64] {
                     try await wallet.keys.asyncMap { key in

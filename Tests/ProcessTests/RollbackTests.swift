@@ -58,13 +58,6 @@ extension Processes {
                 let (cn1, cn2, cn4, rn1) = (
                     try network.node("cn1"), try network.node("cn2"), try network.node("cn4"), try network.node("rn1")
                 )
-                // In the first moment rangers have not found each other yet, and nobody can tell for whom to wait.
-                try await until("all are connected", within: TestNetwork.blockDeadline) {
-                    let counts = try await network.record.nodes.asyncMap {
-                        try await network.call($0, "net_peerCount").unsigned
-                    }
-                    return counts.allSatisfy { $0 == UInt64(network.record.nodes.count - 1) }
-                }
                 let account = network.record.accounts[1].address
                 // A block may come between the two, and reverting to the earlier one would discard the later.
                 let earlier = try await network.call(cn2, "evm_snapshot")
@@ -136,7 +129,7 @@ extension Processes {
 
         @Test
         func `leaves a bad sealed block behind, and notices the next one`() async throws {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 let place = ["--dir", network.folder.path]
                 func run(_ words: String...) async throws -> NodeProgram.Run {
                     try await NodeProgram.Job(words + place).end(within: NodeProgram.runDeadline)
@@ -192,7 +185,7 @@ extension Processes {
         func `does so by itself after a bad sealed block, where its manifest says so`() async throws {
             var manifest = TestnetManifest()
             manifest.recoverByItself = true
-            try await TestNetwork.run(manifest) { network in
+            try await TestNetwork.run(blockTime: .realTime, manifest) { network in
                 try await network.advance(2)
                 let height = try await network.inject("wrong-state-root", level: "S")
                 try await network.reach(height + 2, network.record.nodes)

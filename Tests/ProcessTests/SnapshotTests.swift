@@ -58,7 +58,7 @@ extension Processes {
 
         @Test
         func `ends before an invalid block`() async throws {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 let height = try await network.inject("wrong-state-root", level: "S")
                 try await network.rangersHalt(below: height)
                 #expect(try await saveAndRestore(network) == height - 1)

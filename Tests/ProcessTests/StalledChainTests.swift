@@ -17,7 +17,7 @@ extension Processes {
 
         @Test
         func `say why they wait, and fund pays once when the chain resumes`() async throws {
-            try await TestNetwork.run(rangers: 0) { network in
+            try await TestNetwork.run(rangers: 0, blockTime: .realTime) { network in
                 for name in ["cn3", "cn4"] { _ = try await network.network.stop(network.node(name)) }
                 let (friend, folder) = (Address(truncating: UInt256(0xa11ce)), ["--dir", network.folder.path])
                 let load = try NodeProgram.Job(["load", "--tps", "5", "--duration", "1s"] + folder)

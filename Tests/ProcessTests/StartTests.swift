@@ -35,7 +35,7 @@ extension Processes {
         func `does not wait for an empty block if the idle period is long`() async throws {
             var manifest = TestnetManifest()
             (manifest.blockTime, manifest.idlePeriod) = (.zero, .seconds(600))
-            try await TestNetwork.run(council: 4, rangers: 0, manifest) { network in
+            try await TestNetwork.run(council: 4, rangers: 0, blockTime: .realTime, manifest) { network in
                 let friend = Address(truncating: UInt256(0xa11ce))
                 for words in [["fund", friend.hex, "5"], ["down"], ["up"], ["fund", friend.hex, "5"]] {
                     let run = try await NodeProgram.run(words + ["--dir", network.folder.path])
@@ -48,6 +48,7 @@ extension Processes {
         @Test
         func `goes on with the same chain at other ports`() async throws {
             try await TestNetwork.run(council: 1, rangers: 1) { network in
+                try await network.reach(1)
                 let first = try await network.hash(ofBlock: 1, at: network.node("rn1"))
                 let basePort = try FreePorts.base(nodes: 2)
                 let up = ["testnet", "up", "--dir", network.folder.path, "--base-port", "\(basePort)"]

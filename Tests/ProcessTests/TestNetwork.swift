@@ -29,8 +29,10 @@ struct TestNetwork: Sendable {
     // MARK: Life
 
     /// Brings a network up, runs `body`, and ends every process of it.
+    ///
+    /// - Parameter blockTime: Nil to mine on request: for each transaction, and in `reach` and `advance`.
     static func run(
-        council: Int = 4, rangers: Int = 2, blockTime: Duration = Self.blockTime, _ manifest: TestnetManifest? = nil,
+        council: Int = 4, rangers: Int = 2, blockTime: Duration? = nil, _ manifest: TestnetManifest? = nil,
         _ body: (TestNetwork) async throws -> Void
     ) async throws {
         await removeAbandoned()
@@ -48,12 +50,16 @@ struct TestNetwork: Sendable {
     }
 
     private static func up(
-        _ place: NetworkFolder, _ manifest: TestnetManifest?, council: Int, rangers: Int, blockTime: Duration
+        _ place: NetworkFolder, _ manifest: TestnetManifest?, council: Int, rangers: Int, blockTime: Duration?
     ) async throws -> TestNetwork {
         let executable = try NodeProgram.path()
         var wishes = Up.Wishes()
         wishes.manifest = manifest
-        (wishes.council, wishes.rangers, wishes.blockTime) = (council, rangers, blockTime)
+        if blockTime == nil {
+            wishes.manifest = manifest ?? TestnetManifest()
+            wishes.manifest?.emulation.automine = true
+        }
+        (wishes.council, wishes.rangers, wishes.blockTime) = (council, rangers, blockTime ?? Self.blockTime)
         wishes.basePort = try FreePorts.base(nodes: council + rangers)
         let (network, _) = try await Up(place, executable: executable).run(wishes) { _ in }
         return TestNetwork(network: network, executable: executable)
@@ -134,10 +140,23 @@ struct TestNetwork: Sendable {
         return try UInt256(hex: try #require(text))
     }
 
+    /// Passes the barrier.
+    func wait() async throws { try #require(try await network.barrier(includingServices: true) != nil) }
+
+    /// Requests the blocks up to `height` if they do not come by themselves.
+    private func mine(through height: Height, at node: NodeRecord) async throws {
+        guard try NodeConfiguration(file: folder.configPath(of: node.name)).initialMining.waits else { return }
+        _ = try await call(node, "testnet_wait")
+        let head = try await head(of: node)
+        guard head < height else { return }
+        _ = try await call(node, "anvil_mine", .string((height - head).quantity))
+    }
+
     /// Waits until `nodes`, by default all, have the block at `height`.
     func reach(
         _ height: Height, _ nodes: [NodeRecord]? = nil, within deadline: Duration = Self.blockDeadline
     ) async throws {
+        try await mine(through: height, at: (nodes ?? record.nodes)[0])
         for node in nodes ?? record.nodes {
             try await until("\(node.name) has block \(height)", within: deadline) {
                 try await head(of: node) >= height
@@ -226,4 +245,9 @@ struct TestNetwork: Sendable {
 enum FreePorts {
     /// A base port for a network of `nodes`.
     static func base(nodes: Int) throws -> Int { try Ports.freeBase(nodes: nodes) }
+}
+
+extension Duration {
+    /// The block time of a test that needs blocks to come by the clock.
+    static let realTime = TestNetwork.blockTime
 }

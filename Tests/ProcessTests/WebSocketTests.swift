@@ -33,7 +33,7 @@ extension Processes {
 
         @Test
         func `tells of every head, log and round in order, until it is asked to stop`() async throws {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 let (validator, ranger) = (try network.node("cn1"), try network.node("rn1"))
                 var token = try await TestToken.deployed(network, through: validator)
                 try await Ear.listen(to: validator, of: network) { near in
@@ -119,7 +119,7 @@ extension Processes {
 
         @Test
         func `tells of a fault as soon as a ranger has proven it, and of the verdicts before`() async throws {
-            try await TestNetwork.run { network in
+            try await TestNetwork.run(blockTime: .realTime) { network in
                 let rangers = network.rangers
                 try await Ear.listen(to: rangers[0], of: network) { first in
                     try await Ear.listen(to: rangers[1], of: network) { second in
