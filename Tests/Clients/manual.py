@@ -38,6 +38,7 @@ TWINS = ("klay", "kaia")
 # Methods of other servers, by the page that names them.
 FOREIGN = {
     "follow.md": {"debug_dumpBlock"},
+    "coordination.md": {"gateway_position"},
     "gateway.md": {"gateway_feeSpike", "gateway_log", "gateway_reorg", "gateway_setFaults"},
 }
 # It also names absent methods. anvil.py checks its table.
