@@ -42,7 +42,8 @@ import Testing
     }
 
     /// Methods of the specification that others of this project's modules have still to bring.
-    @Test func `the methods of the specification are there, with its parameters in its order`() async throws {
+    @Test(.enabled(if: Fixtures.arePresent))
+    func `the methods of the specification are there, with its parameters in its order`() async throws {
         let data = try Fixtures.data("rpc/openrpc.json.gz")
         let specified = try Self.methods(try JSONParser.parse(Bytes(data)))
         try await TestServer.run { world in
