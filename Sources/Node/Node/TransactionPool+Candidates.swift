@@ -100,10 +100,10 @@ extension TransactionPool {
         senders.map { Content($0.key, $0.value) }.sorted { $0.sender < $1.sender }
     }
 
-    /// What has come after this time since the node's start, in the order in which it came. Copies are left out: their
-    /// sender decides whether they outlive a rollback.
+    /// What clients have sent after this time since the node's start, in that order. A peer's transaction may have been
+    /// sent long before it arrived, so that peer decides whether it outlives a rollback.
     func transactions(arrivedAfter time: Duration) -> [Transaction] {
-        let late = senders.values.flatMap { $0.waiting.filter { !$0.isRecalled && !$0.isCopy && $0.arrival > time } }
+        let late = senders.values.flatMap { $0.waiting.filter { !$0.isRecalled && $0.isLocal && $0.arrival > time } }
         return late.sorted { $0.order < $1.order }.map(\.transaction)
     }
 
