@@ -12,6 +12,11 @@ import Testing
         }
     }
 
+    @Test(arguments: [UInt64(3_056), 9_401])
+    func `seeds that have found a bug`(seed: UInt64) {
+        #expect(Simulation.runCoordination(seed: Seed(seed)).violation == nil)
+    }
+
     @Test func `a seed determines the run`() {
         #expect(Simulation.runCoordination(seed: Seed(3)).digest == Simulation.runCoordination(seed: Seed(3)).digest)
     }

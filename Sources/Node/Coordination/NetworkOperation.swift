@@ -114,8 +114,8 @@ package struct NetworkOperation: Sendable {
         attendance.entries[index].isAsked = false
         if report.position != nil || report.progress == .reached { attendance.entries[index].report = report }
         switch report.progress {
-        case .reached where isInEarlierEra(report):
-            attendance.entries[index].problem = "it reads a node that has not rolled back"
+        case .reached where readsOutdatedNode(report, at: index):
+            attendance.entries[index].problem = "it reads a node that is behind"
         case .reached: attendance.entries[index].hasConfirmed = true
         case .behind(let problem): attendance.entries[index].problem = problem
         case .blocked(let reason): attendance.entries[index].excuse = reason
@@ -127,8 +127,12 @@ package struct NetworkOperation: Sendable {
     }
 
     /// A service may change its node between the request and its step.
-    private func isInEarlierEra(_ report: PositionReport) -> Bool {
+    private func readsOutdatedNode(_ report: PositionReport, at index: Int) -> Bool {
         guard case .dependents = phase, let position = report.position else { return false }
+        // The other participants may have stopped at a fault of their own chain, or lag on purpose.
+        if attendance.entries[index].participant.pauses, !isRecovery, position.eraID == targets[0].eraID {
+            return position.height < targets[0].height
+        }
         return targets.contains { $0.chainID == position.chainID && $0.isInLaterEra(than: position) }
     }
 
