@@ -275,7 +275,7 @@ let tools: [Target] = [
             "ShardContracts", "SystemContracts", "Coordination", "Consensus", "Ranger", "Node", "Misconduct", "Lab",
         ]),
     // Reads the scenario files of the lab.
-    shell("Scenarios", uses: ["Platform", "Primitives", "JSON", "FaultProofs", "Configuration", "Lab"]),
+    shell("Scenarios", uses: ["Platform", "Primitives", "JSON", "FaultProofs", "Misconduct", "Configuration", "Lab"]),
     // What Besu, GoQuorum and geth each mean by a genesis file, and the state dumps that they write.
     shell(
         "ClientProfiles",
@@ -287,7 +287,7 @@ let tools: [Target] = [
         "Launcher",
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess",
-            "NativeCalls", "Governance", "CourtAgents", "Coordination", "Configuration", "ChainClient",
+            "NativeCalls", "Governance", "CourtAgents", "Coordination", "Misconduct", "Configuration", "ChainClient",
         ]),
     // The load generator: signs and sends thousands of transactions a second, and measures their inclusion.
     shell(
@@ -300,8 +300,8 @@ let tools: [Target] = [
     shell(
         "LabRunner",
         uses: [
-            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "Network", "Configuration",
-            "ChainClient", "Lab", "Scenarios", "Launcher", "Load", .nioPosix,
+            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "Misconduct", "Network",
+            "Configuration", "ChainClient", "Lab", "Scenarios", "Launcher", "Load", .nioPosix,
         ]),
     // The sample programs and contracts that `firetower example` gives.
     shell("Examples", uses: ["Platform", "EmbeddedFiles"]),

@@ -140,7 +140,7 @@ import Testing
         throws
     {
         let (validator, ranger) = (try node(), try node(isRanger: true))
-        for fault in Injection.Fault.allCases where fault != .nonceReplay {
+        for fault in Injection.Fault.builtIn where fault != .nonceReplay {
             for level in fault.levels {
                 for round in fault.rounds {
                     let injection = Injection(fault: fault, level: level, height: 5, round: round)

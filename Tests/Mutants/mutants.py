@@ -31,7 +31,7 @@ let plantedBug: Int = unsafe getenv("{VARIABLE}").flatMap {{ unsafe Int(String(c
 """
 SIMULATED = {
     "seeds": [], "conspiracies": ["--conspiracy"], "combined": ["--combined"], "channels": ["--channels"],
-    "plasma": ["--plasma"],
+    "plasma": ["--plasma"], "coordination": ["--coordination"], "mutations": ["--mutate"],
 }
 # Nothing that ends takes so long.
 PATIENCE = 1_200
@@ -170,8 +170,9 @@ def main():
     parser.add_argument("--only", metavar="NAME", nargs="+", action="extend", help="this one, or several of them")
     parser.add_argument("--seeds", type=int, default=3_000, help="simulated networks for each (default: %(default)s)")
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="simulations side by side (default: %(default)s)")
+    parser.add_argument("--seen-by", choices=SIMULATED, help="use this simulation for every bug")
     options = parser.parse_args()
-    bugs = read_bugs()
+    bugs = [dataclasses.replace(bug, witness=options.seen_by or bug.witness) for bug in read_bugs()]
     unknown = set(options.only or []) - {bug.name for bug in bugs}
     if unknown:
         parser.error(f"no planted bug is called {', '.join(sorted(unknown))}")

@@ -117,12 +117,12 @@ import Validation
 
         queue.embargo(proof, showing: fault, forBlocks: 1)
         queue.holdEarly(proof, from: 1)
-        queue.publish(proof, showing: fault)
+        queue.published.add(proof, showing: fault)
         queue.rolledBack()
         let afterRollback = queue.countBlock()
         #expect(afterRollback.map(\.proof) == [proof])
         #expect(queue.early.isEmpty)
-        #expect(queue.published.proofs == [proof])
+        #expect(queue.published.ids == [proof.id])
     }
 
     @Test func `a peer has one fork search at a time, until it answers or the search expires`() {
@@ -136,12 +136,17 @@ import Validation
         #expect(answers == [false, true, false])
     }
 
-    @Test func `a suspect waits once for its height and is dropped when that has passed`() {
-        var investigations = BlockInvestigations()
-        let added = [1, 2, 2, 3].map { investigations.addSuspect(Proposal(vote: vote(height: $0), block: chain.head)) }
-        #expect(added == [true, true, false, true])
-        let taken = [2, 1, 3].map { investigations.takeSuspects(at: $0).count }
-        #expect(taken == [1, 0, 1])
+    @Test func `a flood of proposals displaces only the highest of its own signer`() {
+        var suspects = SuspectProposals()
+        let other = SignedVote(
+            vote: vote(height: 900).vote, validator: Address(word0: 1, word1: 2, word2: 3),
+            signature: vote(height: 900).signature)
+        for signed in [other] + (1...100).reversed().map({ vote(height: $0) }) {
+            suspects.add(Proposal(vote: signed, block: chain.head))
+        }
+        let taken = [2, 1, 900].map { suspects.beginExamining(through: $0, includingCandidates: false).map(\.vote) }
+        #expect(taken.map(\.count) == [2, 0, SuspectProposals.countMax - 1])
+        #expect(taken[2].contains(other))
     }
 
     @Test func `an indictment waits only for the peers that were asked, and closes once`() {

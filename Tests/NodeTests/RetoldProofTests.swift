@@ -1,6 +1,7 @@
 import Chain
 import Crypto
 import Primitives
+import Ranger
 import SystemContracts
 import Testing
 
@@ -44,10 +45,11 @@ import Testing
     private func told(_ node: inout Node<NodeLimitTests.AnySignature>, to number: PeerNumber) -> [Hash32] {
         _ = node.handle(.peerUp(number, key: keys[1].publicKey, isInbound: true), at: .zero)
         let hello = Hello(name: "cn2", isRanger: false, head: 0, headHash: .zero, listen: "b:2")
-        return node.handle(.received(Message.hello(hello).encoded, from: number), at: .zero).compactMap { action in
-            guard case .send(.fault(let proof), let recipients) = action, recipients == [number] else { return nil }
-            return proof.id
-        }
+        return offered(node.handle(.received(Message.hello(hello).encoded, from: number), at: .zero))
+    }
+
+    private func offered(_ actions: [Action]) -> [Hash32] {
+        actions.flatMap { if case .send(.evidence(.offer(let ids)), _) = $0 { ids } else { [] as [Hash32] } }
     }
 
     @Test func `a new peer is told what was proven before, also before a restart`() throws {
@@ -73,7 +75,7 @@ import Testing
         let (proof, fault) = try doubleCommit(3)
         let asked = node.handle(.received(Message.fault(proof).encoded, from: 1), at: .zero)
         let verified = asked.compactMap { action -> FaultProof? in
-            guard case .verify(let proof, from: 1) = action else { return nil }
+            guard case .verify(let proof, from: 1, _) = action else { return nil }
             return proof
         }
         let came = try #require(verified.first)
@@ -89,24 +91,32 @@ import Testing
         #expect(passed.map(place) == [place(came), place(came)])
     }
 
-    @Test func `forks and wrong blocks come first and stay, of the rest the latest, all within bounds`() throws {
-        var retold = RetoldProofs()
-        let (fork, pair) = try doubleCommit(900)
-        var latest = fork
-        for height in Height(1)...40 {
-            let (proof, fault) = try doubleCommit(height)
-            latest = proof
-            retold.keep(proof, showing: fault)
-            // Only what a proof shows decides where it goes.
-            let shown = ProvenFault(
-                kind: .fork, rule: "fork", height: 100 - height, round: nil, block: keccak256([9]), guilty: pair.guilty,
-                expected: "", found: "", isSealed: true, transactionIndex: nil)
-            retold.keep(fork, showing: shown)
+    @Test func `every proof is offered until it is confirmed, and served once for each offer`() throws {
+        let known = try (Height(1)...40).map(doubleCommit)
+        let ids = known.map(\.proof.id)
+        var node = node(known)
+        #expect(told(&node, to: 1) == ids)
+        let request = Message.evidence(.request(wanted: [ids[0]], known: Array(ids[1...]))).encoded
+        #expect((0..<2).map { _ in node.handle(.received(request, from: 1), at: .zero).count } == [1, 0])
+        #expect(offered(node.handle(.timer(.maintenance), at: .zero)) == [ids[0]])
+        _ = node.handle(.heard(.evidence(.request(wanted: [], known: ids)), from: 1), at: .zero)
+        #expect(offered(node.handle(.timer(.maintenance), at: .zero)) == [])
+    }
+
+    @Test func `proofs of made-up eras and large proofs cannot push out those against others`() throws {
+        var desk = FaultDesk()
+        let known = try (Height(1)...5).map(doubleCommit)
+        let origins: [FaultDesk.Origin] = [.strangers, .strangers, .chain, .otherEra, .chain]
+        let accepted = zip(known, origins).map {
+            desk.accept($0.proof.id, showing: $0.fault, bytes: FaultDesk.bytesPerValidatorMax, from: $1)
         }
-        let proofs = retold.proofs
-        #expect(proofs.count == RetoldProofs.sealedMax + RetoldProofs.othersMax)
-        #expect(proofs.prefix(RetoldProofs.sealedMax).allSatisfy { $0 == fork })
-        #expect(proofs.last == latest)
-        #expect(proofs.dropFirst(RetoldProofs.sealedMax).reduce(0) { $0 + $1.rlp.count } <= RetoldProofs.othersBytesMax)
+        #expect(accepted == [true, false, true, false, false])
+    }
+
+    @Test func `derived blocks do not age a vote`() {
+        var archive = VoteArchive()
+        archive.skip(after: 10, before: 1_000_000)
+        #expect([9, 500, 1_000_000].map { archive.covers($0, head: 1_000_001) } == [true, false, true])
+        #expect(!archive.covers(9, head: 1_000_000 + VoteArchive.heightsMax))
     }
 }

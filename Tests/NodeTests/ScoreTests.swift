@@ -50,10 +50,10 @@ import Testing
         #expect(scores.map(\.proposalsMissed) == [1, 1, 1, 1])
     }
 
-    @Test func `the window has an end, and a gap begins it anew`() {
+    @Test func `the window has an end, and spans a run of derived blocks`() {
         var seals = RecentSeals((1...Height(RecentSeals.heightsMax) + 10).map { sealed($0, round: 0, by: [0]) })
         #expect(seals.headers.count == RecentSeals.heightsMax && seals[10] == nil && seals[11] != nil)
         seals.add(sealed(900, round: 0, by: [0]))
-        #expect(seals.headers.map(\.height) == [900] && seals[899] == nil && seals[.max] == nil)
+        #expect(seals[900] != nil && seals[12] != nil && seals[899] == nil && seals[.max] == nil)
     }
 }

@@ -230,7 +230,7 @@ extension Processes {
             try await TestNetwork.run(rangers: 0, blockTime: .realTime) { network in
                 let refused = try await run(network, "inject", "wrong-state-root", "--level", "P", "--wait", "10s")
                 #expect(refused.status == 0, "\(refused.testDescription)")
-                #expect(refused.output.contains("validators rejected the proposal"), "\(refused.testDescription)")
+                #expect(refused.output.contains("EXEC stateRoot"), "\(refused.testDescription)")
                 let nobody = try await run(network, "inject", "too-few-seals", "--wait", "5s")
                 #expect(
                     nobody.status == 2 && nobody.errors.contains("no node would detect"), "\(nobody.testDescription)")

@@ -154,7 +154,7 @@ import Testing
             #expect(
                 status.names == [
                     "validatedHeight", "followedHeight", "faults", "rejectedReports", "penalisedPeers", "halted",
-                    "stopped", "archivedVotes", "archivedHeights", "keyClashes", "scores",
+                    "stopped", "archivedVotes", "archivedHeights", "keyClashes", "scores", "pendingEvidence",
                 ])
         }
     }

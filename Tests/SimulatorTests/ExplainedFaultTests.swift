@@ -17,7 +17,7 @@ import Testing
         var testDescription: String { "\(fault.rawValue) \(level.rawValue)" }
     }
 
-    static let examples = Injection.Fault.allCases.flatMap { fault in
+    static let examples = Injection.Fault.builtIn.flatMap { fault in
         fault.levels.compactMap { level in
             words(for: fault, level).map { Example(fault: fault, level: level, words: $0) }
         }
@@ -45,7 +45,7 @@ import Testing
         case .doubleCommit: "committed to two blocks"
         case .amnesia: "committed to a block and omitted it from a later round change"
         case .unjustifiedProposal: "without a valid justification"
-        case .tooFewSeals, .silentValidator, .silentProposer, .lyingRanger: nil
+        case .tooFewSeals, .silentValidator, .silentProposer, .lyingRanger, .custom: nil
         }
     }
 

@@ -212,7 +212,7 @@ private typealias Expectation = Lab.Expectation
         #expect(index == steps.count - 1)
     }
 
-    @Test(arguments: Injection.Fault.allCases)
+    @Test(arguments: Injection.Fault.builtIn)
     func `the lab shows what nodes can be told to commit, at every level`(fault: Injection.Fault) {
         let shown = Catalogue.fault(named: fault.rawValue)
         #expect(shown?.id == fault.catalogueID)

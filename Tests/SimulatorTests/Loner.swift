@@ -104,7 +104,12 @@ struct Loner {
         case .append(let block):
             ledger.apply(block.validated)
             chain.append(block)
-        case .verify(let proof, let number): handle(.verified(proof, from: number, verdict(on: proof)))
+        case .examine(let request):
+            let parent = chain.last.map { ChainHead($0.block, certificate: nil) } ?? node.tail
+            if parent.height == request.parentHeight {
+                handle(.examined(request.proposal, hosted.result(of: request, after: parent)))
+            }
+        case .verify(let proof, let number, _): handle(.verified(proof, from: number, verdict(on: proof)))
         case .prove(let request):
             handle(.proved(block: request.block.hash, hosted.proof(for: request)))
         case .record(let proof, let fault, _): recorded.append((proof, fault))

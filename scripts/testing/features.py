@@ -35,7 +35,7 @@ FEATURES = {
     "faults": [
         "FaultProofsTests", "MisconductTests", "LabTests", "ProcessTests.Processes/`A fault`",
         "ProcessTests.Processes/`An answer for a test`", "ProcessTests.Processes/`A proof file on an empty machine`",
-        "ProcessTests.Processes/LabTests",
+        "ProcessTests.Processes/LabTests", "SimulatorTests.MutationTests", "custom-faults",
     ],
     "follow": [
         "FollowerTests", "SealsTests", "ProcessTests.FollowProgramTests",

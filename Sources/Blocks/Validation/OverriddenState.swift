@@ -90,7 +90,17 @@ extension Journal {
     /// Applies the overrides of the block with `header`, and gives the history contract the hashes of the run before
     /// it. It must be the first thing that the journal does.
     mutating func apply(_ cheats: BlockCheats, of header: Header) throws(State.Failure) {
-        let (overridden, base) = (OverriddenState(cheats.overrides), state)
+        try apply(cheats.overrides)
+        // BLOCKHASH reaches 256 blocks back. The opening call stores the parent's hash.
+        for distance in stride(from: 1, through: Int64(min(cheats.parentRun, 255)), by: 1) {
+            try setStorage(
+                SystemAddress.history, Predeploys.historySlot(of: header.number &- 1 &- UInt64(distance)),
+                to: UInt256(EmptyRun.hash(header.parentHash, movedBy: -distance)))
+        }
+    }
+
+    package mutating func apply(_ overrides: [Override]) throws(State.Failure) {
+        let (overridden, base) = (OverriddenState(overrides), state)
         for address in overridden.addresses {
             let before = try account(address)
             let after = try overridden.account(address, before: before) { () throws(State.Failure) in
@@ -101,12 +111,6 @@ extension Journal {
             for slot in overridden.slots(of: address) {
                 if let value = overridden.storage(address, slot) { try setStorage(address, slot, to: value) }
             }
-        }
-        // BLOCKHASH reaches 256 blocks back. The opening call stores the parent's hash.
-        for distance in stride(from: 1, through: Int64(min(cheats.parentRun, 255)), by: 1) {
-            try setStorage(
-                SystemAddress.history, Predeploys.historySlot(of: header.number &- 1 &- UInt64(distance)),
-                to: UInt256(EmptyRun.hash(header.parentHash, movedBy: -distance)))
         }
     }
 }

@@ -21,6 +21,8 @@ public struct ProvenFault: Hashable, Sendable {
     public let transactionIndex: Int?
     /// The recovery record that began the era in which it was done; nil in the era of the genesis.
     public internal(set) var recovery: RecoveryRecord?
+    /// The changes of the council in that era, up to `height`. The proof verifies with these and the genesis.
+    public internal(set) var history: CouncilHistory = .empty
 
     /// The era of the genesis is 0.
     public var era: UInt64 { recovery?.era ?? 0 }

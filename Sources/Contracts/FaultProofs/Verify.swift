@@ -18,6 +18,7 @@ public func verify(
         councils: (councils ?? ProvenCouncils(chain.genesis)).inEra(of: proof.recovery), scheme: scheme)
     var fault = try verifier.verify(proof.evidence)
     fault.recovery = proof.recovery
+    fault.history = verifier.rulebook.councils.history.leading(to: proof.height)
     return fault
 }
 

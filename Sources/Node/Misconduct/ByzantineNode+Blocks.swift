@@ -27,7 +27,7 @@ extension ByzantineNode {
             return show(.built(nil, height: request.ancestry.height, round: round))
         }
         buildDrill(besides: request, round: round)
-        perform(.build(request, round: round, by: sabotage(round: round).map { FaultyExecutor($0) } ?? executor))
+        perform(.build(request, round: round, by: edits(round: round).map { FaultyExecutor($0) } ?? executor))
     }
 
     /// Whether the proposer of `round` stays silent: that is the fault, or it brings a later round about.
@@ -42,29 +42,41 @@ extension ByzantineNode {
     }
 
     /// What to spoil in the block that is being built.
-    private mutating func sabotage(round: UInt64) -> Sabotage? {
+    private mutating func edits(round: UInt64) -> EditContext? {
         let part = stage?.parts.first { part in
             let (order, level) = (part.order, part.order.level)
             let isInBlock = level == .sealed || (level == .proposal && order.fault != .wrongProposer)
             return isInBlock && order.round == round && part.cast?.liars.first == address
         }
         guard let order = part?.order else { return nil }
-        let sabotage = Sabotage(
-            order, rules: node.rules, baseFee: node.tail.header.baseFeePerGas, lastIncluded: lastIncluded,
-            sponsor: sponsor)
-        guard sabotage != nil else {
-            settle(order, .missed("an input for the fault is missing, such as a transaction to replay"))
-            return nil
-        }
         stage?.spoiling = order
-        return sabotage
+        return editContext(of: order)
+    }
+
+    func editContext(of injection: Injection) -> EditContext? {
+        injection.definition.map {
+            EditContext(
+                injection: injection, definition: $0, rules: node.rules, baseFee: node.nextBaseFee,
+                lastIncluded: lastIncluded, sponsor: sponsor)
+        }
     }
 
     /// Whether `block` was built beside what consensus asked for; if so, it is put to use. nil: it could not be built.
     mutating func isForMisconduct(_ block: ValidatedBlock?, height: Height, round: UInt64) -> Bool {
         guard let kind = ExtraBlock(rawValue: round) else {
+            let isEdited: Bool = stage?.spoiling != nil
             noteSpoiled(block)
-            return false
+            guard isEdited, height == node.tail.height + 1, let block = block?.block,
+                block.number != height || block.header.parentHash != node.tail.hash
+            else { return false }
+            // The honest node would not propose a block for another place in the chain.
+            var vote: Vote = .proposal(of: block, round: round)
+            vote.height = height
+            say(
+                .proposal(Proposal(vote: signed(vote), block: block, roundChanges: [], prepares: [])),
+                to: councilNumbers(nil))
+            show(.built(nil, height: height, round: round))
+            return true
         }
         guard let block = block?.block else { return true }
         switch kind {
@@ -140,12 +152,12 @@ extension ByzantineNode {
         else { return nil }
         let author = stage.committee.proposer(height: stage.height, round: part.order.round)
         if case .proposedFresh(let round) = bound, round != part.order.round { return nil }
-        let isFreshWithCoinbase = bound == .proposedFresh(part.order.round) && block.extension.cheats.coinbase != nil
-        guard block.header.beneficiary == author.rewardAddress || isFreshWithCoinbase else {
-            return nil
-        }
+        guard
+            bound == .proposedFresh(part.order.round) || block.header.beneficiary == author.rewardAddress
+                || stage.spoiled.contains(block.hash)
+        else { return nil }
         self.stage?.remember(spoiled: block.hash)
-        return part.order.conduct
+        return part.order.definition?.conduct
     }
 
     /// Whether the node is to learn later that a sealed block is wrong: it would stop below what it seals itself.

@@ -1,8 +1,8 @@
-import Chain
+package import Chain
 import Consensus
 import Crypto
 import FaultProofs
-import Node
+package import Node
 import Primitives
 import Ranger
 
@@ -16,8 +16,17 @@ extension ByzantineNode {
         }
         noteSpoiled(proposal.vote.vote)
         if equivocates(with: proposal) { return }
-        tell(message, to: numbers)
+        tell(message, to: chosenRecipients(of: proposal.vote.vote) ?? numbers)
         proposeTwin(of: proposal)
+    }
+
+    private func chosenRecipients(of vote: Vote) -> [PeerNumber]? {
+        guard let stage, stage.spoiled.contains(vote.block),
+            let order = stage.parts.map(\.order).first(where: {
+                $0.round == vote.round && $0.custom?.recipients.isEmpty == false
+            })
+        else { return nil }
+        return peers(among: order.custom?.recipients ?? [], for: order, in: stage.committee)
     }
 
     private mutating func tell(_ message: Message, to numbers: [PeerNumber]) {
@@ -126,7 +135,7 @@ extension ByzantineNode {
 
 extension Message {
     /// What a validator says of itself in this message; nil where it is about something else.
-    var signedVote: SignedVote? {
+    package var signedVote: SignedVote? {
         switch self {
         case .proposal(let proposal): proposal.vote
         case .vote(let vote): vote
@@ -142,5 +151,5 @@ extension Message {
     }
 
     /// Whether `validator` speaks for itself, or tells that a block is sealed.
-    fileprivate func isBy(_ validator: Address) -> Bool { signedVote.map { $0.validator == validator } ?? true }
+    func isBy(_ validator: Address) -> Bool { signedVote.map { $0.validator == validator } ?? true }
 }

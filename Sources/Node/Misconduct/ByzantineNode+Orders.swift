@@ -90,6 +90,7 @@ extension ByzantineNode {
         for order in due where !stage.parts.contains(where: { $0.order == order }) {
             let cast = InjectionCast(order, in: stage.committee)
             stage.parts.append(Stage.Part(order: order, cast: cast))
+            activateRules(of: order, in: stage.committee)
             guard let cast else { continue }
             if !cast.liars.contains(address) {
                 settle(order, .bystander)
@@ -132,11 +133,21 @@ extension ByzantineNode {
             settle(order, .missed("the injection was cancelled"))
             orders.withdraw(order)
         }
+        // Message rules can stall their height, so they end even if they have begun.
+        for active in activeRules { report(active.injection, .missed("the injection was cancelled")) }
+        activeRules = []
         return act(at: now)
     }
 
     mutating func settle(_ order: Injection, _ status: InjectionReport.Status) {
-        let hasProposed: Bool = stage?.height == order.height && stage?.hasProposedSpoiled == true
+        guard let index = activeRules.firstIndex(where: { $0.injection == order }) else { return report(order, status) }
+        if case .missed = status { report(order, status) } else { activeRules[index].isLastPart = true }
+    }
+
+    mutating func report(_ order: Injection, _ status: InjectionReport.Status) {
+        let hasProposed: Bool =
+            stage?.height == order.height && stage?.hasProposedSpoiled == true
+            || activeRules.contains { $0.injection == order }
         guard orders.settle(order, status, hasProposed: hasProposed) else { return }
         let fault = order.fault.rawValue
         switch status {
@@ -150,7 +161,13 @@ extension ByzantineNode {
     mutating func headMoved(to block: SealedBlock) {
         for part in stage?.parts ?? [] where orders.isWaiting(part.order) && fork?.order != part.order {
             let outcome = outcome(of: part, sealed: block)
-            if case .applied(_, let round) = outcome { contradict(block.hash, in: round, for: part.order) }
+            if case .applied(_, let round) = outcome {
+                contradict(block.hash, in: round, for: part.order)
+                // A chosen signer signs even if a quorum was faster.
+                if part.order.level == .sealed, !block.certificate.signers.contains(address) {
+                    vote(.commit(height: block.number, round: round, block: block.hash), to: nil)
+                }
+            }
             settle(part.order, outcome)
         }
         for order in orders.ahead where order.height > block.number && order.height <= block.block.lastHeight {
@@ -176,7 +193,7 @@ extension ByzantineNode {
             default: order.level == .sealed && stage?.spoiled.contains(block.hash) == true
             }
         guard isDone else {
-            let other = round == order.round ? "" : ", not in round \(order.round)"
+            let other = round == order.round ? "" : ", not in round \(order.round),"
             return .missed(
                 "height \(order.height) was sealed in round \(round)\(other) without this node's participation")
         }

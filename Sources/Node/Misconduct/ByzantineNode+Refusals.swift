@@ -23,6 +23,7 @@ extension ByzantineNode {
             return "\(fault.rawValue) can only be injected in round \(low)\(low == high ? "" : " to \(high)"), "
                 + "not \(order.round)"
         }
+        if fault == .custom { return refusalOfFile(order) }
         let rules = node.rules
         if fault == .wrongReward, rules.blockReward.isZero, rules.hasFixedBaseFee {
             return "this chain pays no block rewards or fees, so there is no reward to redirect"
@@ -31,6 +32,20 @@ extension ByzantineNode {
         guard rules.hasKlaytnTransactions else { return "Klaytn transaction types are not enabled on this chain" }
         return sponsor == nil
             ? "this fault needs a development account as fee payer, but this node has none unlocked" : nil
+    }
+
+    private func refusalOfFile(_ order: Injection) -> String? {
+        guard let file = order.custom else { return "a custom fault needs edits or message rules" }
+        if let signer = file.signers.first(where: { signer in
+            signer.roundsLater == nil
+                && !node.council(at: order.height).members.contains { $0.address.hex == signer.text }
+        }) {
+            return "signers: \(signer.text.debugDescription) is not the address of a validator"
+        }
+        if sponsor == nil, file.transactions.contains(where: \.needsSponsor) {
+            return "this fault needs a development account, but this node has none unlocked"
+        }
+        return file.refusal(of: order.level)
     }
 
     private func refusalOfTime(_ order: Injection) -> String? {

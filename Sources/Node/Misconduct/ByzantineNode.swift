@@ -22,6 +22,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
     var orders = OrderBook()
     /// What was ordered for the height above the head.
     var stage: Stage?
+    var activeRules: [ActiveRules] = []
     var fork: StagedFork?
     var parted: PartedHalf?
     /// The latest height at which this validator seals a wrong block with its eyes shut.
@@ -54,6 +55,11 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
     /// What became of every order, oldest first; settled ones are forgotten after `OrderBook.settledMax` others.
     public var injectionReports: [InjectionReport] { orders.reports }
 
+    /// Without the proofs that a colluder keeps from its node.
+    public var pendingEvidenceCount: Int {
+        max(0, node.pendingEvidenceCount - early.count { if case .verified = $0 { true } else { false } })
+    }
+
     /// Applies `event` and returns what the host must do, in this order.
     public mutating func handle(_ event: Event, at now: Duration) -> [Action] {
         guard isUpToSomething else {
@@ -76,7 +82,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
 
     private var isUpToSomething: Bool {
         !orders.ahead.isEmpty || fork != nil || parted != nil || laxHeight != nil || habit != nil || !early.isEmpty
-            || drill != nil || slander != nil
+            || drill != nil || slander != nil || !activeRules.isEmpty
     }
 
     /// Shows the node what has happened, as far as it is to know, and rewrites what it wants done.
@@ -94,6 +100,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
         }
         events = []
         spreadSlander()
+        reviewRules()
         defer { out = [] }
         return out
     }
@@ -163,6 +170,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
 
     /// Sends what the node has not said, or not so.
     mutating func send(_ message: Message, to numbers: [PeerNumber]) {
+        let numbers: [PeerNumber] = applyRules(to: message, for: numbers)
         if !numbers.isEmpty { out.append(.send(message, to: numbers)) }
     }
 

@@ -6,10 +6,11 @@ public import Validation
 extension Conduct {
     /// Builds the block of `request` as the lax would: candidates that break nothing but what is waived go in.
     ///
-    /// - Parameter forcedCount: So many candidates must go in. If there are any, those behind them keep to all rules.
-    /// - Throws: `.invalid` where a forced one cannot run.
+    /// - Parameter forced: The positions of candidates that must go in. If there are any, the others keep to all rules.
+    /// - Throws: `.invalid` if a forced one cannot run, unless the block is only to be proposed.
     public func build<Ledger: LedgerReader>(
-        _ request: BuildRequest, forcing forcedCount: Int = 0, reading ledger: Ledger, on chain: ChainSpec
+        _ request: BuildRequest, forcing forced: Set<Int> = [], evenIfUnrunnable: Bool = false, reading ledger: Ledger,
+        on chain: ChainSpec
     ) throws(ValidationFailure<Ledger.Failure>) -> ValidatedBlock {
         let chain = chain.inForce(after: request.ancestry.parentExtension)
         var run = LaxRun(self, on: chain)
@@ -20,15 +21,16 @@ extension Conduct {
             throw .unreadable(error)
         }
         for (position, candidate) in request.candidates.enumerated() {
-            let isForced = position < forcedCount
+            let isForced = forced.contains(position)
             do throws(ValidationFailure<Ledger.Failure>) {
-                let rules = isForced || forcedCount == 0 ? waived : []
+                let rules = isForced || forced.isEmpty ? waived : []
                 try check(candidate, for: draft, waiving: rules, under: chain.rules)
                 try run.apply(candidate, exempting: rules, in: &draft.execution)
                 draft.take(candidate.transaction)
             } catch {
                 if case .invalid = error, !isForced { continue }
-                throw error
+                guard case .invalid = error, evenIfUnrunnable else { throw error }
+                draft.take(candidate.transaction)
             }
         }
         do throws(Ledger.Failure) {

@@ -11,8 +11,8 @@ public import Validation
 public struct Conduct: Hashable, Sendable {
     /// Rules that are not enforced; against the state as `TransactionContext.exemptions` says.
     public var waived: Set<BlockRule>
-    /// Peb credited to somebody behind the rewards, in no list and no rule.
-    public var mint: Mint?
+    /// They apply after the rewards.
+    public var state: [StateEdit]
     /// What is turned over, by exclusive or, in one word that code has written to storage: the first slot that a
     /// transaction of the block changes, or where none does, the one that the history contract wrote.
     public var wrongWriteMask: UInt256?
@@ -22,23 +22,13 @@ public struct Conduct: Hashable, Sendable {
     /// Whether the first fee that somebody has promised to pay is taken from the fund for improvements instead.
     public var shiftsFee: Bool
 
-    public struct Mint: Hashable, Sendable {
-        public var address: Address
-        /// Peb.
-        public var amount: UInt256
-
-        public init(address: Address, amount: UInt256) {
-            self.address = address
-            self.amount = amount
-        }
-    }
-
     public init(
-        waiving waived: Set<BlockRule> = [], mint: Mint? = nil, wrongWriteMask: UInt256? = nil, payee: Address? = nil,
+        waiving waived: Set<BlockRule> = [], state: [StateEdit] = [], wrongWriteMask: UInt256? = nil,
+        payee: Address? = nil,
         shiftsFee: Bool = false
     ) {
         self.waived = waived
-        self.mint = mint
+        self.state = state
         self.wrongWriteMask = wrongWriteMask
         self.payee = payee
         self.shiftsFee = shiftsFee
@@ -100,9 +90,7 @@ public struct Conduct: Hashable, Sendable {
         let check = TransactionRules(header, under: rules)
         var sent: [SentTransaction] = []
         for (index, transaction) in transactions.enumerated() {
-            let sender =
-                transaction.klaytn?.fields.from
-                ?? recoverAddress(transaction.signature, digest: transaction.signingHash)
+            let sender: Address? = transaction.presumedSender(under: rules)
             try demand { () throws(BlockFault) in _ = try check.sender(of: transaction, at: index, known: sender) }
             guard let sender else {
                 throw BlockFault(
@@ -117,7 +105,7 @@ public struct Conduct: Hashable, Sendable {
     /// Compares what came of the block with what it says. Liars compare less than honest nodes do, since nobody but
     /// themselves has to convince them: the roots say all the rest.
     private func check(_ outcome: BlockOutcome, of block: Block) throws(BlockFault) {
-        guard outcome.accessList.root == block.extension.accessListRoot else {
+        guard waived.contains(.accessListRoot) || outcome.accessList.root == block.extension.accessListRoot else {
             throw BlockFault(
                 rule: .accessListRoot, expected: "\(outcome.accessList.root)",
                 found: "\(block.extension.accessListRoot)")

@@ -6,14 +6,14 @@ import Validation
 struct FaultyExecutor: BlockExecutor {
     private let conduct: Conduct
     /// nil: what it builds breaks nothing but what `conduct` lets pass.
-    private let sabotage: Sabotage?
+    private let edits: EditContext?
 
     init(_ conduct: Conduct) {
-        (self.conduct, sabotage) = (conduct, nil)
+        (self.conduct, edits) = (conduct, nil)
     }
 
-    init(_ sabotage: Sabotage) {
-        (conduct, self.sabotage) = (sabotage.conduct, sabotage)
+    init(_ edits: EditContext) {
+        (conduct, self.edits) = (edits.definition.conduct, edits)
     }
 
     /// By the rules of the chain its blocks lead to another state, or to none.
@@ -22,6 +22,12 @@ struct FaultyExecutor: BlockExecutor {
     func validate<Ledger: LedgerReader>(
         _ request: ValidationRequest, reading ledger: Ledger, on chain: ChainSpec
     ) throws(ValidationFailure<Ledger.Failure>) -> ValidatedBlock {
+        // This conduct accepts any block, and would apply its state edits to a valid one.
+        if conduct.waived.contains(.accessListRoot),
+            let valid = try? RuleExecutor().validate(request, reading: ledger, on: chain)
+        {
+            return valid
+        }
         do throws(ValidationFailure<Ledger.Failure>) {
             return try conduct.validate(
                 request.block, after: request.ancestry, reading: ledger, on: chain, round: request.bound)
@@ -35,8 +41,8 @@ struct FaultyExecutor: BlockExecutor {
     func build<Ledger: LedgerReader>(
         _ request: BuildRequest, reading ledger: Ledger, on chain: ChainSpec,
         elapsed: (_ gasUsed: Gas) -> Duration
-    ) throws(ValidationFailure<Ledger.Failure>) -> ValidatedBlock {
-        guard let sabotage else { return try conduct.build(request, reading: ledger, on: chain) }
-        return try sabotage.build(request, reading: ledger, on: chain)
+    ) throws -> ValidatedBlock {
+        guard let edits else { return try conduct.build(request, reading: ledger, on: chain) }
+        return try edits.build(request, reading: ledger, on: chain)
     }
 }

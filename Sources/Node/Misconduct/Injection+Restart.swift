@@ -14,6 +14,10 @@ extension Injection: RLPEncodable, RLPDecodable {
             list.append(Bytes(level.rawValue.utf8))
             for number in [height, round, seed] { list.append(number) }
             list.append(actor?.bytes ?? [])
+            for (path, value) in (custom?.settings ?? [:]).sorted(by: { $0.key < $1.key }) {
+                list.append(Bytes(path.utf8))
+                list.append(Bytes(value.utf8))
+            }
         }
     }
 
@@ -25,8 +29,15 @@ extension Injection: RLPEncodable, RLPDecodable {
         else { throw .invalidValue(at: start, "injection") }
         let (height, round, seed) = try (list.uint64(), list.uint64(), list.uint64())
         let actor = try? Address(checking: list.bytes())
-        try list.finish()
+        var settings: FaultSettings = [:]
+        while !list.isAtEnd {
+            let path: String = String(decoding: try list.bytes(), as: UTF8.self)
+            settings[path] = String(decoding: try list.bytes(), as: UTF8.self)
+        }
         self.init(fault: fault, level: level, height: height, round: round, actor: actor, seed: seed)
+        do { custom = settings.isEmpty ? nil : try FaultDefinition(settings) } catch {
+            throw .invalidValue(at: start, "\(error)")
+        }
     }
 }
 

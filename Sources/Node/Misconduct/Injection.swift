@@ -29,6 +29,10 @@ public struct Injection: Sendable, Hashable {
         case unjustifiedProposal = "unjustified-proposal"
         case crossRoundFork = "cross-round-fork"
         case lyingRanger = "lying-ranger"
+        /// What `Injection.custom` defines.
+        case custom
+
+        public static let builtIn: [Fault] = allCases.filter { $0 != .custom }
     }
 
     /// How far the fault gets (faults.md).
@@ -54,25 +58,28 @@ public struct Injection: Sendable, Hashable {
     public let actor: Address?
     /// Draws whatever is free in the fault: the same seed, the same accounts, amounts and forgeries.
     public let seed: UInt64
+    public var custom: FaultDefinition?
 
     /// Later rounds are not worth waiting for: each takes twice as long as the one before.
     public static let roundMax: UInt64 = 4
 
     /// - Parameter round: nil: the fault's usual one.
     public init(
-        fault: Fault, level: Level, height: Height, round: UInt64? = nil, actor: Address? = nil, seed: UInt64 = 0
+        fault: Fault, level: Level, height: Height, round: UInt64? = nil, actor: Address? = nil, seed: UInt64 = 0,
+        custom: FaultDefinition? = nil
     ) {
         self.fault = fault
         self.level = level
         self.height = height
-        self.round = round ?? fault.rounds.first ?? 0
+        self.round = round ?? custom?.round ?? fault.rounds.first ?? 0
         self.actor = actor
         self.seed = seed
+        self.custom = custom
     }
 
     /// The same order at another height.
     public func moved(to height: Height) -> Injection {
-        Injection(fault: fault, level: level, height: height, round: round, actor: actor, seed: seed)
+        Injection(fault: fault, level: level, height: height, round: round, actor: actor, seed: seed, custom: custom)
     }
 }
 
@@ -91,8 +98,10 @@ public struct InjectionReport: Sendable, Hashable {
 
     public let injection: Injection
     public internal(set) var status: Status = .waiting
-    /// Whether this node has proposed the faulty block of an injection that was missed. That can be proven against it.
+    /// Whether this node has proposed the faulty block or run the rules of an injection that was missed. That can be proven against it.
     public internal(set) var hasProposed: Bool = false
+    /// By the path of each message rule that names this node: how many messages it has matched.
+    public internal(set) var matches: [String: Int] = [:]
 
     public init(_ injection: Injection, _ status: Status = .waiting) {
         self.injection = injection

@@ -30,8 +30,13 @@ public struct InjectionCast: Sendable, Hashable {
         let isForeign = injection.actor.map { !turns.contains($0) } ?? false
         guard !isForeign, let first = injection.actor ?? turns.first else { return nil }
         // Where the one who is named is not the one whose turn it is, the others still follow in rotation.
-        let order = [first] + turns.filter { $0 != first }
-        guard let count = Self.liarCount(injection, in: committee) else { return nil }
+        let chosen: [Address] = turns.filter { member in
+            member != first
+                && injection.custom?.signers.contains { $0.selects("", member, for: injection, in: committee) } == true
+        }
+        let order = [first] + chosen + turns.filter { $0 != first && !chosen.contains($0) }
+        guard var count = Self.liarCount(injection, in: committee) else { return nil }
+        if injection.level == .sealed { count = max(count, chosen.count + 1) }
         liars = Array(order.prefix(count))
         let honest = Array(order.dropFirst(count))
         let half = injection.level == .fork ? honest.count / 2 : honest.count
@@ -46,6 +51,8 @@ public struct InjectionCast: Sendable, Hashable {
     private static func liarCount(_ injection: Injection, in committee: Committee) -> Int? {
         switch injection.level {
         case .sealed: return committee.quorum
+        // Message rules name their nodes.
+        case .conduct where injection.fault == .custom: return 0
         case .proposal, .ranger, .conduct: return 1
         case .fork:
             // Each half must make up a quorum together with the liars, who are fewer than one.

@@ -27,6 +27,7 @@ extension Injection.Fault {
         case .unjustifiedProposal: "C10"
         case .crossRoundFork: "C22"
         case .lyingRanger: "C23"
+        case .custom: "custom"
         }
     }
 
@@ -38,6 +39,7 @@ extension Injection.Fault {
             [.sealed, .proposal]
         case .wrongTransactionsRoot, .wrongProposer: [.proposal]
         case .tooFewSeals: [.ranger]
+        case .custom: [.sealed, .proposal, .conduct]
         case .fork, .crossRoundFork: [.fork]
         case .equivocatingProposer, .doubleCommit, .amnesia, .silentValidator, .silentProposer, .unjustifiedProposal,
             .lyingRanger:
@@ -93,7 +95,9 @@ extension Injection.Fault {
         public let kind: FaultProof.Kind
         public let rules: [String]
 
-        init(_ kind: FaultProof.Kind, _ rules: String...) {
+        init(_ kind: FaultProof.Kind, _ rules: String...) { self.init(kind, rules: rules) }
+
+        public init(_ kind: FaultProof.Kind, rules: [String]) {
             (self.kind, self.rules) = (kind, rules)
         }
 
@@ -120,6 +124,7 @@ extension Injection.Fault {
         case .amnesia: [ProofSort(.pair, "E4")]
         case .unjustifiedProposal: [ProofSort(.justification, "justification")]
         case .tooFewSeals, .silentValidator, .silentProposer, .lyingRanger: []
+        case .custom: FaultProof.Kind.allCases.map { ProofSort($0, rules: ProvenFault.rules) }
         }
     }
 
@@ -148,6 +153,7 @@ extension Injection.Fault {
         case .unjustifiedProposal: "a validator proposes in a later round without a quorum of round changes"
         case .crossRoundFork: "colluding validators seal a block, deny it, and seal another in a later round"
         case .lyingRanger: "a ranger accuses honest validators with false proofs"
+        case .custom: "block edits and message rules from --file and --set"
         }
     }
 
@@ -173,6 +179,7 @@ extension Injection.Fault {
         case .unjustifiedProposal: "JUSTIFICATION against the proposer; no round change"
         case .crossRoundFork: "FORK with E4 pairs against the colluding validators, and certificates from two rounds"
         case .lyingRanger: "every node rejects the report and disconnects the ranger; no validator is accused"
+        case .custom: "what a dry run reports"
         }
     }
 }

@@ -57,10 +57,19 @@ struct LaxRun {
         if header.number > 0 {
             try spoil(SystemAddress.history, Predeploys.historySlot(of: header.number - 1), in: &execution)
         }
+        try applyStateEdits(.accessList, in: &execution)
         let effects = execution.finish()
-        guard let mint = conduct.mint else { return (effects, outlook) }
-        _ = try execution.amend { (journal) throws(State.Failure) in try journal.credit(mint.address, mint.amount) }
+        guard conduct.state.contains(where: { $0.record == .hidden }) else { return (effects, outlook) }
+        try applyStateEdits(.hidden, in: &execution)
         return (execution.effects(), outlook)
+    }
+
+    private func applyStateEdits<State: StateReader>(
+        _ record: StateEdit.Record, in execution: inout BlockExecution<State>
+    ) throws(State.Failure) {
+        for edit in conduct.state where edit.record == record {
+            _ = try execution.amend { (journal) throws(State.Failure) in try edit.apply(to: &journal) }
+        }
     }
 
     private mutating func shiftFee<State: StateReader>(

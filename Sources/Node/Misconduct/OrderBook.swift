@@ -16,7 +16,7 @@ struct OrderBook: Sendable {
 
     func orders(at height: Height) -> [Injection] { ahead.filter { $0.height == height } }
 
-    func isWaiting(_ order: Injection) -> Bool { reports.contains(InjectionReport(order)) }
+    func isWaiting(_ order: Injection) -> Bool { reports.contains { $0.injection == order && $0.status == .waiting } }
 
     /// Returns whether the order is new and there is room for it.
     mutating func take(_ order: Injection) -> Bool {
@@ -37,12 +37,18 @@ struct OrderBook: Sendable {
 
     /// Notes what became of an order; the first outcome stands. Returns whether this is it.
     mutating func settle(_ order: Injection, _ status: InjectionReport.Status, hasProposed: Bool = false) -> Bool {
-        guard let index = reports.firstIndex(of: InjectionReport(order)) else { return false }
+        guard let index = reports.firstIndex(where: { $0.injection == order && $0.status == .waiting }) else {
+            return false
+        }
         reports[index].status = status
         if case .missed = status { reports[index].hasProposed = hasProposed }
         let settled = reports.indices.filter { reports[$0].status != .waiting }
         if settled.count > Self.settledMax { reports.remove(at: settled[0]) }
         return true
+    }
+
+    mutating func setMatches(_ matches: [String: Int], of order: Injection) {
+        if let index = reports.lastIndex(where: { $0.injection == order }) { reports[index].matches = matches }
     }
 
     /// `height` is sealed.

@@ -40,7 +40,11 @@ public enum Action: Sendable {
     /// Send up to `count` sealed blocks from `from` on.
     case serveBlocks(from: Height, count: UInt64, to: PeerNumber)
     /// Check a fault proof; answer with `.verified`.
-    indirect case verify(FaultProof, from: PeerNumber?)
+    ///
+    /// - Parameter history: To be used in place of the councils that this node knows.
+    indirect case verify(FaultProof, from: PeerNumber?, history: CouncilHistory? = nil)
+    /// Check a signed proposal on the state before its height, which may be in the past; answer with `.examined`.
+    indirect case examine(ExaminationRequest)
     /// Prove what is wrong with a sealed block, on the state of the head; answer with `.proved`.
     indirect case prove(ProofRequest)
     /// Keep these votes for the day on which one of them convicts somebody.
@@ -68,11 +72,18 @@ public struct ValidationRequest: Sendable {
     public let purpose: ValidationPurpose
     /// Senders that this node has recovered before, by transaction hash.
     public let senders: [Hash32: Address]
-    /// Whether to build a proof if the block is invalid, and who is accused then.
-    public let accusation: Accusation?
     /// Those of the sealed block that will be asked for next, whose senders can be recovered meanwhile.
     public var upcoming: [Transaction] = []
     public var executor: any BlockExecutor = RuleExecutor()
+}
+
+public struct ExaminationRequest: Sendable {
+    public let proposal: Proposal
+    let council: Council
+    /// Whether this node has accepted a block with that hash.
+    let isKnown: Bool
+
+    public var parentHeight: Height { proposal.vote.vote.height - 1 }
 }
 
 public struct ProofRequest: Sendable {
@@ -108,6 +119,8 @@ public enum Note: Sendable, Hashable {
     case stopped(at: Height, Standstill)
     /// One node key is used at two addresses: two processes hold it, or somebody moved.
     case keyClash(address: Address, first: String, second: String)
+    /// A quorum of validators has received an override of this block from no node.
+    case unrequestedOverride(height: Height, String)
     /// What somebody around the node wants said.
     case remark(String)
 }

@@ -15,7 +15,7 @@ public protocol BlockExecutor: Sendable {
     func build<Ledger: LedgerReader>(
         _ request: BuildRequest, reading ledger: Ledger, on chain: ChainSpec,
         elapsed: (_ gasUsed: Gas) -> Duration
-    ) throws(ValidationFailure<Ledger.Failure>) -> ValidatedBlock
+    ) throws -> ValidatedBlock
 }
 
 /// Does it by the rules of the chain.
@@ -35,18 +35,9 @@ public struct RuleExecutor: BlockExecutor {
     public func build<Ledger: LedgerReader>(
         _ request: BuildRequest, reading ledger: Ledger, on chain: ChainSpec,
         elapsed: (_ gasUsed: Gas) -> Duration
-    ) throws(ValidationFailure<Ledger.Failure>) -> ValidatedBlock {
-        let block: ValidatedBlock
-        do throws(Ledger.Failure) {
-            block = try Validation.build(request, reading: ledger, on: chain, elapsed: elapsed)
-        } catch {
-            throw .unreadable(error)
-        }
-        do throws(BlockFault) {
-            try checkSupply(block.outcome.changes, under: chain.rules)
-        } catch {
-            throw .invalid(error)
-        }
+    ) throws -> ValidatedBlock {
+        let block: ValidatedBlock = try Validation.build(request, reading: ledger, on: chain, elapsed: elapsed)
+        try checkSupply(block.outcome.changes, under: chain.rules)
         return block
     }
 }

@@ -4,10 +4,8 @@ import FaultProofs
 import Primitives
 import Validation
 
-/// Blocks that are suspected or known to be invalid, and the material to prove it.
+/// Blocks that are known to be invalid, and the material to prove it.
 struct BlockInvestigations: Sendable {
-    /// Suspects that wait for their parent, and separately those that are being executed.
-    static let suspectsMax = 8
     /// Peers that are asked for an access list at the same time.
     static let peersAskedMax = 3
 
@@ -20,9 +18,6 @@ struct BlockInvestigations: Sendable {
         var asked: [PeerNumber]
     }
 
-    /// Proposals that a validator refused. Each waits until its parent is the head.
-    private var suspects: [Proposal] = []
-    private var executing: [Proposal] = []
     private var indictment: Indictment?
     private var accessLists = AccessListCache()
     private(set) var badBlocks = BadBlocks()
@@ -37,31 +32,12 @@ struct BlockInvestigations: Sendable {
         accessLists.keep(list, of: block)
     }
 
-    // MARK: Refused proposals
-
-    /// Returns false if the proposal is known or there is no room.
-    mutating func addSuspect(_ proposal: Proposal) -> Bool {
-        let isKnown = suspects.contains { $0.vote.vote == proposal.vote.vote }
-        guard !isKnown, suspects.count < Self.suspectsMax else { return false }
-        suspects.append(proposal)
-        return true
-    }
-
-    /// Removes and returns the suspects of `height`, and drops those of lower heights.
-    mutating func takeSuspects(at height: Height) -> [Proposal] {
-        defer { suspects.removeAll { $0.vote.vote.height <= height } }
-        return suspects.filter { $0.vote.vote.height == height }
-    }
-
-    mutating func beginExecuting(_ proposal: Proposal) {
-        executing.append(proposal)
-        if executing.count > Self.suspectsMax { executing.removeFirst() }
-    }
-
-    /// Returns the proposed block, unless later suspects have displaced it.
-    mutating func endExecuting(_ vote: Vote) -> Block? {
-        defer { executing.removeAll { $0.vote.vote == vote } }
-        return executing.first { $0.vote.vote == vote }?.block
+    /// An access list that is too late for the proof can still explain it.
+    mutating func keepLate(_ encoded: Bytes, of block: Hash32) {
+        guard accessLists[block] == nil, let bad = badBlocks.entries.first(where: { $0.hash == block }),
+            let list = try? BlockAccessList(rlp: encoded), list.root == bad.block.extension.accessListRoot
+        else { return }
+        accessLists.keep(list, of: block)
     }
 
     // MARK: An invalid sealed block

@@ -30,6 +30,7 @@ public enum Event: Sendable {
     case durable([VoteRecord])
     case signed(SignedVote)
     indirect case verified(FaultProof, from: PeerNumber?, ProofOutcome)
+    indirect case examined(Proposal, ExaminationResult)
     /// nil: nobody can be convicted of what is wrong with the block.
     indirect case proved(block: Hash32, FaultProof?)
     /// A second connection proved a key that is connected already, or our own, and was turned away.
@@ -87,14 +88,12 @@ public enum ValidationPurpose: Sendable, Hashable {
     case candidate
     /// It is sealed, and comes from a peer.
     case sealed(CommitCertificate)
-    /// Its signed proposal was refused by somebody.
-    case suspect(SignedVote)
 }
 
 public indirect enum ValidationOutcome: Sendable {
     case valid(ValidatedBlock)
-    /// Provably wrong; with the proof where one was asked for.
-    case invalid(BlockFault, FaultProof?)
+    /// It breaks a rule.
+    case invalid(BlockFault)
     /// Our own disk failed us: nobody's fault.
     case unreadable(String)
     /// The head had moved on before it was this block's turn.
@@ -104,4 +103,11 @@ public indirect enum ValidationOutcome: Sendable {
 public enum ProofOutcome: Sendable, Hashable {
     case proven(ProvenFault)
     case refused(String)
+}
+
+public enum ExaminationResult: Sendable {
+    case valid
+    /// The proof is nil if the proposer's signature does not show the fault.
+    case invalid(why: String, FaultProof?)
+    case unreadable(String)
 }

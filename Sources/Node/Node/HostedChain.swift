@@ -1,3 +1,6 @@
+public import Chain
+import Consensus
+public import Crypto
 public import FaultProofs
 public import Primitives
 public import Validation
@@ -23,10 +26,7 @@ public struct HostedChain<Ledger: LedgerReader> {
             return .valid(try request.executor.validate(request, reading: ledger, on: spec))
         } catch {
             guard case .invalid(let fault) = error else { return .unreadable("\(error)") }
-            let proof = request.accusation.flatMap {
-                proveInvalid(request.block, by: $0, after: request.ancestry, reading: ledger, on: spec)
-            }
-            return .invalid(fault, proof)
+            return .invalid(fault)
         }
     }
 
@@ -35,7 +35,7 @@ public struct HostedChain<Ledger: LedgerReader> {
         for request: BuildRequest, by executor: any BlockExecutor, elapsed: (_ gasUsed: Gas) -> Duration
     ) -> Result<ValidatedBlock, BuildFailure> {
         guard request.ancestry.parentHash == head else { return .failure(BuildFailure("the chain head has changed")) }
-        do throws(ValidationFailure<Ledger.Failure>) {
+        do {
             return .success(try executor.build(request, reading: ledger, on: spec, elapsed: elapsed))
         } catch {
             return .failure(BuildFailure("\(error)"))
@@ -48,6 +48,27 @@ public struct HostedChain<Ledger: LedgerReader> {
             request.block, by: request.accusation, after: request.ancestry, reading: ledger, on: spec,
             accessList: request.accessList)
     }
+
+    /// The answer to `Action.examine`, if this is the chain up to `parent`.
+    public func result(of request: ExaminationRequest, after parent: ChainHead) -> ExaminationResult {
+        if request.repeatsKnownBlock(after: parent, on: spec) { return .valid }
+        let (block, signed): (Block, SignedVote) = (request.proposal.block, request.proposal.vote)
+        let ancestry: Ancestry = request.ancestry(after: parent, on: spec)
+        var why: String = "proposed out of turn"
+        if request.isInTurn(after: ancestry) {
+            do throws(ValidationFailure<Ledger.Failure>) {
+                _ = try validate(
+                    block, after: ancestry, reading: ledger, on: spec, round: .reproposed(signed.vote.round))
+                return .valid
+            } catch {
+                guard case .invalid(let fault) = error else { return .unreadable("\(error)") }
+                why = fault.description
+            }
+        }
+        return .invalid(
+            why: why,
+            proof(for: ProofRequest(block: block, ancestry: ancestry, accusation: .proposed(signed), accessList: nil)))
+    }
 }
 
 /// Why a block could not be built.
@@ -56,5 +77,43 @@ public struct BuildFailure: Error, Hashable, CustomStringConvertible {
 
     public init(_ description: String) {
         self.description = description
+    }
+}
+
+extension ProofOutcome {
+    /// The answer to `Action.verify`.
+    public init(
+        of proof: FaultProof, history: CouncilHistory?, on chain: ChainSpec, councils: ProvenCouncils?,
+        scheme: some SignatureScheme
+    ) {
+        do {
+            let proven: ProvenCouncils? = try history.map {
+                try ProvenCouncils(chain.genesis, after: proof.recovery, checking: $0, scheme: scheme)
+            }
+            self = .proven(try verify(proof, on: chain, councils: proven ?? councils, scheme: scheme))
+        } catch {
+            self = .refused("\(error)")
+        }
+    }
+}
+
+extension ExaminationRequest {
+    /// Whether the proposal is valid without executing it. Most late proposals are those of the sealed block.
+    public func repeatsKnownBlock(after parent: ChainHead, on chain: ChainSpec) -> Bool {
+        let ancestry: Ancestry = ancestry(after: parent, on: chain)
+        guard isKnown, isInTurn(after: ancestry), proposal.block.isWhole else { return false }
+        return
+            (try? checkHeader(
+                of: proposal.block, after: ancestry, on: chain.inForce(after: parent.extension),
+                round: .reproposed(proposal.vote.vote.round))) != nil
+    }
+
+    fileprivate func ancestry(after parent: ChainHead, on chain: ChainSpec) -> Ancestry {
+        Ancestry(after: parent.header, parent.extension, council: council, under: chain.rules)
+    }
+
+    fileprivate func isInTurn(after ancestry: Ancestry) -> Bool {
+        ancestry.committee.proposer(height: ancestry.height, round: proposal.vote.vote.round).address
+            == proposal.vote.validator
     }
 }

@@ -35,6 +35,7 @@ public indirect enum Message: Sendable, Hashable {
     case overrides(OverrideBatch)
     /// Confirms the batch with this serial. The height is that of the latest block that was sealed or under way then.
     case overridesReceived(serial: UInt64, height: Height)
+    case evidence(EvidenceMessage)
 
     public static let transactionsMax = 4_096
     public static let transactionBytesMax = 131_072
@@ -105,7 +106,7 @@ extension Message {
         case .peers: 10
         case .votes: 11
         case .getAccessList: 12
-        case .accessList: 13
+        case .accessList, .evidence: 13
         case .decisions: 14
         case .getDecisions: 15
         case .overrides: 16
@@ -149,6 +150,9 @@ extension Message {
         case .decisions(let decisions, let areAll):
             list.append(list: decisions)
             list.append(areAll)
+        case .evidence(let message):
+            list.append(Hash32.zero)
+            list.append(message.rlp)
         case .getDecisions: break
         case .overrides(let batch): list.append(batch)
         case .overridesReceived(let serial, let height):
@@ -207,13 +211,20 @@ extension Message {
         case 10: .peers(try endpoints(from: &list))
         case 11: .votes(try list.array(of: SignedVote.self, max: votesMax))
         case 12: .getAccessList(height: try list.uint64(), block: try list.hash())
-        case 13: .accessList(block: try list.hash(), list: try list.bytes(max: accessListBytesMax))
+        case 13: try accessListOrEvidence(from: &list)
         case 14: .decisions(try list.array(of: Decision.self, max: Eras.countMax), areAll: try list.bool())
         case 15: .getDecisions
         case 16: .overrides(try OverrideBatch(from: &list))
         case 17: .overridesReceived(serial: try list.uint64(), height: try list.uint64())
         default: nil
         }
+    }
+
+    private static func accessListOrEvidence(from list: inout RLPDecoder) throws(RLPError) -> Message {
+        let block: Hash32 = try list.hash()
+        return try block == .zero
+            ? .evidence(EvidenceMessage(rlp: list.bytes(max: FaultBundle.encodedBytesMax)))
+            : .accessList(block: block, list: list.bytes(max: accessListBytesMax))
     }
 
     private static func envelopes(from list: inout RLPDecoder) throws -> [Bytes] {

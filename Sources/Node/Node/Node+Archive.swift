@@ -6,14 +6,13 @@ import Ranger
 
 // The forensic archive: every genuine vote is kept, wherever it was found, and told to rangers once.
 extension Node {
-    /// Whoever takes no part sees consensus from outside: it keeps the votes, and looks at refused proposals.
+    /// Whoever takes no part sees consensus from outside: it keeps the votes.
     mutating func observe(_ message: ConsensusMessage, from number: PeerNumber?) {
         let signed = message.signedVote
         guard ranger.archive.covers(signed.vote.height, head: followedHeight), hear([signed], from: number) else {
             return
         }
         archiveGenuine(message.carriedVotes)
-        if case .proposal(let proposal) = message, isRanger { suspect(proposal) }
     }
 
     /// Votes that a peer passes on. It has checked them itself, so one that does not hold costs the connection.

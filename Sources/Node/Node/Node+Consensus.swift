@@ -1,4 +1,4 @@
-import Chain
+package import Chain
 import Consensus
 import Crypto
 import EVM
@@ -55,14 +55,20 @@ extension Node {
         }
     }
 
+    /// Why this validator would not vote for a block, even if it is valid.
+    package func objection(to block: Block) -> String? {
+        guard block.extension.timestampMilliseconds > timestampMax(for: block) else {
+            return objection(toRulesOf: block)
+        }
+        return "its timestamp is more than \(rules.timestampDriftMilliseconds.grouped) ms ahead of this node's clock"
+    }
+
     private mutating func execute(_ candidate: QBFT.Candidate) {
-        guard candidate.block.extension.timestampMilliseconds <= timestampMax(for: candidate.block) else {
-            let why =
-                "its timestamp is more than \(rules.timestampDriftMilliseconds.grouped) ms ahead of this node's clock"
+        if let why = objection(to: candidate.block) ?? objection(toOrderOf: candidate) {
             return refuse(candidate.block, hash: candidate.hash, why: why)
         }
-        if let why = objection(toRulesOf: candidate.block) ?? objection(toOrderOf: candidate) {
-            return refuse(candidate.block, hash: candidate.hash, why: why)
+        if let proposal = buffer.proposal(of: candidate.hash), proposal.block == candidate.block {
+            suspects.beginCandidate(proposal.vote)
         }
         time.beginWork(on: candidate.hash)
         givePrecedence(toBlockOf: candidate.block.transactions.count)
@@ -72,18 +78,21 @@ extension Node {
             .validate(
                 ValidationRequest(
                     block: candidate.block, ancestry: ancestry, bound: bound, purpose: .candidate,
-                    senders: senders(of: candidate.block), accusation: nil)))
+                    senders: senders(of: candidate.block))))
     }
 
     mutating func candidateValidated(_ block: Hash32, _ outcome: ValidationOutcome) {
         endWork(on: block)
+        let isValid: Bool = if case .valid = outcome { true } else { false }
+        suspects.endCandidate(block, isValid: isValid)
+        defer { if !isValid { examineSuspects() } }
         switch outcome {
         case .valid(let validated):
             guard validated.block.header.parentHash == tail.hash else { return }
             buffer.add(validated, as: block)
             perform(consensus.validated(block, isValid: true))
             if let decided = buffer.decided, decided.value.block == block { seal(validated, decided) }
-        case .invalid(let fault, _):
+        case .invalid(let fault):
             guard let proposal = buffer.proposal(of: block) else {
                 return perform(consensus.validated(block, isValid: false))
             }
@@ -167,6 +176,9 @@ extension Node {
 
     /// Says `message` to the validators, and its vote to the rangers.
     private mutating func say(_ message: ConsensusMessage) {
+        if case .proposal(let proposal) = message, !proposal.block.extension.cheats.overrides.allSatisfy(\.isMining) {
+            announceOverrides()
+        }
         send(wire(message), to: table.councilNumbers)
         relay(message.signedVote)
     }
@@ -206,7 +218,9 @@ extension Node {
         } catch {
             return halt(because: "a commit certificate does not match its block: \(error)")
         }
+        checkOverrides(of: validated.block)
         tail = ChainHead(validated.block, certificate: certificate)
+        ranger.archive.skip(after: validated.number, before: tail.height + 1)
         let (height, hash) = (validated.number, validated.hash)
         overrides.sealed(tail.extension.cheats.overrides, at: height)
         if !replay.isEmpty { replay.sealed(validated.block, firstPendingOverride: overrides.all.first?.id) }
@@ -239,16 +253,23 @@ extension Node {
     mutating func advance() {
         stopIfFrozen()
         placeEarlyComers()
-        // They need the state of this head, which the next sealed block replaces.
-        executeSuspects()
-        guard !validateNextSealed() else { return }
-        beginHeight()
+        // The state of this head is quicker to read than a past one.
+        if !takesPart { examineSuspects() }
+        if !validateNextSealed() { beginHeight() }
+        examineSuspects()
     }
 
     // MARK: Messages
 
     /// Routes a consensus message; `number` is nil for one that waited here.
     mutating func receive(_ message: ConsensusMessage, from number: PeerNumber?) {
+        guard case .proposal(let proposal) = message else { return dispatch(message, from: number) }
+        suspect(proposal, from: number)
+        dispatch(message, from: number)
+        examineSuspects()
+    }
+
+    private mutating func dispatch(_ message: ConsensusMessage, from number: PeerNumber?) {
         let vote = message.signedVote.vote
         let height = tail.height + 1
         guard takesPart else {
@@ -262,12 +283,13 @@ extension Node {
         }
         guard vote.height == height else {
             if let number {
+                archiveGenuine([message.signedVote])
                 keep(message, from: number)
                 behind(number, of: vote.height - 1)
             }
             return
         }
-        guard consensus.height == height else { return }
+        guard consensus.height == height else { return archiveGenuine([message.signedVote]) }
         do {
             try count(message, from: number)
         } catch {
@@ -313,6 +335,7 @@ extension Node {
     private mutating func refuse(_ message: ConsensusMessage, _ error: JustificationError, from number: PeerNumber?) {
         let signed = message.signedVote
         guard case .proposal(let proposal) = message else {
+            archiveGenuine([signed])
             if let number { penalise(number, because: "consensus message refused: \(error)") }
             return
         }

@@ -86,7 +86,7 @@ extension Node {
     static var forkPatience: Duration { .seconds(2) }
 
     /// Proves the fork with all votes of its height that are here by now. Who else is convicted by them is news.
-    mutating func reviseFork(at height: Height) {
+    mutating func reviseFork(at height: Height, isLastChance: Bool = false) {
         for fork in forks.all(at: height) {
             let proof = proveFork(
                 CertifiedHeader(header: fork.own.header, certificate: fork.own.certificate),
@@ -94,7 +94,7 @@ extension Node {
                 votes: ranger.archive.votes(at: height))
             guard let proof, case .fork(let evidence) = proof.evidence else { continue }
             let isLate = now - fork.foundAt >= Self.forkPatience
-            if evidence.convictsSomebody || isLate { verifyOwn(proof) }
+            if evidence.convictsSomebody || isLate || isLastChance { verifyOwn(proof) }
         }
     }
 

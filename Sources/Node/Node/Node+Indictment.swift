@@ -18,10 +18,10 @@ extension Node {
 
     /// Proves what is wrong with a sealed block, unless somebody else has shown it by now.
     mutating func indict(_ block: CertifiedBlock, of hash: Hash32, for fault: BlockFault) {
-        guard !ranger.desk.hasConvictedSealers(of: hash) else { return }
+        guard !ranger.desk.hasConvictedSealers(of: hash, in: eras.recovery(at: block.block.number)) else { return }
         let height = block.block.header.number
         let isSealer = { (peer: Peer) in block.certificate.signers.contains(peer.address) }
-        let able = fault.isShownByAccessList ? table.peers.filter { $0.head >= height } : []
+        let able = fault.isShownByAccessList ? table.peers.filter { $0.head >= height || isSealer($0) } : []
         let peers = (able.filter(isSealer) + able.filter { !isSealer($0) }).map(\.number)
         let asked = investigations.indict(block, hash: hash, after: ancestry, peers: peers)
         guard !asked.isEmpty else { return prove(with: nil) }
@@ -39,7 +39,7 @@ extension Node {
     mutating func receive(accessListOf block: Hash32, _ encoded: Bytes, from number: PeerNumber) {
         // An answer may come too late: that is nobody's fault.
         guard let indicted = investigations.indictedBlock(block), investigations.stopWaiting(for: number) else {
-            return
+            return investigations.keepLate(encoded, of: block)
         }
         if !encoded.isEmpty {
             if let list = try? BlockAccessList(rlp: encoded), list.root == indicted.extension.accessListRoot {
@@ -61,14 +61,35 @@ extension Node {
         note(.blockRefused(height: height, why: "cannot build a fault proof against the signers of \(block)"))
     }
 
+    /// A certificate needs only a quorum, so other validators may have committed to the invalid block too.
+    mutating func accuseFurtherSealers() {
+        guard let stop = ranger.frozen, let proof = proofQueue.published[stop.fault],
+            let known = proof.sealedHeader?.certificate
+        else { return }
+        let commit: Vote = .commit(height: known.height, round: known.round, block: known.block)
+        let further: [Seal] = ranger.archive.votes(at: known.height).filter {
+            $0.vote == commit && !known.signers.contains($0.validator)
+        }.map { Seal(validator: $0.validator, signature: $0.signature) }
+        let committee: Committee = committee(at: known.height, parent: proof.sealedHeader?.header.parentHash ?? .zero)
+        let seals: [Seal] = (known.seals + further).filter { committee.member($0.validator) != nil }.sorted {
+            $0.validator < $1.validator
+        }
+        guard seals.count > known.seals.count,
+            !ranger.desk.hasConvictedSealers(of: known.block, in: proof.recovery, including: seals.map(\.validator))
+        else { return }
+        verifyOwn(
+            proof.accusing(
+                .sealed(CommitCertificate(height: known.height, round: known.round, block: known.block, seals: seals))))
+    }
+
     /// Gives a peer the access list of a sealed block, once, or says at once that it is not here.
     mutating func serve(accessListOf block: Hash32, to number: PeerNumber) {
-        guard let peer = table[number], !peer.accessListsServed.contains(block) else { return }
+        guard block != .zero, let peer = table[number], !peer.accessListsServed.contains(block) else { return }
         table.update(number) {
             $0.accessListsServed.append(block)
             if $0.accessListsServed.count > Self.accessListsServedMax { $0.accessListsServed.removeFirst() }
         }
-        let encoded = investigations.accessList(of: block)?.rlp ?? []
+        let encoded = (investigations.accessList(of: block) ?? buffer.executedBlock(block)?.accessList)?.rlp ?? []
         send(.accessList(block: block, list: encoded.count <= Message.accessListBytesMax ? encoded : []), to: [number])
     }
 }
@@ -77,5 +98,22 @@ extension BlockFault {
     /// Whether the block's access list can make the proof smaller: with it one transaction shows the fault.
     var isShownByAccessList: Bool {
         transactionIndex != nil || rule == .accessListRoot || rule == .stateRoot
+    }
+}
+
+extension FaultProof {
+    fileprivate func accusing(_ accusation: Accusation) -> FaultProof {
+        func changed<Part>(_ part: Part, _ path: WritableKeyPath<Part, Accusation>) -> Part {
+            var part: Part = part
+            part[keyPath: path] = accusation
+            return part
+        }
+        return switch evidence {
+        case .header(let part): FaultProof(.header(changed(part, \.accusation)), in: recovery)
+        case .body(let part): FaultProof(.body(changed(part, \.accusation)), in: recovery)
+        case .transaction(let part): FaultProof(.transaction(changed(part, \.accusation)), in: recovery)
+        case .execution(let part): FaultProof(.execution(changed(part, \.accusation)), in: recovery)
+        case .pair, .justification, .fork: self
+        }
     }
 }

@@ -141,6 +141,16 @@ extension Node {
         sendOverrides(to: number)
     }
 
+    /// Before a proposal. Otherwise the others could take its overrides for ones that no client has requested.
+    mutating func announceOverrides() {
+        for peer in overridePeers where peer.isCouncil {
+            let link: OverrideGossip.Link = overrideGossip[peer.number]
+            if link.sent < overrides.serial || link.confirmed < link.sent && link.sentHead < tail.height {
+                sendOverrides(to: peer.number)
+            }
+        }
+    }
+
     /// Repeats what was not confirmed, and offers what other nodes have sent, in case that their origin is gone.
     mutating func maintainOverrides() {
         guard genesis.rules.hasOverrides, !runState.isRollingBack else { return }
@@ -156,6 +166,7 @@ extension Node {
         var link = overrideGossip[number]
         let (unconfirmed, serial) = overrides.batch(after: link.confirmed)
         (link.sent, link.sentAt, link.waitingSince) = (serial, now, link.waitingSince ?? now)
+        link.sentHead = tail.height
         overrideGossip[number] = link
         let informed = overridePeers.prefix(OverrideBatch.informedMax).map(\.address)
         let batch = OverrideBatch(head: tail.height, serial: serial, informed: informed, overrides: unconfirmed)

@@ -100,6 +100,7 @@ extension Node {
         case .accessList(let block, let list): receive(accessListOf: block, list, from: number)
         case .decisions(let decisions, let areAll): heard(decisions, areAll: areAll, from: number)
         case .getDecisions: tellDecisions(to: number)
+        case .evidence(let evidence): receive(evidence, from: peer)
         case .overrides(let batch): receive(batch, from: number)
         case .overridesReceived(let serial, let height): confirmed(overridesThrough: serial, height: height, by: number)
         }
@@ -126,8 +127,8 @@ extension Node {
         if isNew {
             note(.peerUp(name: hello.name, address: peer.address))
             tellLocals(to: peer)
-            for proof in proofQueue.published.proofs { send(.fault(proof), to: [peer.number]) }
         }
+        offerProofs(to: [peer.number])
         if !hello.listen.isEmpty, let before = table.announced(hello.listen, by: peer.address) {
             noteClash(of: peer.address, before, hello.listen)
         }
@@ -178,6 +179,9 @@ extension Node {
         reviseRequest()
         for height in forks.heights { reviseFork(at: height) }
         storeVotes()
+        offerProofs(to: table.numbers)
+        examineSuspects()
+        accuseFurtherSealers()
         askForVotes()
         maintainOverrides()
         maintainPool()

@@ -20,99 +20,38 @@ extension Node {
         emit(.verify(proof, from: nil))
     }
 
-    // MARK: Refused proposals
-
-    /// Somebody refused this signed proposal; if its block is invalid, the signature is the evidence.
-    mutating func suspect(_ proposal: Proposal) {
-        let vote = proposal.vote.vote
-        if isUnjustified(proposal) { return }
-        guard proposal.block.hash == vote.block, proposal.block.header.number == vote.height,
-            vote.height > tail.height, !isFrozen, investigations.addSuspect(proposal)
-        else { return }
-        executeSuspects()
-    }
-
-    /// Whether its author had no right to make it, by what he signed himself; then he is accused.
-    private mutating func isUnjustified(_ proposal: Proposal) -> Bool {
-        guard
-            let proof = proveUnjustified(
-                proposal.vote, of: proposal.block, because: proposal.justification, on: settings.chain,
-                councils: councils, scheme: scheme)
-        else { return false }
-        verifyOwn(proof)
-        return true
-    }
-
-    mutating func executeSuspects() {
-        for proposal in investigations.takeSuspects(at: tail.height + 1) {
-            // Now its council is known for certain.
-            if mayCouncilChange, isUnjustified(proposal) { continue }
-            let vote = proposal.vote.vote
-            let isReproposal = vote.round > 0
-            emit(
-                .validate(
-                    ValidationRequest(
-                        block: proposal.block, ancestry: ancestry,
-                        bound: isReproposal ? .reproposed(vote.round) : .proposedFresh(vote.round),
-                        purpose: .suspect(proposal.vote), senders: senders(of: proposal.block),
-                        accusation: .proposed(proposal.vote))))
-            investigations.beginExecuting(proposal)
-        }
-    }
-
-    mutating func suspectValidated(_ vote: SignedVote, _ outcome: ValidationOutcome) {
-        let block = investigations.endExecuting(vote.vote)
-        switch outcome {
-        case .invalid(let fault, let proof):
-            if let block {
-                investigations.record(.init(block, hash: vote.vote.block, why: fault.description, proposal: vote))
-            }
-            if let proof { verifyOwn(proof) }
-        case .valid: suspectIsValid(vote)
-        case .unreadable(let reason): note(.blockRefused(height: vote.vote.height, why: "cannot be checked: \(reason)"))
-        case .stale: break
-        }
-    }
-
-    /// The block is in order; what remains is a proposer out of turn.
-    private mutating func suspectIsValid(_ vote: SignedVote) {
-        let proposer = committee(at: vote.vote.height, parent: tail.hash)
-            .proposer(height: vote.vote.height, round: vote.vote.round)
-        guard proposer.address != vote.validator else { return }
-        note(.blockRefused(height: vote.vote.height, why: "proposed out of turn by \(vote.validator)"))
-    }
-
     mutating func validated(_ purpose: ValidationPurpose, block: Hash32, _ outcome: ValidationOutcome) {
         switch purpose {
         case .candidate: candidateValidated(block, outcome)
         case .sealed(let certificate): sealedValidated(certificate, outcome)
-        case .suspect(let vote): suspectValidated(vote, outcome)
         }
     }
 
     // MARK: Proofs
 
     /// A proof from a peer: verified before it is believed or repeated.
-    mutating func receive(_ proof: FaultProof, from number: PeerNumber) {
-        guard !comesEarly(proof, from: number) else { return }
+    mutating func receive(_ proof: FaultProof, history: CouncilHistory? = nil, from number: PeerNumber) {
+        // A node that has stopped at a fault will not learn of later councils from its own chain.
+        guard isFrozen && history != nil || !comesEarly(proof, from: number) else { return }
         switch ranger.desk.admit(proof.id) {
-        case .verify: emit(.verify(proof, from: number))
+        case .verify: emit(.verify(proof, from: number, history: isJudgeable(proof) ? nil : history))
         case .known, .tooMany: break
-        case .refusedBefore:
-            if isJudgeable(proof) { penalise(number, because: "sent an invalid fault proof again") }
+        case .refusedBefore: penalise(number, because: "sent an invalid fault proof again")
         }
     }
 
     /// Whether this node knows by whom the proof has to be judged: of an era that the chain has left, it may have
     /// forgotten who came into the council.
     private func isJudgeable(_ proof: FaultProof) -> Bool {
-        !mayCouncilChange || proof.recovery == eras.recovery(at: proof.height)
+        !mayCouncilChange || proof.recovery == eras.recovery(at: proof.height) && proof.height <= followedHeight + 1
     }
 
     mutating func verified(_ proof: FaultProof, from number: PeerNumber?, _ outcome: ProofOutcome) {
         switch outcome {
         case .proven(let fault):
-            guard ranger.desk.accept(proof.id, showing: fault) else { return }
+            let isKnown: Bool = fault.guilty.contains { councils.hasSeated($0, in: 0...Height.max) }
+            let origin: FaultDesk.Origin = isOfOurEra(fault) ? .chain : isKnown ? .otherEra : .strangers
+            guard ranger.desk.accept(proof.id, showing: fault, bytes: proof.rlp.count, from: origin) else { return }
             note(.fault(id: proof.id, fault))
             emit(.record(proof, fault, isOwn: number == nil))
             if number == nil, mayBeStolen(fault) {
@@ -121,16 +60,18 @@ extension Node {
                 tell(proof, showing: fault, except: number)
             }
             heed(proof.id, fault, of: proof, from: number)
+            accuseFurtherSealers()
         case .refused(let why):
-            ranger.desk.refuse(proof.id)
+            ranger.desk.refuse(proof.id, isFinal: isJudgeable(proof))
             note(.proofRefused(id: proof.id, why: why))
             if let number, isJudgeable(proof) { penalise(number, because: "sent an invalid fault proof: \(why)") }
         }
     }
 
     private mutating func tell(_ proof: FaultProof, showing fault: ProvenFault, except number: PeerNumber?) {
-        proofQueue.publish(proof, showing: fault)
-        send(.fault(proof), to: table.numbers.filter { $0 != number })
+        proofQueue.published.add(proof, showing: fault)
+        // Peers may need the history for a proof of another era, and get that on request.
+        if isOfOurEra(fault) { send(.fault(proof), to: table.numbers.filter { $0 != number }) }
     }
 
     private func mayBeStolen(_ fault: ProvenFault) -> Bool { settings.chain.rules.economy != nil && !fault.isSealed }
@@ -141,7 +82,7 @@ extension Node {
             if mayBeStolen(fault), proof.height + findSecrecy >= tail.height {
                 proofQueue.embargo(proof, showing: fault, forBlocks: findSecrecy)
             } else {
-                proofQueue.publish(proof, showing: fault)
+                proofQueue.published.add(proof, showing: fault)
             }
         }
     }

@@ -24,7 +24,7 @@ extension Node {
 
     /// Whether a proven fault is one of this era: of another, it stops nobody.
     func isOfOurEra(_ fault: ProvenFault) -> Bool {
-        fault.era == eras.recovery(at: fault.height)?.era ?? 0
+        fault.recovery == eras.recovery(at: fault.height)
     }
 
     /// Whether this message means something here, whatever era its sender is in.
@@ -121,6 +121,10 @@ extension Node {
     }
 
     private mutating func rollBack(by eras: Eras) {
+        // The host answers in order, so these proofs are built before their state is discarded.
+        prove(with: nil)
+        examineSuspects(includingCandidates: true)
+        for height in forks.heights { reviseFork(at: height, isLastChance: true) }
         runState.beginRollback(to: eras)
         voteQueue.dropUnstored()
         mempool.dropPostponed()
@@ -183,9 +187,9 @@ extension Event {
     var outlivesEra: Bool {
         switch self {
         case .peerUp, .peerDown, .connectFailed, .reached, .received, .heard, .keyClash, .clockSet, .storageFailed,
-            .rolledBack, .admitted, .verified, .survey, .dropped, .timer(.maintenance):
+            .rolledBack, .admitted, .verified, .examined, .proved, .survey, .dropped, .timer(.maintenance):
             true
-        case .started, .validated, .built, .durable, .signed, .proved, .timer, .decided, .found, .overridden, .replay,
+        case .started, .validated, .built, .durable, .signed, .timer, .decided, .found, .overridden, .replay,
             .foundBehind:
             false
         }

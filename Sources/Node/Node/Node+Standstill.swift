@@ -51,10 +51,10 @@ extension Node {
         stopIfFrozen()
     }
 
-    /// A peer goes on above the height that this node does not trust: the proof may have been lost on its way there.
+    /// A peer goes on above the height that this node does not trust: it may run a release that ignores offers.
     mutating func explainStandstill(to number: PeerNumber) {
         guard let stop = ranger.frozen, let peer = table[number],
-            let proof = proofQueue.published.sealedProof(at: stop.height)
+            let proof = proofQueue.published[stop.fault]
         else { return }
         let count = peer.untrustedBlocks + 1
         table.update(number) { $0.untrustedBlocks = count }

@@ -172,7 +172,7 @@ extension Node {
             .validate(
                 ValidationRequest(
                     block: next.block, ancestry: ancestry, bound: bound, purpose: .sealed(next.certificate),
-                    senders: senders(of: next.block), accusation: nil,
+                    senders: senders(of: next.block),
                     upcoming: sync.queue.dropFirst().first?.value.block.transactions ?? [])))
         return true
     }
@@ -183,7 +183,7 @@ extension Node {
         case .valid(let validated):
             guard validated.block.header.parentHash == tail.hash else { return sync.drop() }
             seal(validated, sealed.certificate)
-        case .invalid(let fault, _):
+        case .invalid(let fault):
             sealedIsInvalid(sealed.value, fault)
         case .unreadable(let reason):
             halt(because: "the state cannot be read: \(reason)")

@@ -35,6 +35,8 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     var proofQueue = ProofQueue()
     var forks = ForkTracker()
     var investigations = BlockInvestigations()
+    var suspects: SuspectProposals = SuspectProposals()
+    var overrideReports: OverrideReports = OverrideReports()
     /// What a validator without its vote log knows again; nil where the log is whole.
     var recollection: Recollection?
     var runState = RunState()
@@ -58,9 +60,13 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         time = NodeTime(wallClockStart: settings.wallClockStart)
         mempool = Mempool(rules: rules, limits: settings.pool)
         overrides = PendingOverrides(head: memory.tail.height)
-        ranger = RangerState(desk: FaultDesk(known: memory.faults), seals: RecentSeals(memory.seals))
+        ranger = RangerState(
+            desk: FaultDesk(known: memory.faults, proofs: memory.proofs.map(\.proof)), seals: RecentSeals(memory.seals))
         table = PeerTable(bootstrap: settings.bootstrap)
         if let followed = memory.followed { ranger.follow(followed) }
+        for (earlier, later) in zip(memory.seals, memory.seals.dropFirst().map(\.height) + [next]) {
+            ranger.archive.skip(after: earlier.height, before: later)
+        }
         recallStandstill(memory)
         recall(memory.proofs)
         archiveGenuine(memory.archive)
@@ -98,6 +104,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         case .durable(let records): perform(consensus.durable(records))
         case .signed(let vote): signed(vote)
         case .verified(let proof, let peer, let outcome): verified(proof, from: peer, outcome)
+        case .examined(let proposal, let finding): examined(proposal, finding)
         case .proved(let block, let proof): proved(block, proof)
         case .keyClash(let key, let endpoint): keyClashed(key, at: endpoint)
         case .timer(let timer): fired(timer)
@@ -130,6 +137,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         next.table.seat { council.member($0) != nil }
         next.ranger = RangerState(
             desk: ranger.desk, seals: RecentSeals(ranger.seals.headers.filter { $0.height <= memory.tail.height }))
+        next.ranger.desk.stopWaiting()
         self = next
     }
 
@@ -154,6 +162,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     // MARK: What everything else needs
 
     package var address: Address { settings.publicKey.address }
+    package var name: String { settings.name }
     var now: Duration { time.now }
     var genesis: Genesis { settings.chain.genesis }
     /// What the chain is above the head.

@@ -45,6 +45,8 @@ extension Note {
                 """
         case .keyClash(let address, let first, let second):
             return "same key at two addresses: \(address) at \(first) and at \(second)"
+        case .unrequestedOverride(let height, let text):
+            return "block \(height) has an override that no client requested: \(text)"
         case .remark(let text): return text
         }
     }

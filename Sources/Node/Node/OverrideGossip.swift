@@ -13,6 +13,8 @@ struct OverrideGossip: Sendable {
         var waitingSince: Duration?
         /// When the latest batch was sent.
         var sentAt: Duration = .zero
+        /// The head then. A peer ignores a batch whose head is too old.
+        var sentHead: Height = 0
         /// What its latest confirmation has said of `Node.expectedHeight`.
         var expectedHeight: Height = 0
         /// Its latest batch, which is confirmed once this node has reached that head.

@@ -32,6 +32,8 @@ struct PendingOverrides: Sendable {
 
     func hasRoom(for overrides: [Override]) -> Bool { overrides.reduce(weight) { $0 + $1.weight } <= Self.weightMax }
 
+    func isPending(_ id: UInt64) -> Bool { serials[id] != nil }
+
     /// The height of the block that applied it. Nil if it is pending or forgotten.
     func height(of id: UInt64) -> Height? { applied[id] }
 

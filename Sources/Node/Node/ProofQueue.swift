@@ -16,7 +16,7 @@ struct ProofQueue: Sendable {
     private(set) var early: [(proof: FaultProof, from: PeerNumber?)] = []
     /// This node's own proofs that no peer has been told of. `FaultDesk` limits their number.
     private var embargoed: [Embargoed] = []
-    private(set) var published = RetoldProofs()
+    var published: PublishedProofs = PublishedProofs()
 
     mutating func holdEarly(_ proof: FaultProof, from peer: PeerNumber?) {
         guard !early.contains(where: { $0.proof == proof }) else { return }
@@ -40,11 +40,6 @@ struct ProofQueue: Sendable {
         for index in embargoed.indices { embargoed[index].blocksLeft -= 1 }
         defer { embargoed.removeAll { $0.blocksLeft == 0 } }
         return embargoed.filter { $0.blocksLeft == 0 }.map { ($0.proof, $0.fault) }
-    }
-
-    /// Keeps a proof for peers that connect later.
-    mutating func publish(_ proof: FaultProof, showing fault: ProvenFault) {
-        published.keep(proof, showing: fault)
     }
 
     /// Drops the unverified proofs, which are about discarded heights. Embargoed ones stay: no peer has them yet.

@@ -1,3 +1,4 @@
+public import Chain
 public import FaultProofs
 public import Primitives
 
@@ -6,10 +7,12 @@ public import Primitives
 /// A fault is known by what was done and by whom, not by the bytes of its proof: a hundred proofs of one offence are one
 /// fault, and a further proof about a block, a fork or a pair of votes is news only if it convicts somebody new.
 public struct FaultDesk: Sendable {
-    /// Faults kept in memory; further ones are refused until an operator has looked.
+    /// Beyond this, only faults of the sealed chain and the first of each validator are kept.
     public static let faultsMax = 4_096
     /// Faults kept of one validator that no quorum shares, so that a liar cannot fill the desk with its own.
     public static let faultsPerValidatorMax = 256
+    /// The size of those proofs together. The last one may exceed it.
+    public static let bytesPerValidatorMax: Int = 64 << 20
     /// Proofs that may wait to be verified at once.
     public static let verifyingMax = 16
     /// Proofs of our own that may wait beside them: nobody would send those again.
@@ -21,14 +24,15 @@ public struct FaultDesk: Sendable {
 
     /// What somebody may be convicted of once.
     private enum Offence: Hashable, Sendable {
-        case votes(rule: String, era: UInt64, height: Height, round: UInt64?, validator: Address?)
-        case sealed(block: Hash32)
-        case proposed(block: Hash32)
-        case fork(era: UInt64, Height)
+        case votes(rule: String, era: RecoveryRecord?, height: Height, round: UInt64?, validator: Address?)
+        case sealed(block: Hash32, era: RecoveryRecord?)
+        case proposed(block: Hash32, era: RecoveryRecord?)
+        case fork(era: RecoveryRecord?, Height)
     }
 
     private var convicted: [Offence: Set<Address>] = [:]
-    private var counts: [Address: Int] = [:]
+    /// By validator. Strangers share the entry of the zero address.
+    private var usage: [Address: (count: Int, bytes: Int)] = [:]
     private var identifiers: Set<Hash32> = []
     private var verifying: [Hash32] = []
     private var refused: [Hash32] = []
@@ -39,8 +43,27 @@ public struct FaultDesk: Sendable {
     /// Reports that did not verify, since start.
     public private(set) var refusedCount: UInt64 = 0
 
-    public init(known: [(id: Hash32, fault: ProvenFault)] = []) {
-        for entry in known { note(entry.id, entry.fault) }
+    public init(known: [(id: Hash32, fault: ProvenFault)] = [], proofs: [FaultProof] = []) {
+        let sizes: [Hash32: Int] = Dictionary(proofs.map { ($0.id, $0.rlp.count) }) { first, _ in first }
+        for (id, fault) in known { note(id, fault, bytes: sizes[id] ?? 0, charging: fault.guilty) }
+    }
+
+    /// Anybody can make up an era with a council of their own, and prove faults in it.
+    public enum Origin: Sendable {
+        case chain, otherEra
+        /// Another era, and none of the guilty has been a validator of this chain.
+        case strangers
+    }
+
+    /// After a rollback, when some results may never come. Peers offer those proofs again.
+    public mutating func stopWaiting() { verifying = [] }
+
+    public var verifyingCount: Int { verifying.count }
+
+    public func isVerifying(_ id: Hash32) -> Bool { verifying.contains(id) }
+
+    public func hasJudged(_ id: Hash32) -> Bool {
+        identifiers.contains(id) || repeated.contains(id) || refused.contains(id)
     }
 
     public enum Admission: Sendable, Hashable {
@@ -61,34 +84,49 @@ public struct FaultDesk: Sendable {
             return .refusedBefore
         }
         let verifyingMax = isOwn ? Self.verifyingMax + Self.ownVerifyingMax : Self.verifyingMax
-        guard verifying.count < verifyingMax, count < Self.faultsMax else { return .tooMany }
+        guard verifying.count < verifyingMax else { return .tooMany }
         verifying.append(id)
         return .verify
     }
 
     /// Notes a verified proof. Returns whether it shows something new.
-    public mutating func accept(_ id: Hash32, showing fault: ProvenFault) -> Bool {
+    public mutating func accept(_ id: Hash32, showing fault: ProvenFault, bytes: Int = 0, from origin: Origin = .chain)
+        -> Bool
+    {
         verifying.removeAll { $0 == id }
-        guard count < Self.faultsMax, isNew(fault) else {
+        let payers: [Address] = origin == .strangers ? [.zero] : fault.guilty
+        let isAffordable: Bool =
+            origin == .chain ? fault.isSealed || payers.contains(where: hasRoom) : payers.allSatisfy(hasRoom)
+        guard isAffordable, isNew(fault) else {
             repeated.append(id)
             if repeated.count > Self.repeatedMax { repeated.removeFirst() }
             return false
         }
-        note(id, fault)
+        note(id, fault, bytes: bytes, charging: payers)
         return true
     }
 
+    private func hasRoom(for validator: Address) -> Bool {
+        guard let used = usage[validator] else { return true }
+        return count < Self.faultsMax && used.count < Self.faultsPerValidatorMax
+            && used.bytes < Self.bytesPerValidatorMax
+    }
+
     /// Notes a proof that failed.
-    public mutating func refuse(_ id: Hash32) {
+    ///
+    /// - Parameter isFinal: False if it may verify with another history of the council.
+    public mutating func refuse(_ id: Hash32, isFinal: Bool = true) {
         verifying.removeAll { $0 == id }
         refusedCount += 1
-        refused.append(id)
+        if isFinal { refused.append(id) }
         if refused.count > Self.refusedMax { refused.removeFirst() }
     }
 
     /// Whether the block with this hash is known to be sealed and wrong.
-    public func hasConvictedSealers(of block: Hash32) -> Bool {
-        convicted[.sealed(block: block)] != nil
+    public func hasConvictedSealers(of block: Hash32, in era: RecoveryRecord?, including validators: [Address] = [])
+        -> Bool
+    {
+        convicted[.sealed(block: block, era: era)]?.isSuperset(of: validators) == true
     }
 
     /// How many contradictions `validator` was convicted of from `height` on.
@@ -98,14 +136,10 @@ public struct FaultDesk: Sendable {
 
     private func isNew(_ fault: ProvenFault) -> Bool {
         let offence = Self.offence(fault)
-        if !fault.isSealed, !fault.guilty.isEmpty,
-            fault.guilty.allSatisfy({ counts[$0, default: 0] >= Self.faultsPerValidatorMax })
-        {
-            return false
-        }
         guard let known = convicted[offence] else {
             // Whoever was convicted as a sealer of the block need not be convicted as its proposer too.
-            guard case .proposed(let block) = offence, let sealers = convicted[.sealed(block: block)] else {
+            guard case .proposed(let block, let era) = offence, let sealers = convicted[.sealed(block: block, era: era)]
+            else {
                 return true
             }
             return !sealers.isSuperset(of: fault.guilty)
@@ -113,12 +147,12 @@ public struct FaultDesk: Sendable {
         return !known.isSuperset(of: fault.guilty)
     }
 
-    private mutating func note(_ id: Hash32, _ fault: ProvenFault) {
+    private mutating func note(_ id: Hash32, _ fault: ProvenFault, bytes: Int, charging payers: [Address]) {
         identifiers.insert(id)
         count += 1
         convicted[Self.offence(fault), default: []].formUnion(fault.guilty)
+        for payer in payers { usage[payer] = ((usage[payer]?.count ?? 0) + 1, (usage[payer]?.bytes ?? 0) + bytes) }
         for validator in fault.guilty {
-            counts[validator, default: 0] += 1
             if fault.kind == .pair { pairs.append((fault.height, validator)) }
         }
     }
@@ -127,10 +161,12 @@ public struct FaultDesk: Sendable {
         switch fault.kind {
         case .pair, .justification:
             .votes(
-                rule: fault.rule, era: fault.era, height: fault.height, round: fault.round,
+                rule: fault.rule, era: fault.recovery, height: fault.height, round: fault.round,
                 validator: fault.guilty.first)
-        case .fork: .fork(era: fault.era, fault.height)
-        default: fault.isSealed ? .sealed(block: fault.block) : .proposed(block: fault.block)
+        case .fork: .fork(era: fault.recovery, fault.height)
+        default:
+            fault.isSealed
+                ? .sealed(block: fault.block, era: fault.recovery) : .proposed(block: fault.block, era: fault.recovery)
         }
     }
 }

@@ -22,24 +22,23 @@ public struct RecentSeals: Sendable {
     /// A fork further below the head than this is not noticed from an announcement, and scores go back so far.
     public static let heightsMax = 256
 
-    /// Ascending by height, without gaps.
+    /// Ascending by height. Runs of derived blocks leave gaps.
     public private(set) var headers: [SealedHeader] = []
 
-    /// - Parameter headers: In ascending order; of those with gaps between them the last run counts.
+    /// - Parameter headers: In ascending order.
     public init(_ headers: [SealedHeader] = []) {
         for header in headers { add(header) }
     }
 
     public subscript(height: Height) -> SealedHeader? {
-        guard let first = headers.first?.height, height >= first, height - first < UInt64(headers.count) else {
-            return nil
+        headers.indices.last { headers[$0].height <= height }.flatMap {
+            headers[$0].height == height ? headers[$0] : nil
         }
-        return headers[Int(height - first)]
     }
 
-    /// Adds the next header. One that does not follow on the last begins anew.
+    /// Adds the next header. One that is not above the last begins anew.
     public mutating func add(_ header: SealedHeader) {
-        if let last = headers.last, header.height != last.height + 1 { headers = [] }
+        if let last = headers.last, header.height <= last.height { headers = [] }
         headers.append(header)
         if headers.count > Self.heightsMax { headers.removeFirst() }
     }

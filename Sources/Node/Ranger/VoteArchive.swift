@@ -70,6 +70,8 @@ public struct VoteArchive: Sendable {
     /// How many votes each validator has at all heights together.
     private var totals: [Address: Int] = [:]
     private var newest: Height = 0
+    /// The latest runs of derived blocks. Nobody votes on their heights, which therefore do not age a vote.
+    private var runs: [Range<Height>] = []
     /// Votes in the archive.
     public private(set) var count = 0
 
@@ -86,7 +88,18 @@ public struct VoteArchive: Sendable {
     /// Whether a vote of `height` would be kept at all.
     public func covers(_ height: Height, head: Height) -> Bool {
         // Both come from outside: no sum of them may overflow.
-        height >= head ? height - head <= Self.heightsAheadMax : head - height < Self.heightsMax
+        guard height < head else { return height - head <= Self.heightsAheadMax }
+        var age: Height = head - height
+        for run in runs where run.upperBound > height {
+            if run.contains(height) { return false }
+            age -= min(age, Height(run.count))
+        }
+        return age < Self.heightsMax
+    }
+
+    /// Notes the heights of two consecutive sealed blocks.
+    public mutating func skip(after height: Height, before next: Height) {
+        if next > height + 1 { runs = runs.suffix(Int(Self.heightsMax)) + [height + 1..<next] }
     }
 
     /// Keeps `verified`, and proves what it contradicts.
@@ -153,7 +166,7 @@ public struct VoteArchive: Sendable {
     private mutating func forget(head: Height) {
         guard head > newest else { return }
         newest = head
-        for height in heights.keys.filter({ $0 < head && head - $0 >= Self.heightsMax }).sorted() {
+        for height in heights.keys.filter({ $0 < head && !covers($0, head: head) }).sorted() {
             for (validator, shelf) in (heights.removeValue(forKey: height) ?? [:]).sorted(by: { $0.key < $1.key }) {
                 take(shelf.votes.count, from: validator)
             }

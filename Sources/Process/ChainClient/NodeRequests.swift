@@ -91,6 +91,8 @@ extension RPCRequest {
 
     package static func inject(_ fault: JSONTree) -> RPCRequest { RPCRequest("testnet_inject", fault) }
 
+    package static func dryRun(_ fault: JSONTree) -> RPCRequest { RPCRequest("testnet_dryRun", fault) }
+
     package static func setLinks(_ rules: [JSONTree], seed: UInt64) -> RPCRequest {
         RPCRequest("testnet_setLinks", .array(rules), .quantity(seed))
     }

@@ -43,7 +43,7 @@ extension JSONTree {
         }
     }
 
-    private init(settings bytes: Bytes, file: String) throws(ConfigurationError) {
+    package init(settings bytes: Bytes, file: String) throws(ConfigurationError) {
         do {
             self = try JSONParser.parseLeniently(bytes)
         } catch {

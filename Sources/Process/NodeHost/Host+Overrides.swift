@@ -1,11 +1,14 @@
 import Chain
 import Coordination
 import Crypto
+import EVM
 import EthRPC
 import NIOCore
 import Node
 import Primitives
 import Ranger
+import Storage
+import Validation
 import Waiting
 
 // Pending overrides between the node, its disk and its clients.
@@ -17,6 +20,7 @@ extension Host {
     func submit(_ changes: [Override.Change]) async -> Result<
         (ids: [UInt64], confirmed: [Address], eraID: Hash32), FaultRefusal
     > {
+        if let reason = await objection(to: changes) { return .failure(FaultRefusal(reason)) }
         guard
             await self.changes.wait(
                 atMost: NetworkOperation.timeout, until: { !node.isRollingBack || node.halted != nil })
@@ -41,6 +45,20 @@ extension Host {
         return .failure(FaultRefusal("the cheat code is in effect, but this node could not save it: \(failure)"))
     }
 
+    /// Why these cheat codes would have no effect, or would stop the chain.
+    private func objection(to changes: [Override.Change]) async -> String? {
+        let natives: NativeContracts = board.chain.inForce(after: node.tail.extension).natives
+        let system: [Override.Change] = changes.filter {
+            $0.fields.address.map { natives[$0] != nil || Precompiles.contains($0, of: .osaka) } == true
+        }
+        guard !system.isEmpty, let added = node.numbered(system) else { return nil }
+        var request: BuildRequest = node.buildRequest
+        (request.candidates, request.overrides) = ([], request.overrides.filter { !$0.isMining })
+        return await withCheckedContinuation { [request] in
+            ledger.withHead({ $0.objection(to: added, in: request) }, then: $0)
+        }
+    }
+
     /// Carries out `Action.keepOverrides`.
     func keep(_ overrides: [Override]) {
         board.add(overrides)
@@ -52,5 +70,25 @@ extension Host {
 
     private func records(of overrides: [Override]) -> [OverrideJournal.Record] {
         overrides.map { OverrideJournal.Record(era: node.eras.identity.genesis, head: node.tail.height, entry: $0) }
+    }
+}
+
+extension HostedChain {
+    /// Builds the next block with these overrides of system accounts, and without them.
+    fileprivate func objection(to added: [Override], in request: BuildRequest) -> String? {
+        var changed: BuildRequest = request
+        changed.overrides += added
+        do {
+            for case .code(let address, let code) in added.map(\.change)
+            where try ledger.account(address)?.codeHash ?? keccak256([]) != keccak256(code) {
+                return "\(address) is a built-in contract, so calls would not run the new code"
+            }
+            let before: Block = try block(for: request, by: RuleExecutor()) { _ in .zero }.get().block
+            let after: Block = try block(for: changed, by: RuleExecutor()) { _ in .zero }.get().block
+            return after.extension.nextCouncilHash == before.extension.nextCouncilHash
+                ? nil : "it would change the council without a vote, which can stop the chain"
+        } catch {
+            return "no block could be built after this cheat code: \(error)"
+        }
     }
 }

@@ -2,6 +2,7 @@ import Chain
 import Consensus
 import Crypto
 import EthRPC
+import Misconduct
 import Node
 import Primitives
 import RPCServer
@@ -41,9 +42,11 @@ extension Host {
     }
 
     var rangerReport: RangerReport {
-        RangerReport(
+        var report: RangerReport = RangerReport(
             validatedHeight: node.tail.height, followedHeight: node.followedHead, faultCount: node.ranger.desk.count,
             rejectedReports: Int(clamping: node.ranger.desk.refusedCount), penalisedPeers: board.penalisedPeers)
+        report.pendingEvidence = byzantine.pendingEvidenceCount
+        return report
     }
 
     var watchReport: WatchReport {

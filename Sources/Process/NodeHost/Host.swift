@@ -185,7 +185,8 @@ actor Host {
         case .append(let block): append(block)
         case .follow(let block): ledger.follow(block) { self.post(.storageFailed($0)) }
         case .serveBlocks(let from, let count, let number): serve(from: from, count: count, to: number)
-        case .verify(let proof, let number): verifyProof(proof, from: number)
+        case .verify(let proof, let number, let history): verifyProof(proof, from: number, history: history)
+        case .examine(let request): ledger.examine(request) { self.post(.examined(request.proposal, $0)) }
         case .prove(let request): prove(request)
         case .archive(let votes): ledger.archive(votes) { self.post(.storageFailed($0)) }
         case .heard(let votes): board.events.publish(.votes(votes))
@@ -298,15 +299,13 @@ actor Host {
         if patience.chain.refusal == nil { ledger.afterAppends(answer) } else { answer() }
     }
 
-    private func verifyProof(_ proof: FaultProof, from number: PeerNumber?) {
+    private func verifyProof(_ proof: FaultProof, from number: PeerNumber?, history: CouncilHistory?) {
         let (chain, councils) = (board.chain, node.councils)
         crew.run {
-            do {
-                let fault = try verify(proof, on: chain, councils: councils, scheme: P256())
-                self.post(.verified(proof, from: number, .proven(fault)))
-            } catch {
-                self.post(.verified(proof, from: number, .refused("\(error)")))
-            }
+            self.post(
+                .verified(
+                    proof, from: number,
+                    ProofOutcome(of: proof, history: history, on: chain, councils: councils, scheme: P256())))
         }
     }
 

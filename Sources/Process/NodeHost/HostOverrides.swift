@@ -4,6 +4,7 @@ import Coordination
 import Crypto
 import EthRPC
 import JSON
+import Misconduct
 import Node
 import Primitives
 import RPCServer
@@ -30,6 +31,11 @@ struct HostOverrides: OverrideService {
     func height(ofOverride id: UInt64) async -> Height? { await host.moment { $0.height(ofOverride: id) }.answer }
 
     func heightUnderWay() async -> Height { await host.moment { $0.heightUnderWay }.answer }
+
+    func nextFaultHeight() async -> Height? {
+        let head: Height = service.board.head
+        return await host.injectionReports().map(\.injection.height).filter { $0 > head }.min()
+    }
 
     func clock() async -> PendingClock {
         await host.moment { node in

@@ -117,8 +117,7 @@ struct HostService: NodeService {
     func evidence(of fault: FaultRecord) async -> Bytes {
         // It was read when it was recorded.
         guard let proof = try? FaultProof(checking: fault.proof) else { return fault.proof }
-        let councils = await host.moment { $0.councils }.answer.inEra(of: proof.recovery)
-        let history = councils.history.leading(to: proof.height)
+        let history: CouncilHistory = fault.fault.history
         guard !history.steps.isEmpty else { return fault.proof }
         return FaultBundle(proof: proof, genesis: nil, history: history).rlp
     }
@@ -131,9 +130,7 @@ struct HostService: NodeService {
 
     func explanation(of id: Hash32) async -> FaultExplanation? {
         guard let known = board.fault(id), let proof = try? FaultProof(checking: known.proof) else { return nil }
-        // It was verified before it was recorded; to put it into words, its block may be executed once more.
-        let councils = await host.moment { $0.councils }.answer
-        guard let fault = try? verify(proof, on: board.chain, councils: councils, scheme: P256()) else { return nil }
+        let fault: ProvenFault = known.fault
         let list = await host.moment { $0.accessList(of: fault.block) }.answer
         var explanation = explain(proof, showing: fault, on: board.chain, accessList: list)
         let eras = await host.moment { $0.eras }.answer

@@ -14,7 +14,7 @@ struct HostTestnet: TestnetService {
     let file: InjectionFile
 
     func faultCatalogue() async -> [FaultDescription] {
-        Injection.Fault.allCases.map { fault in
+        Injection.Fault.builtIn.map { fault in
             FaultDescription(
                 name: fault.rawValue, id: fault.catalogueID, levels: fault.levels.map(FaultLevel.init),
                 rounds: fault.rounds, deed: fault.deed.rawValue, summary: fault.summary,
@@ -23,19 +23,9 @@ struct HostTestnet: TestnetService {
     }
 
     func inject(_ request: FaultRequest, onlyChecking: Bool) async -> Result<FaultRequest, FaultRefusal> {
-        guard let fault = Injection.Fault(rawValue: request.fault) else {
-            return .failure(
-                FaultRefusal(
-                    "unknown fault \(request.fault): see `firetower inject --list` or testnet_listFaults"
-                )
-            )
+        do { return await host.inject(try Injection(request), onlyChecking: onlyChecking, savingTo: file) } catch {
+            return .failure(error)
         }
-        let level = request.level.map(Injection.Level.init) ?? fault.levels[0]
-        return await host.inject(
-            Injection(
-                fault: fault, level: level, height: request.height, round: request.round, actor: request.actor,
-                seed: request.seed),
-            onlyChecking: onlyChecking, savingTo: file)
     }
 
     func injections() async -> [FaultStatus] {
@@ -47,7 +37,10 @@ struct HostTestnet: TestnetService {
                 case .applied(let height, let round): .applied(height: height, round: round)
                 case .missed(let why): .missed(why)
                 }
-            return FaultStatus(FaultRequest(report.injection), outcome, hasProposed: report.hasProposed)
+            var status: FaultStatus = FaultStatus(
+                FaultRequest(report.injection), outcome, hasProposed: report.hasProposed)
+            status.matches = report.matches
+            return status
         }
     }
 
@@ -67,6 +60,23 @@ struct HostTestnet: TestnetService {
                 FaultRefusal("invalid link rules: too many links, or a delay, jitter or loss that is out of range"))
         }
         return .success(await host.setLinks(rules, seed: seed))
+    }
+}
+
+extension Injection {
+    init(_ request: FaultRequest) throws(FaultRefusal) {
+        guard let fault = Fault(rawValue: request.fault) else {
+            throw FaultRefusal("unknown fault \(request.fault): see `firetower inject --list` or testnet_listFaults")
+        }
+        var settings: FaultSettings = request.edits
+        settings["level"] = request.level?.rawValue
+        let custom: FaultDefinition?
+        do { custom = fault == .custom ? try FaultDefinition(settings) : nil } catch {
+            throw FaultRefusal("invalid fault: \(error)")
+        }
+        self.init(
+            fault: fault, level: request.level.map(Level.init) ?? custom?.level ?? fault.levels[0],
+            height: request.height, round: request.round, actor: request.actor, seed: request.seed, custom: custom)
     }
 }
 

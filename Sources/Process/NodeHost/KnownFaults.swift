@@ -2,6 +2,7 @@ import Chain
 import Crypto
 import FaultProofs
 import Primitives
+import Ranger
 import Storage
 import Validation
 
@@ -18,7 +19,8 @@ struct KnownFaults {
     ///   - head: The last block that the node vouches for: a wrong block can stop it only above.
     ///   - newestMax: So many of the newest are read.
     init(
-        _ view: StoreView, head: Height, chain: ChainSpec, councils: ProvenCouncils, newestMax: Int = 1_000
+        _ view: StoreView, head: Height, chain: ChainSpec, councils: ProvenCouncils,
+        newestMax: Int = FaultDesk.faultsMax
     ) throws {
         (self.view, self.chain, self.councils) = (view, chain, councils)
         let newest = try view.newestFaults(countMax: newestMax)
@@ -50,11 +52,15 @@ struct KnownFaults {
     private func prove(_ stored: StoredFault) throws -> Found? {
         guard let encoded = try view.faultProof(stored.id) else { return nil }
         let proof = try FaultProof(checking: encoded)
+        let councils: ProvenCouncils =
+            try view.faultHistory(stored.id).map {
+                try ProvenCouncils(chain.genesis, after: proof.recovery, checking: $0, scheme: P256())
+            } ?? self.councils
         let fault: ProvenFault
         do {
             fault = try verify(proof, on: chain, councils: councils, scheme: P256())
         } catch {
-            // Of an era that the chain has left, a council may not be known any more. The proof stays on disk.
+            // Earlier releases stored no history, and a rollback may have discarded the council. The proof stays on disk.
             guard proof.recovery != chain.eras.recovery(at: proof.height) else { throw error }
             return nil
         }

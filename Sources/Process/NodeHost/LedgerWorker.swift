@@ -159,7 +159,9 @@ actor LedgerWorker {
 
     nonisolated func record(_ record: FaultRecord, orElse fail: @escaping @Sendable (String) -> Void) {
         enqueue { worker in
-            let reason = worker.attempt { _ = try worker.store.store(StoredFault(record), proof: record.proof) }
+            let reason = worker.attempt {
+                _ = try worker.store.store(StoredFault(record), proof: record.proof, history: record.fault.history)
+            }
             if let reason { fail(reason) }
         }
     }
@@ -167,6 +169,33 @@ actor LedgerWorker {
     /// Builds the proof against whoever sealed a wrong block, or nil where nobody can be convicted.
     nonisolated func prove(_ request: ProofRequest, then answer: @escaping @Sendable (FaultProof?) -> Void) {
         enqueue { answer($0.hosted.proof(for: request)) }
+    }
+
+    /// Runs `work` on the state of the head, after all that was asked for before.
+    nonisolated func withHead<Value: Sendable>(
+        _ work: @escaping @Sendable (HostedChain<StoredLedger>) -> Value, then answer: CheckedContinuation<Value, Never>
+    ) {
+        enqueue { answer.resume(returning: work($0.hosted)) }
+    }
+
+    nonisolated func examine(
+        _ request: ExaminationRequest, then answer: @escaping @Sendable (ExaminationResult) -> Void
+    ) {
+        enqueue { answer($0.result(of: request)) }
+    }
+
+    private func result(of request: ExaminationRequest) -> ExaminationResult {
+        guard request.parentHeight != store.head.height else { return hosted.result(of: request, after: store.head) }
+        do throws(StorageError) {
+            guard let parent = try store.view.head(endingAt: request.parentHeight) else {
+                return .unreadable("no block ends at height \(request.parentHeight)")
+            }
+            if request.repeatsKnownBlock(after: parent, on: board.chain) { return .valid }
+            let ledger: PastLedger = try store.view.ledger(at: request.parentHeight)
+            return HostedChain(board.chain, head: parent.hash, ledger: ledger).result(of: request, after: parent)
+        } catch {
+            return .unreadable("\(error)")
+        }
     }
 
     nonisolated func archive(_ votes: [SignedVote], orElse fail: @escaping @Sendable (String) -> Void) {
@@ -202,8 +231,7 @@ actor LedgerWorker {
 
     private func outcome(of request: ValidationRequest) -> ValidationOutcome {
         if !request.executor.isRepeatable { unrepeatable.append(request.block.hash) }
-        // What a member has proposed to us, or a quorum has sealed. Suspects get no such work before their header is checked.
-        if request.accusation == nil { request.recoverSenders(knowing: board.signers) }
+        request.recoverSenders(knowing: board.signers)
         let outcome = hosted.outcome(of: request)
         if case .invalid = outcome { writeHeld() }
         return outcome

@@ -105,20 +105,22 @@ package struct NodeDisk {
         _ store: ChainStore, _ memory: NodeMemory, _ eras: Eras
     ) -> (height: Height, fault: Hash32)? {
         let next = store.head.height + 1
-        let era = eras.recovery(at: next)?.era ?? 0
-        return memory.faults.first { $0.fault.height == next && $0.fault.isSealed && $0.fault.era == era }
+        let era = eras.recovery(at: next)
+        return memory.faults.first { $0.fault.height == next && $0.fault.isSealed && $0.fault.recovery == era }
             .map { (next, $0.id) }
     }
 
     /// The latest sealed headers, followed ones included: what forks are noticed by and scores are counted from.
     private static func recentSeals(_ store: ChainStore) throws -> [SealedHeader] {
         let (view, head) = (store.view, store.head.height)
-        let reach = Height(RecentSeals.heightsMax)
-        var seals: [SealedHeader] = []
-        for height in stride(from: head > reach ? head - reach + 1 : 1, through: head, by: 1) {
-            guard let block = try view.head(at: height), let certificate = block.certificate else { continue }
-            seals.append(SealedHeader(block.header, hash: block.hash, certificate: certificate))
+        var (seals, end): ([SealedHeader], Height) = ([], head)
+        while seals.count < RecentSeals.heightsMax, let block = try view.head(endingAt: end),
+            let certificate = block.certificate
+        {
+            seals.append(SealedHeader(block.header, hash: certificate.block, certificate: certificate))
+            end = block.header.number - 1
         }
+        seals.reverse()
         for height in stride(from: head + 1, through: try view.followedHeight() ?? head, by: 1) {
             for followed in try view.followed(at: height).prefix(1) {
                 seals.append(

@@ -8,7 +8,9 @@ extension Logger {
             switch note {
             case .sealed, .contractSaid, .peerUp, .peerDown, .syncing: .info
             case .roundChanged, .votesAgain, .rolledBack: .notice
-            case .proposalRefused, .conflict, .proofRefused, .peerPenalised, .votesLost, .keyClash, .remark: .warning
+            case .proposalRefused, .conflict, .proofRefused, .peerPenalised, .votesLost, .keyClash,
+                .unrequestedOverride, .remark:
+                .warning
             case .blockRefused: .error
             case .fault, .halted, .stopped: .critical
             }

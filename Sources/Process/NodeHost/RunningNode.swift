@@ -260,6 +260,7 @@ package struct RunningNode {
         configuration.identity = NodeIdentity(
             address: key.publicKey.address, protocolVersion: ChainProtocol.version)
         configuration.featureMethods = extensions.compactMap(\.methods) + [{ _ in coordinator.methods }]
+        if settings.allowFaultInjection { configuration.featureMethods.append(coordinator.customFaultMethods) }
         if let console {
             configuration.featureMethods.append { _ in [console.history.method] }
             configuration.callObserver = { console.show($0, gas: $1) }

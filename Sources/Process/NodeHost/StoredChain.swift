@@ -52,6 +52,11 @@ struct StoredChain: FiledChain {
         try read { (view) throws(StorageError) in try view.extension(at: height)?.amendments ?? Amendments() }
     }
 
+    func overrides(at height: Height) throws(ChainReadError) -> [Override] {
+        guard chain.rules.hasOverrides else { return [] }
+        return try read { (view) throws(StorageError) in try view.extension(at: height)?.cheats.overrides ?? [] }
+    }
+
     func milliseconds(at height: Height) throws(ChainReadError) -> UInt64? {
         try read { (view) throws(StorageError) -> UInt64? in
             guard let time = try view.extension(at: height)?.timestampMilliseconds else { return nil }

@@ -214,7 +214,8 @@ public final class ChainStore {
     ///
     /// - Parameter proof: Its encoding, whose keccak is the record's id.
     /// - Returns: Whether it was new.
-    public func store(_ fault: StoredFault, proof: Bytes) throws(StorageError) -> Bool {
+    public func store(_ fault: StoredFault, proof: Bytes, history: CouncilHistory = .empty) throws(StorageError) -> Bool
+    {
         guard proof.count <= Self.faultProofBytesMax else {
             throw .tooMany("bytes in a fault proof", countMax: Self.faultProofBytesMax)
         }
@@ -222,6 +223,7 @@ public final class ChainStore {
             if try tables.reports.faultCount() >= Self.faultsMax, try !tables.reports.forgetVoteFault() {
                 throw .tooMany("fault proofs", countMax: Self.faultsMax)
             }
+            if !history.steps.isEmpty { try tables.meta.setHistory(history, ofFault: fault.id) }
             return try tables.reports.insert(fault, proof: proof)
         }
     }

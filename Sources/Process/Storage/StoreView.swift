@@ -296,6 +296,11 @@ public struct StoreView {
         try tables.reports.proof(id)
     }
 
+    /// The changes of the council that a fault's proof needs, if any were stored with it.
+    public func faultHistory(_ id: Hash32) throws(StorageError) -> CouncilHistory? {
+        try tables.meta.history(ofFault: id)
+    }
+
     /// The forensic archive: signed votes of the latest heights, ascending by height and validator.
     public func archivedVotes() throws(StorageError) -> [SignedVote] {
         try tables.votes.all()

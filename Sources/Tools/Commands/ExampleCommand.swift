@@ -29,7 +29,7 @@ struct ExampleCommand: ParsableCommand {
     ]
 
     private static func configurations(areScenarios: Bool) -> [Example] {
-        ShippedFile.all.filter { $0.isScenario == areScenarios }.map { file in
+        ShippedFile.all.filter { areScenarios ? $0.isScenario : $0.directory.isEmpty }.map { file in
             Example(name: file.name, files: [Example.File(name: "\(file.name).json", text: file.text)])
         }
     }

@@ -1,10 +1,13 @@
 import ArgumentParser
 import ChainAccess
 import Configuration
+import FaultProofs
 import JSON
 import Launcher
 import Misconduct
 import Primitives
+import Scenarios
+import Storage
 import Waiting
 
 struct FaultListCommand: AsyncParsableCommand {
@@ -13,13 +16,14 @@ struct FaultListCommand: AsyncParsableCommand {
         discussion: """
             With --expect, the exit code reports the result: 0 if exactly the expected faults are known, 1 if one is \
             missing or there are others, and 2 if the check is not possible, for example because no ranger is running. \
-            The command first waits for the rangers to validate the latest block.
+            The command asks every running node, after it has checked all that it has received.
             """)
 
     @Option(
         parsing: .upToNextOption,
         help: ArgumentHelp(
-            "Fail unless exactly these faults are known: `none`, or names from `inject --list`.", valueName: "fault"))
+            "Fail unless exactly these faults are known: `none`, rules, or names from `inject --list`.",
+            valueName: "fault"))
     var expect: [String] = []
     @Option(
         help: ArgumentHelp("With --expect: how long to wait for the expected faults, such as 10s.", valueName: "time"))
@@ -36,12 +40,17 @@ struct FaultListCommand: AsyncParsableCommand {
     @OptionGroup var options: FolderOptions
 
     /// What a test says that must be known.
-    private var wanted: [Injection.Fault] {
+    private var wanted: [ExpectedFault] {
         get throws {
             guard expect != ["none"] else { return [] }
             return try expect.map { name in
                 guard let fault = Injection.Fault(rawValue: name) else {
-                    let hint = nearest(to: name, among: Injection.Fault.allCases.map(\.rawValue))
+                    let file: FaultFile? = try FaultFile.shipped.first { $0.name == name }.map(FaultFile.init)
+                    if case let rule = file?.settings["expect.rule"] ?? name, ProvenFault.rules.contains(rule) {
+                        return ExpectedFault(
+                            name: name, proofs: FaultProof.Kind.allCases.map { .init($0, rules: [rule]) })
+                    }
+                    let hint = nearest(to: name, among: Injection.Fault.builtIn.map(\.rawValue))
                     throw ValidationError(
                         "--expect: expected `none` or fault names, found \(name)"
                             + (hint.map { "; did you mean \($0)?" } ?? ""))
@@ -51,7 +60,7 @@ struct FaultListCommand: AsyncParsableCommand {
                         "--expect: \(name) produces no fault proof; use `inject \(name) --wait 10s` to see which "
                             + "nodes detect it")
                 }
-                return fault
+                return ExpectedFault(name: name, proofs: fault.proofs)
             }
         }
     }
@@ -86,6 +95,37 @@ struct FaultListCommand: AsyncParsableCommand {
         try await (expect.isEmpty ? lab.flags() : lab.survey()).filter { $0.height >= since }
     }
 
+    /// A stopped or paused node cannot be asked, but its database shows whether it knows more than the others.
+    private func requireNothingNew(onDisksOf network: LocalNetwork) async throws {
+        let absent: [NodeRecord] = network.record.nodes.filter { !network.isRunning($0) }
+        let known: [FaultLab.Flag] = absent.isEmpty ? [] : try await FaultLab(network).flags()
+        for node in absent {
+            let path: String = "\(network.folder.directory(of: node.name))/data/chain.sqlite"
+            guard System.exists(path) else { continue }
+            let stored: [StoredFault]
+            do {
+                stored = try StoreReader(path: path).read { view throws(StorageError) in
+                    try view.newestFaults(countMax: ChainStore.faultsMax)
+                }
+            } catch {
+                throw TestnetError.operation(
+                    "cannot check for faults", reason: "\(node.name) is not running, and \(error)")
+            }
+            for fault in stored where fault.height >= since {
+                let guilty: [Address] = known.filter { $0.height == fault.height }.flatMap {
+                    $0.fault["guilty"]?.items ?? []
+                }.compactMap(\.address)
+                guard fault.guilty.allSatisfy(guilty.contains) else {
+                    throw TestnetError.operation(
+                        "cannot check for faults",
+                        reason:
+                            "\(node.name) is not running, and has a proof for height \(fault.height) that no running node has"
+                    )
+                }
+            }
+        }
+    }
+
     /// Asks until the answer is as expected, or the time is over.
     private func judge() async throws -> (FaultVerdict, [FaultLab.Flag]) {
         let (lab, wanted) = (FaultLab(try options.network()), try self.wanted)
@@ -95,6 +135,7 @@ struct FaultListCommand: AsyncParsableCommand {
             let verdict = FaultVerdict(wanted, flags, undone: undone ?? .optional)
             if !verdict.isFinal, await poll.next() { continue }
             try Task.checkCancellation()
+            if verdict.isMet { try await requireNothingNew(onDisksOf: options.network()) }
             return (verdict, flags)
         }
     }
@@ -118,12 +159,12 @@ struct FaultVerdict {
     /// The expected faults in words.
     private let expected: [String]
 
-    init(_ wanted: [Injection.Fault], _ flags: [FaultLab.Flag], undone mode: UndoneFaults) {
+    init(_ wanted: [ExpectedFault], _ flags: [FaultLab.Flag], undone mode: UndoneFaults) {
         // A ranger that was down during the rollback may not know of it yet.
         let undone = Set(flags.filter(\.isUndone).map(\.id))
         let standing = flags.filter { !undone.contains($0.id) }
-        expected = wanted.map { $0.rawValue + (standing.contains(where: $0.fits) ? "" : " (undone by a rollback)") }
-        missing = wanted.filter { !(mode == .ignore ? standing : flags).contains(where: $0.fits) }.map(\.rawValue)
+        expected = wanted.map { $0.name + (standing.contains(where: $0.fits) ? "" : " (undone by a rollback)") }
+        missing = wanted.filter { !(mode == .ignore ? standing : flags).contains(where: $0.fits) }.map(\.name)
         var surplus: [String] = []
         for flag in mode == .count ? flags : standing where !wanted.contains(where: { $0.fits(flag) }) {
             let name = "\(flag.kind) \(flag.rule) at height \(flag.height)"
@@ -147,7 +188,10 @@ struct FaultVerdict {
     }
 }
 
-extension Injection.Fault {
+/// A fault or a rule that `--expect` names.
+struct ExpectedFault {
+    let name: String
+    let proofs: [Injection.Fault.ProofSort]
     /// Whether the flag may come of this fault.
     fileprivate func fits(_ flag: FaultLab.Flag) -> Bool {
         proofs.contains { $0.fits(kind: flag.kind, rule: flag.rule) }

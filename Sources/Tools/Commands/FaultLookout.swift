@@ -13,6 +13,7 @@ struct FaultLookout {
     private let rangers: [String]
     /// Who will not notice the fault; nil where every ranger can.
     let caution: String?
+    var custom: FaultDefinition?
 
     /// - Throws: Where there are rangers and none of them looks at such faults any more.
     init(for fault: Injection.Fault, at level: String, in network: LocalNetwork) async throws(TestnetError) {
@@ -58,9 +59,12 @@ struct FaultLookout {
                         + network.command("up"))
             }
             let validators = network.record.council.filter { network.isRunning($0) }.map(\.name)
-            // Validators reject an invalid proposal, but leave its proof to the rangers.
+            // An edit may make a proposal invalid in a way that cannot be proven.
             let refusal = Expectation.What.notice(.proposalRefused, by: .someone, about: .culprits)
-            return ofRangers + [FaultTrial.Observers(validators, signs: fault.isProvable ? [sign, refusal] : [sign])]
+            return ofRangers + [
+                FaultTrial.Observers(
+                    validators, signs: fault == .custom && custom?.expectedRule == nil ? [sign, refusal] : [sign])
+            ]
         }
     }
 
@@ -71,6 +75,8 @@ struct FaultLookout {
         case .silentValidator: .score(.unheard, of: .culprits, atLeast: 1)
         case .silentProposer: .score(.missedProposals, of: .culprits, atLeast: 1)
         case .lyingRanger: .reportRejected(by: .everyHonestNode)
+        case .custom where custom?.hasOverrides == true && custom?.expectedRule == nil:
+            .notice(.unrequestedOverride, by: .everyRanger, about: .anybody)
         default: .flagged(flagging)
         }
     }
@@ -80,7 +86,8 @@ struct FaultLookout {
     private var flagging: Expectation.Flagging {
         let proofs = level == Injection.Level.fork.rawValue ? Array(fault.proofs.prefix(1)) : fault.proofs
         return Expectation.Flagging(
-            kinds: proofs.map(\.kind.name), rules: proofs.flatMap(\.rules),
+            kinds: proofs.map(\.kind.name),
+            rules: custom?.expectedRule.flatMap { $0 == "none" ? nil : [$0] } ?? proofs.flatMap(\.rules),
             guilty: level == Injection.Level.sealed.rawValue ? .sealers : .atLeast(1))
     }
 

@@ -1,11 +1,13 @@
 import ArgumentParser
 import Configuration
 import FaultProofs
+import JSON
 import Lab
 import LabRunner
 import Launcher
 import Misconduct
 import Primitives
+import Scenarios
 
 struct InjectCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -22,12 +24,12 @@ struct InjectCommand: AsyncParsableCommand {
             Example: `\(Invocation.testnet("inject wrong-state-root --level P --wait 10s"))`
             """)
 
-    @Argument(help: "The name of the fault; see --list.")
+    @Argument(help: "The name of the fault (see --list), custom, or random.")
     var fault: String?
     @Option(help: ArgumentHelp("The faulty node (default: the proposer of the block).", valueName: "name"))
     var node: String?
-    @Option(help: "A block number, or +N for the Nth block from now.")
-    var height = HeightArgument(.ahead(2))
+    @Option(help: "A block number, or +N for the Nth block from now (default: +2).")
+    var height: HeightArgument?
     @Option(help: "The fault level, by name or by code (default: the first level that --list shows for the fault).")
     var level: String?
     @Option(help: "The consensus round, at most 4 (default: depends on the fault).")
@@ -44,33 +46,58 @@ struct InjectCommand: AsyncParsableCommand {
             "With --wait: which honest nodes must detect the fault (default: any, which includes validators).",
             valueName: "nodes"))
     var require: RequirementArgument?
-    @Flag(help: "With --wait: print the result as a JSON object.")
+    @Flag(help: "With --wait or --dry-run: print the result as a JSON object.")
     var json = false
     @Flag(help: "List the faults that can be injected.")
     var list = false
     @Flag(name: [.long, .customLong("cancel")], help: "Cancel all injected faults that have not started yet.")
     var callOff = false
+    @OptionGroup var edits: FaultFileOptions
+
+    @Flag(help: "Inject nothing, and report which rule the edited block would break.")
+    var dryRun: Bool = false
+
+    @Flag(name: .customLong("print"), help: "Inject nothing, and print the fault as a file.")
+    var printsFile: Bool = false
+
     @OptionGroup var options: FolderOptions
 
+    private var name: String? { fault ?? (edits.isGiven ? Injection.Fault.custom.rawValue : nil) }
+
     func validate() throws {
-        guard [fault != nil, list, callOff].count(where: { $0 }) == 1 else {
+        guard edits.file == nil || name == Injection.Fault.custom.rawValue else {
+            throw ValidationError("expected either a fault name or --file")
+        }
+        guard [dryRun, printsFile, wait != nil].count(where: \.self) <= (name == nil && wait == nil ? 0 : 1) else {
+            throw ValidationError("expected a fault with at most one of --dry-run, --print and --wait")
+        }
+        guard [name != nil, list, callOff].count(where: { $0 }) == 1 else {
             throw ValidationError("expected exactly one of a fault name, --list and --cancel")
         }
         guard wait.map({ $0.duration > .zero }) ?? true else {
             throw ValidationError("--wait: expected more than 0")
         }
-        guard !json || wait != nil else { throw ValidationError("--json requires --wait") }
+        guard !json || wait != nil || dryRun else { throw ValidationError("--json requires --wait") }
         guard require == nil || wait != nil else { throw ValidationError("--require needs --wait") }
-        guard fault != nil || wait == nil else { throw ValidationError("--wait requires a fault name") }
+        guard name != nil || wait == nil else { throw ValidationError("--wait requires a fault name") }
     }
 
     func run() async throws {
         if list {
-            for line in Reports.faultKinds(Injection.Fault.allCases.map(FaultLab.Kind.init)) { say(line) }
+            for line in Reports.faultKinds(Injection.Fault.builtIn.map(FaultLab.Kind.init)) { say(line) }
+            say("\nFault files, which --print shows:")
+            for file in FaultFile.shipped { say("  \(file.name): \(try FaultFile(file).settings["summary"] ?? "")") }
         } else if callOff {
             let count = try await FaultLab(try options.network()).callOff()
             say(count == 0 ? "no pending fault to cancel" : "cancelled \(count.counted("fault"))")
-        } else if let name = fault {
+        } else if let name {
+            if printsFile {
+                _ = try known(name)
+                return sayJSON(
+                    JSONTree(
+                        valuesByPath: try edits.definition(named: name, seed: seed, level: level, in: nil).settings))
+            }
+            if dryRun { return try await preview(name) }
             guard let wait else { return try await order(name) }
             try await ask(name, for: wait.duration)
         }
@@ -79,12 +106,10 @@ struct InjectCommand: AsyncParsableCommand {
     // MARK: Without an answer
 
     private func order(_ name: String) async throws {
-        let fault = try known(name)
-        let network = try options.network()
-        let lookout = try await FaultLookout(for: fault, at: level(of: fault), in: network)
+        let (fault, order, network, lookout) = try await prepare(name)
         let isIdle = try await network.waitsForTransactions()
-        let scheduled = try await FaultLab(network).inject(order(of: fault))
-        say(Self.announcement(fault, scheduled))
+        let scheduled = try await FaultLab(network).inject(order)
+        say(Self.announcement(fault, order.custom, scheduled))
         if isIdle, !scheduled.isAtOnce { say("this chain reaches that block only with transactions or evm_mine") }
         let proof =
             fault.isProvable
@@ -93,15 +118,18 @@ struct InjectCommand: AsyncParsableCommand {
         say(lookout.caution ?? "\(network.command("watch")) shows when the fault is detected, and \(proof)")
     }
 
-    private static func announcement(_ fault: Injection.Fault, _ scheduled: FaultLab.Scheduled) -> String {
+    private static func announcement(
+        _ fault: Injection.Fault, _ custom: FaultDefinition?, _ scheduled: FaultLab.Scheduled
+    ) -> String {
         let place = scheduled.isAtOnce ? "now" : "at block \(scheduled.height), round \(scheduled.round)"
-        return "\(fault.rawValue) \(place): \(fault.summary)"
+        return WatchFrame.cut("\(custom?.name ?? fault.rawValue) \(place): \(custom?.summary ?? fault.summary)", .max)
     }
 
     private func known(_ name: String) throws(TestnetError) -> Injection.Fault {
-        if let fault = Injection.Fault(rawValue: name) { return fault }
+        if let fault = Injection.Fault(rawValue: name) { return edits.isGiven ? .custom : fault }
+        if name == "random" || FaultFile.shipped.contains(where: { $0.name == name }) { return .custom }
         let hint =
-            nearest(to: name, among: Injection.Fault.allCases.map(\.rawValue)).map { "did you mean \($0)? " } ?? ""
+            nearest(to: name, among: Injection.Fault.builtIn.map(\.rawValue)).map { "did you mean \($0)? " } ?? ""
         let list = Invocation.testnet("inject --list")
         throw TestnetError.operation("unknown fault \(name)", reason: "\(hint)`\(list)` lists all faults")
     }
@@ -111,19 +139,43 @@ struct InjectCommand: AsyncParsableCommand {
     /// The code of the level that --level gives by name or by code.
     private var levelCode: String? { level.map { Self.levelCodes[$0.lowercased()] ?? $0.uppercased() } }
 
-    private func level(of fault: Injection.Fault) -> String { levelCode ?? fault.levels[0].rawValue }
+    private func order(of fault: Injection.Fault, in network: LocalNetwork) throws(TestnetError) -> FaultOrder {
+        let custom: FaultDefinition? =
+            fault == .custom ? try edits.definition(named: name, seed: seed, level: level, in: network) : nil
+        var order: FaultOrder = FaultOrder(
+            fault: fault.rawValue, level: custom?.level.rawValue ?? levelCode, node: node,
+            height: height?.wish ?? custom?.height.flatMap(HeightWish.init) ?? .ahead(2), round: round, seed: seed)
+        order.custom = custom
+        return order
+    }
 
-    private func order(of fault: Injection.Fault) -> FaultOrder {
-        FaultOrder(fault: fault.rawValue, level: levelCode, node: node, height: height.wish, round: round, seed: seed)
+    private func prepare(_ name: String) async throws -> (Injection.Fault, FaultOrder, LocalNetwork, FaultLookout) {
+        let (fault, network): (Injection.Fault, LocalNetwork) = try (known(name), options.network())
+        let order: FaultOrder = try order(of: fault, in: network)
+        var lookout: FaultLookout = try await FaultLookout(
+            for: fault, at: order.level ?? fault.levels[0].rawValue, in: network)
+        lookout.custom = order.custom
+        return (fault, order, network, lookout)
+    }
+
+    private func preview(_ name: String) async throws {
+        let result: JSONTree = try await answering {
+            let network: LocalNetwork = try options.network()
+            return try await FaultLab(network).dryRun(order(of: known(name), in: network))
+        }
+        guard !json else { return sayJSON(result) }
+        guard let reason = result["reason"]?.text else { return say("The block is still valid.") }
+        say(
+            result["verdict"] == "provable"
+                ? "The block breaks the rule \(reason)."
+                : "The block is rejected, but that cannot be proven: \(reason).")
     }
 
     // MARK: With an answer
 
     private func ask(_ name: String, for patience: Duration) async throws {
         let answer = try await answering { () async throws -> FaultAnswer in
-            let fault = try known(name)
-            let network = try options.network()
-            let lookout = try await FaultLookout(for: fault, at: level(of: fault), in: network)
+            let (fault, order, network, lookout) = try await prepare(name)
             let requirement = require?.requirement ?? .any
             guard requirement == .any || !network.record.rangers.isEmpty else {
                 throw TestnetError.operation(
@@ -132,14 +184,14 @@ struct InjectCommand: AsyncParsableCommand {
             }
             try await lookout.checkThatChainGoesOn()
             let trial = FaultTrial(
-                order(of: fault), observers: try lookout.observers, requirement: requirement, patience: patience)
+                order, observers: try lookout.observers, requirement: requirement, patience: patience)
             let isQuiet = json
             let result = await untilInterrupted { () async -> Result<FaultAnswer, TestnetError> in
                 do throws(TestnetError) {
                     return .success(
                         try await trial.run(in: network, check: LabProofs.check) { scheduled in
                             guard !isQuiet else { return }
-                            say(Self.announcement(fault, scheduled))
+                            say(Self.announcement(fault, order.custom, scheduled))
                             if let caution = lookout.caution { say(caution) }
                         })
                 } catch {
@@ -151,7 +203,7 @@ struct InjectCommand: AsyncParsableCommand {
         if json { sayJSON(answer.json) } else { for line in answer.lines(in: try options.network()) { say(line) } }
         // 128 and the number of SIGINT.
         if answer.isInterrupted { throw ExitCode(130) }
-        guard answer.isNoticed else { throw ExitCode.failure }
+        guard answer.isAsExpected else { throw ExitCode.failure }
     }
 }
 
@@ -182,14 +234,4 @@ struct HeightArgument: ExpressibleByArgument {
         self.wish = wish
     }
 
-    init(_ wish: HeightWish) {
-        self.wish = wish
-    }
-
-    var defaultValueDescription: String {
-        switch wish {
-        case .absolute(let height): "\(height)"
-        case .ahead(let count): "+\(count)"
-        }
-    }
 }

@@ -1,7 +1,9 @@
 import ArgumentParser
 import Configuration
+import JSON
 import Lab
 import Launcher
+import Misconduct
 import Primitives
 import Scenarios
 import Simulator
@@ -33,6 +35,11 @@ struct SimulateCommand: AsyncParsableCommand {
         name: [.customLong("collusion"), .long],
         help: "More Byzantine validators than the council tolerates collude to fork the chain.")
     var conspiracy = false
+
+    @Flag(help: "Draw block edits and message rules, and shrink a failure to a fault file.")
+    var mutate: Bool = false
+
+    @OptionGroup var edits: FaultFileOptions
 
     @Flag(help: "Simulate honest nodes only.")
     var honest = false
@@ -128,12 +135,20 @@ struct SimulateCommand: AsyncParsableCommand {
             throw ValidationError(
                 "--scenario can only be combined with --seed and --trace")
         }
+        guard !(mutate || edits.isGiven) || named.isEmpty && !conspiracy && !honest && !reachAll && scenario == nil
+        else {
+            throw ValidationError("--mutate, --file and --set cannot be combined with another kind of simulation")
+        }
         guard blocks == nil || honest else { throw ValidationError("--blocks requires --honest") }
     }
 
     func run() async throws {
         if let file = scenario { return try runLab(file) }
-        let simulate: SimulationRun = try chosenRun()
+        let fault: FaultDefinition? =
+            edits.isGiven
+            ? try edits.definition(named: nil, seed: seed, in: nil).resolved(among: SimulatedScenario.mutationNodes)
+            : nil
+        let simulate: SimulationRun = try chosenRun(fault)
         let series = Series(command: self)
         let clock = ContinuousClock()
         let start = clock.now
@@ -155,8 +170,8 @@ struct SimulateCommand: AsyncParsableCommand {
         }
         guard tally.failed.isEmpty else {
             say("failed seeds: \(tally.failed.map { "\($0.seed)" }.joined(separator: " "))")
-            if !small, !first, named.isEmpty {
-                tally.failed.prefix(Self.smallMax).forEach { explain($0.seed) }
+            if !small, !first || mutate, named.isEmpty {
+                try tally.failed.prefix(Self.smallMax).forEach { try explain($0.seed, fault) }
             }
             throw ExitCode(1)
         }
@@ -172,8 +187,10 @@ struct SimulateCommand: AsyncParsableCommand {
         return flags.filter(\.0).map(\.1) + (feature.map { [$0] } ?? [])
     }
 
-    private func chosenRun() throws -> SimulationRun {
-        guard let name = named.first else { return { Simulation.run(scenario($0), keepsTrace: $1, keepsNotes: $1) } }
+    private func chosenRun(_ fault: FaultDefinition?) throws -> SimulationRun {
+        guard let name = named.first else {
+            return { Simulation.run(scenario($0, fault), keepsTrace: $1, keepsNotes: $1) }
+        }
         if name == "coordination" { return { Simulation.runCoordination(seed: $0, keepsTrace: $1) } }
         if let prepare = Feature.installed.compactMap({ $0.simulations[name] }).first { return try prepare() }
         throw ValidationError(
@@ -182,10 +199,14 @@ struct SimulateCommand: AsyncParsableCommand {
     }
 
     /// Says what a failure needs.
-    private func explain(_ seed: Seed) {
-        guard let smallest = Simulation.smallest(drawn(seed)) else { return }
+    private func explain(_ seed: Seed, _ fault: FaultDefinition?) throws {
+        guard let smallest = Simulation.smallest(drawn(seed, fault)) else { return }
         say("smallest failing scenario for seed \(seed): \(smallest)")
         say("  trace it with: \(replay(seed)) --shrink")
+        guard let settings = smallest.injections.first?.custom?.settings else { return }
+        let path: String = "fault-\(seed).json"
+        try SettingsFile.write(JSONTree(valuesByPath: settings).json(pretty: true), to: path)
+        say("  run its fault on real processes with: \(Invocation.testnet("inject --file \(path) --seed \(seed)"))")
     }
 
     private func runLab(_ file: String) throws {
@@ -200,20 +221,26 @@ struct SimulateCommand: AsyncParsableCommand {
         guard assessment.isGreen else { throw ExitCode(1) }
     }
 
-    func scenario(_ seed: Seed) -> SimulatedScenario {
-        let drawn = drawn(seed)
+    func scenario(_ seed: Seed, _ fault: FaultDefinition? = nil) -> SimulatedScenario {
+        let drawn = drawn(seed, fault)
         return small ? Simulation.smallest(drawn) ?? drawn : drawn
     }
 
-    private func drawn(_ seed: Seed) -> SimulatedScenario {
+    private func drawn(_ seed: Seed, _ fault: FaultDefinition?) -> SimulatedScenario {
+        if mutate || fault != nil { return .drawnMutation(from: seed, of: fault) }
         if conspiracy { return .drawnConspiracy(from: seed) }
         return honest ? .drawnHonest(from: seed, blocks: Self.blocksPerSeed) : .drawn(from: seed)
     }
 
     private var kind: String {
-        (feature.map { "feature \($0)" } ?? named.first ?? (conspiracy ? "collusion" : honest ? "honest" : nil)).map {
-            " --\($0)"
-        } ?? ""
+        if mutate || edits.isGiven {
+            return " --mutate" + (edits.file.map { " --file \($0)" } ?? "")
+                + edits.set.map { " --set '\($0)'" }.joined()
+        }
+        return (feature.map { "feature \($0)" } ?? named.first ?? (conspiracy ? "collusion" : honest ? "honest" : nil))
+            .map {
+                " --\($0)"
+            } ?? ""
     }
 
     /// How a failing seed is run again.
@@ -276,6 +303,7 @@ private final class Series: Sendable {
 
     private static func line(_ report: SimulationReport) -> String {
         var parts = ["height \(report.height)", "digest \(String(report.digest, radix: 16))"]
+        if report.scenario.injections.first?.fault == .custom { parts += report.figures.map(\.name) }
         if let finding = report.world.finding {
             let sort = finding.fork.isSameRound ? "in round \(finding.fork.rounds[0])" : "across rounds"
             parts.append("fork at height \(finding.fork.height) \(sort)")

@@ -34,5 +34,6 @@ struct WaitCommand: AsyncParsableCommand {
         say(
             "every node and service has reached block \(position.height)"
                 + (absent.isEmpty ? "" : ", except \(absent.text)"))
+        if case let condition = await ChainCondition(of: network), !condition.goesOn { say(condition.text) }
     }
 }

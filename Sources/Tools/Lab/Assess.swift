@@ -18,6 +18,7 @@ public func assess(_ scenario: Scenario, _ observations: Observations, observers
             continue
         }
         if let refusal = act.refusal { reasons.append("the step failed: \(disruption): \(refusal)") }
+        reasons += observations.unmatchedRules(of: act).map { "the rule \($0) never matched" }
         if act.refusal == nil, !act.isConfirmed {
             reasons.append("no node confirmed the step: \(disruption)" + (act.missed.map { ": \($0)" } ?? ""))
         }

@@ -114,7 +114,7 @@ extension Comparison {
         let matching = seen.flags.filter {
             $0.node == name && flagging.kinds.contains($0.kind)
                 && (flagging.rules.isEmpty || flagging.rules.contains($0.rule))
-                && $0.height == act.height ?? $0.height && lifetime.contains($0.at)
+                && (act.isAtAnyHeight || $0.height == act.height ?? $0.height) && lifetime.contains($0.at)
                 && ($0.at >= act.at || ($0.at >= fault.at && $0.height == fault.height ?? $0.height))
         }
         let wanted = flagging.kinds.joined(separator: " or ")

@@ -203,3 +203,8 @@ extension Duration {
         return tenths == 0 ? "\(count / 1_000) s" : "\(count / 1_000).\(tenths) s"
     }
 }
+
+extension Disruption {
+    /// How partitions name the twin of a node.
+    public static func twinName(of node: String) -> String { "twin-\(node)" }
+}

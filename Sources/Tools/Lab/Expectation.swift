@@ -95,6 +95,8 @@ public struct Expectation: Sendable, Hashable {
         case proposalRefused = "proposal-refused"
         /// A certificate had too few seals.
         case tooFewSeals = "too-few-seals"
+        /// A block has an override that no client requested.
+        case unrequestedOverride = "unrequested-override"
     }
 
     /// Nodes from whom something is expected.

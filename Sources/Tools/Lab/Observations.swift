@@ -37,6 +37,8 @@ public struct Observations: Sendable, Hashable {
         public var effect: Duration?
         /// Whether it is certain that it was done. For a fault inside nodes: one of them says that it did its part.
         public var isConfirmed: Bool
+        /// Whether it sends votes for other heights than its own.
+        public var isAtAnyHeight: Bool = false
         /// What a node says about why it did not do its part.
         public var missed: String?
         /// For a snapshot: the latest block.
@@ -75,6 +77,8 @@ public struct Observations: Sendable, Hashable {
         public let outcome: Outcome
         /// Whether the node has proposed a faulty block that its quorum then failed to seal.
         public var hasProposed: Bool = false
+        /// By the path of each of its message rules: how many messages that has matched.
+        public var matches: [String: UInt64] = [:]
 
         public init(node: String, fault: String, height: Height, actor: Address? = nil, outcome: Outcome) {
             (self.node, self.fault, self.height, self.actor, self.outcome) = (node, fault, height, actor, outcome)

@@ -57,6 +57,8 @@ public struct Scenario: Sendable, Hashable {
         public var moment: Moment
         public var disruption: Disruption
         public var expectations: [Expectation]
+        /// The fault file of a custom fault, by key path.
+        public var edits: [String: String]?
 
         public init(_ moment: Moment, _ disruption: Disruption, expecting expectations: [Expectation]) {
             (self.moment, self.disruption, self.expectations) = (moment, disruption, expectations)

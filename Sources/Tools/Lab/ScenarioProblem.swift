@@ -55,7 +55,11 @@ extension Scenario {
         let names = nodeNames
         for (index, step) in steps.enumerated() {
             let named = step.disruption.names + step.expectations.flatMap(\.names)
-            if let stranger = named.first(where: { !names.contains($0) }) {
+            let twins: [String] =
+                step.disruption.kind == .partition
+                ? steps[..<index].filter { $0.disruption.kind == .twin }.flatMap(\.disruption.names).map(
+                    Disruption.twinName) : []
+            if let stranger = named.first(where: { !names.contains($0) && !twins.contains($0) }) {
                 return .unknownNode(stranger, step: index, known: names)
             }
         }

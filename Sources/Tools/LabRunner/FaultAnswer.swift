@@ -2,6 +2,7 @@ internal import Configuration
 public import JSON
 public import Lab
 public import Launcher
+internal import Misconduct
 internal import Primitives
 
 /// Who noticed a fault that was committed on purpose, when, and by which proof.
@@ -26,6 +27,10 @@ public struct FaultAnswer: Sendable {
     /// Those of `missing` that were not running.
     private let stopped: [String]
     private let isRequirementMet: Bool
+    private let unmatchedRules: [String]
+    /// Whether the fault file expects that nobody is accused.
+    private let expectsNothing: Bool
+    private let hasOccurred: Bool
     private let patience: Duration
 
     /// - Parameter rangers: All rangers of the network, whether or not they are running.
@@ -43,6 +48,10 @@ public struct FaultAnswer: Sendable {
         assessment = assessments.first { $0.findings.contains { !$0.detections.isEmpty } } ?? assessments[0]
         let act = seen.act(of: 0)
         missed = act?.missed
+        unmatchedRules = act.map(seen.unmatchedRules) ?? []
+        (expectsNothing, hasOccurred) = (
+            trial.order.custom?.expectedRule == "none", act?.isConfirmed == true && !isStuck && !isInterrupted
+        )
         var firsts: [Finding.Detection] = []
         for detection in assessment.findings.flatMap(\.detections).sorted(by: { $0.after < $1.after })
         where !firsts.contains(where: { $0.by == detection.by }) {
@@ -69,11 +78,18 @@ public struct FaultAnswer: Sendable {
     /// Whether the required nodes detected the fault, and no honest node was accused.
     public var isNoticed: Bool { isRequirementMet && assessment.wrongAccusations.isEmpty }
 
+    public var isAsExpected: Bool {
+        unmatchedRules.isEmpty
+            && (expectsNothing ? hasOccurred && detections.isEmpty && assessment.wrongAccusations.isEmpty : isNoticed)
+    }
+
     // MARK: For people
 
     /// What to print.
     public func lines(in network: LocalNetwork) -> [String] {
-        var lines: [String] = []
+        var lines: [String] = unmatchedRules.map { "The rule \($0) never matched." }
+        if expectsNothing, isAsExpected { return ["As expected, nobody was accused within \(patience.text)."] }
+        if expectsNothing, !detections.isEmpty { lines.append("The fault file expects that nobody is accused.") }
         if detections.isEmpty {
             lines += silence(in: network)
         } else {
@@ -123,6 +139,7 @@ public struct FaultAnswer: Sendable {
             "fault": .string(fault), "level": .string(scheduled.level),
             "height": .integer(Int64(clamping: scheduled.height)), "round": .integer(Int64(clamping: scheduled.round)),
             "noticed": .bool(isNoticed), "interrupted": .bool(isInterrupted),
+            "asExpected": .bool(isAsExpected), "unmatchedRules": .array(unmatchedRules.map { .string($0) }),
             "require": .string(requirement.rawValue),
             "detectedBy": .array(
                 detections.map { ["node": .string($0.by), "after": .integer($0.after.milliseconds)] }),
@@ -143,7 +160,9 @@ extension Expectation.What {
             "There is no fault proof, because a block without enough seals is not evidence: the rangers rejected it "
                 + "and disconnected its sender, \(culprits)."
         case .notice(.proposalRefused, _, _):
-            "There is no fault proof, because no ranger detected the fault: the validators rejected the proposal."
+            "There is no fault proof: the validators rejected the proposal."
+        case .notice(.unrequestedOverride, _, _):
+            "There is no fault proof, because any override is valid on a development chain: the rangers logged it."
         case .score:
             "There is no fault proof, because silence cannot be proven: it counts against the score of \(culprits)."
         case .reportRejected:

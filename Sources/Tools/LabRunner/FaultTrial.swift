@@ -2,6 +2,7 @@ internal import ChainClient
 internal import Configuration
 public import Lab
 public import Launcher
+internal import Misconduct
 internal import Primitives
 internal import Waiting
 
@@ -92,6 +93,7 @@ public struct FaultTrial: Sendable {
         var act = Observations.Act(
             step: 0, at: begin, height: scheduled.height, round: scheduled.round, effect: nil, isConfirmed: false)
         (act.fault, act.actor) = (order.fault, scheduled.actor)
+        act.isAtAnyHeight = order.custom?.forgesHeights == true
         // A ranger needs no turn: it lies at once.
         if scheduled.isAtOnce { act.effect = begin }
         notebook.tell { seen in

@@ -20,6 +20,7 @@ extension Observations.Part {
             var part: Self = Self(
                 node: node, fault: fault, height: height, actor: order["node"]?.address, outcome: outcome)
             part.hasProposed = order["proposed"] == true
+            if case .object(let matches) = order["matches"] { part.matches = matches.compactMapValues(\.unsigned) }
             return part
         }
     }

@@ -4,8 +4,10 @@ internal import ChainClient
 internal import Configuration
 internal import Lab
 internal import Launcher
+internal import Misconduct
 internal import Platform
 internal import Primitives
+internal import Waiting
 
 /// Does to a network of processes what a scenario says.
 struct LabHands: Sendable {
@@ -52,12 +54,12 @@ struct LabHands: Sendable {
             notebook.tell { $0.tell(begun) }
             try startClients(step.disruption, number, &background)
             return
-        case .partition(let sides): _ = try await Links(network).partition(sides)
+        case .partition(let sides): _ = try await Links(network, twin: twin).partition(sides)
         case .delay(let links, let delay, let jitter):
-            _ = try await Links(network).delay(links.choice, by: delay, jitter: jitter, seed: scenario.seed)
+            _ = try await Links(network, twin: twin).delay(links.choice, by: delay, jitter: jitter, seed: scenario.seed)
         case .lose(let links, let percent):
-            _ = try await Links(network).lose(links.choice, percent: percent, seed: scenario.seed)
-        case .heal: try await Links(network).heal()
+            _ = try await Links(network, twin: twin).lose(links.choice, percent: percent, seed: scenario.seed)
+        case .heal: try await Links(network, twin: twin).heal()
         case .recover(let keepsValidators): try await recover(keepingValidators: keepsValidators, number)
         case .rewind(let height):
             guard let height = height ?? notebook.observations.snapshotHeight else {
@@ -132,14 +134,24 @@ struct LabHands: Sendable {
         }
     }
 
-    /// The name under which the twin of a node is kept in the network's folder.
-    static func twinName(of node: String) -> String { "twin-\(node)" }
+    /// The scenario's twin, if a partition names it.
+    private var twin: NodeRecord? {
+        let named: [String] = scenario.steps.flatMap(\.disruption.names)
+        guard var twin = network.record.nodes.first(where: { named.contains(Disruption.twinName(of: $0.name)) }) else {
+            return nil
+        }
+        (twin.name, twin.rpc) = (
+            Disruption.twinName(of: twin.name), Ports(base: network.record.basePort).rpc(network.record.nodes.count)
+        )
+        return twin
+    }
 
     /// A second process with the node's key, and with ports and a disk of its own. It dials every other node, as the
     /// first one would have come to do: so each sees with its own eyes that the key is in use twice.
     private func startTwin(of node: NodeRecord) async throws(TestnetError) {
-        let (folder, name) = (network.folder, Self.twinName(of: node.name))
+        let (folder, name) = (network.folder, Disruption.twinName(of: node.name))
         try System.makeDirectory(folder.directory(of: name))
+        try System.makeDirectory(folder.directory(of: name) + "/data")
         let ports = Ports(base: network.record.basePort)
         let place = network.record.nodes.count
         try configured { () throws(ConfigurationError) in
@@ -153,9 +165,20 @@ struct LabHands: Sendable {
             configuration.webSocket = ports.webSocket(place)
             configuration.peers = network.record.nodes.filter { $0.name != node.name }.map(\.listen)
             try configuration.write(to: folder.configPath(of: name))
+            // Otherwise it would stay silent until it knows what the other one has signed.
+            if twin != nil {
+                try SettingsFile.write([], to: "\(configuration.dataDirectory)/\(NodeConfiguration.neverVotedMark)")
+            }
         }
         let process = NodeProcess(name, in: folder)
         _ = try process.start(executable: executable)
+        guard let twin else { return }
+        let poll: Poll = Poll(every: .milliseconds(50), atMost: scenario.patience)
+        while true {
+            do { return try await Links(network, twin: twin).update(twin) } catch {
+                guard await poll.next() else { throw error }
+            }
+        }
     }
 
     // MARK: Faults inside nodes
@@ -171,9 +194,25 @@ struct LabHands: Sendable {
         if case .height(let height, let round) = moment { (order.height, order.round) = (.absolute(height), round) }
         let council = try await council()
         if case .node(let name) = culprit { order.node = name }
+        do {
+            order.custom = try scenario.steps[act.step].edits.map { try FaultDefinition($0).resolved(in: network) }
+        } catch {
+            throw .operation("invalid fault", reason: "\(error)")
+        }
         let scheduled = try await FaultLab(network).inject(order)
         (act.fault, act.height, act.round, act.isConfirmed) = (fault, scheduled.height, order.round, false)
         act.culprits = try culprits(culprit, level, in: council, at: scheduled.height, scheduled.round)
+        if let custom = order.custom, let level = Injection.Level(rawValue: scheduled.level) {
+            act.isAtAnyHeight = custom.forgesHeights
+            let name: (Address) -> String = { [network] in network.record.name(of: $0.hex) }
+            act.culprits = Injection(
+                fault: .custom, level: level, height: scheduled.height, round: scheduled.round, custom: custom
+            )
+            .culprits(
+                in: council.committee(at: scheduled.height, parent: .zero, sizeMax: genesis.rules.committeeSizeMax),
+                named: name
+            ).map(name)
+        }
         // A ranger needs no turn: it lies at once.
         if case .node(let name) = culprit, try network.record.node(name).role == .ranger { act.effect = notebook.now }
     }

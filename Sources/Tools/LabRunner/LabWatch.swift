@@ -224,7 +224,7 @@ struct LabWatch: Sendable {
     static let words: [(notice: Expectation.Notice, text: String)] = [
         (.keyClash, "same key"), (.voteLogRepaired, "vote log tail repaired"),
         (.stoppedFollowing, "STOPPED at block"), (.proposalRefused, "refused the proposal"),
-        (.tooFewSeals, " seals"),
+        (.tooFewSeals, " seals"), (.unrequestedOverride, "that no client requested"),
     ]
 
     private func readLog(_ node: NodeRecord, _ known: inout Known) {

@@ -1,6 +1,7 @@
 internal import ChainClient
 internal import Configuration
-internal import JSON
+package import JSON
+package import Misconduct
 internal import Primitives
 
 // Scheduling a fault on all nodes while the chain advances.
@@ -34,6 +35,12 @@ extension FaultLab {
                 guard failures < Self.attemptsMax, case .ahead = order.height else { throw error }
             }
         }
+    }
+
+    /// The response to `testnet_dryRun`.
+    package func dryRun(_ order: FaultOrder) async throws(TestnetError) -> JSONTree {
+        guard let node = network.record.council.first(where: network.isRunning) else { throw network.isDown }
+        return try await call(.dryRun(order.request(at: 1, by: nil, false)), on: [node])[0]
     }
 
     private func attempt(
@@ -102,6 +109,21 @@ extension FaultOrder {
         if let round { request["round"] = .string(round.quantity) }
         if let actor { request["node"] = .string(actor.address.hex) }
         if onlyChecking { request["check"] = .bool(true) }
+        let own: [String] = ["height", "level", "round"]
+        for (path, value) in custom?.settings ?? [:] where !own.contains(path.lowercased()) {
+            request[path] = .string(value)
+        }
+        if let custom {
+            (request["level"], request["round"]) = (
+                .string(level ?? custom.level.rawValue), .string((round ?? custom.round ?? 0).quantity)
+            )
+        }
         return .object(request)
+    }
+}
+
+extension FaultDefinition {
+    package func resolved(in network: LocalNetwork) throws(FaultFileError) -> FaultDefinition {
+        try resolved(among: network.record.nodes.map { ($0.name, $0.address, $0.role == .council) })
     }
 }

@@ -1,6 +1,7 @@
 internal import ChainClient
 internal import Configuration
 public import JSON
+package import Misconduct
 public import Primitives
 
 /// A fault to be committed on purpose.
@@ -14,6 +15,7 @@ public struct FaultOrder: Sendable {
     /// nil: the fault's usual one.
     public var round: UInt64?
     public var seed: UInt64
+    package var custom: FaultDefinition?
 
     public init(
         fault: String, level: String?, node: String?, height: HeightWish, round: UInt64? = nil, seed: UInt64
@@ -142,6 +144,13 @@ public struct FaultLab: Sendable {
 
         public var id: String { fault["id"]?.text ?? "" }
 
+        /// Nodes may have different proofs of one fault, and keep none against a proposer that has also sealed the block.
+        func covers(_ other: Flag) -> Bool {
+            height == other.height && isUndone == other.isUndone
+                && (kind == other.kind || fault["block"] == other.fault["block"])
+                && Set(fault["guilty"]?.items ?? []).isSuperset(of: other.fault["guilty"]?.items ?? [])
+        }
+
         var guiltyCount: Int { fault["guilty"]?.items?.count ?? 0 }
 
         /// For `faults --json`: the ranger's words with its name, counts as plain numbers, and the guilty by name.
@@ -172,13 +181,25 @@ public struct FaultLab: Sendable {
         }
     }
 
-    /// What every observer has flagged, in their order.
+    /// What every observer has flagged, in their order, followed by the faults that only validators know.
     ///
-    /// - Throws: `.unanswered` if one of them does not answer, `.notRunning` if there is none.
-    public func flags() async throws(TestnetError) -> [Flag] {
+    /// - Parameter requiringValidators: Whether a validator that does not respond is an error too.
+    /// - Throws: `.unanswered` if an observer does not answer, `.notRunning` if there is none.
+    public func flags(requiringValidators: Bool = false) async throws(TestnetError) -> [Flag] {
         let observers = observers
         guard !observers.isEmpty else { throw network.isDown }
-        return try await together(observers) { node throws(TestnetError) in try await flags(of: node) }.flatMap(\.self)
+        let validators: [NodeRecord] = network.record.council.filter {
+            network.isRunning($0) && !observers.contains($0)
+        }
+        let others: [Flag] = try await together(validators) { node throws(TestnetError) -> [Flag] in
+            do throws(TestnetError) { return try await flags(of: node) } catch {
+                if requiringValidators { throw error }
+                return []
+            }
+        }.flatMap(\.self)
+        let own: [Flag] = try await together(observers) { node throws(TestnetError) in try await flags(of: node) }
+            .flatMap(\.self)
+        return own + others.filter { other in !own.contains { $0.covers(other) } }
     }
 
     /// A response has a limited number of faults.
@@ -204,8 +225,10 @@ public struct FaultLab: Sendable {
         }
         let match = try match(wanted, among: flags)
         var answers: [JSONTree] = []
-        for flag in flags where flag.id == match {
-            let node = try network.record.node(flag.ranger)
+        let holders: [String] = flags.filter { $0.id == match }.map(\.ranger)
+        // A validator may have built the proof, and then only that one has the access list.
+        let needsList: Bool = flags.contains { $0.id == match && $0.rule == "accessListRoot" }
+        for node in network.record.nodes where holders.contains(node.name) || needsList && network.isRunning(node) {
             let answer = try await ask(node) { client throws(RPCClientError) in
                 try await client.call(.faultExplanation(match))
             }

@@ -10,44 +10,39 @@ extension FaultLab {
     private static let surveyDeadline = Duration.seconds(10)
     private static let surveyInterval = Duration.milliseconds(50)
 
-    /// What the running rangers have flagged, once each of them has looked at every block that there is now: that none
-    /// has flagged anything means something only then.
+    /// The faults that any running node knows, once all have finished checking what they have received.
     ///
-    /// - Throws: Where no ranger runs, or one does not get there.
+    /// - Throws: If the absence of a fault would mean nothing: no ranger is running, or a node lags or does not respond.
     public func survey() async throws(TestnetError) -> [Flag] {
         let nodes = network.record.nodes.filter { network.isRunning($0) }
         guard !nodes.isEmpty else { throw network.isDown }
-        let rangers = nodes.filter { $0.role == .ranger }
-        guard !rangers.isEmpty else {
-            throw .operation(
-                "cannot check for faults",
-                reason: "no ranger is running; see \(network.command("status"))")
-        }
-        let heads = try await call(.blockNumber, on: nodes)
-        let head = heads.compactMap(\.unsigned).max() ?? 0
+        guard nodes.contains(where: { $0.role == .ranger }) else { throw inconclusive("no ranger is running") }
+        let head: Height = try await call(.blockNumber, on: nodes).compactMap(\.unsigned).max() ?? 0
         let poll: Poll = Poll(every: Self.surveyInterval, atMost: Self.surveyDeadline)
-        while let (ranger, checked) = try await laggard(among: rangers, below: head) {
-            guard await poll.next() else {
-                throw .operation(
-                    "cannot check for faults",
-                    reason:
-                        "\(ranger) has validated only up to block \(checked), but the head is block \(head); see "
-                        + network.command("status"))
+        var checking: [NodeRecord] = nodes
+        while let first = checking.first {
+            if let reason = try await unfinishedWork(of: first, through: head) {
+                guard await poll.next() else { throw inconclusive("\(first.name) \(reason)") }
+            } else {
+                checking.removeFirst()
             }
         }
         // Who has said that it was a drill has done nothing wrong.
-        return try await flags().filter { !$0.isDrill }
+        return try await flags(requiringValidators: true).filter { !$0.isDrill }
     }
 
-    /// A ranger that has not looked at block `head` yet. One that has found a wrong block looks no further.
-    private func laggard(
-        among rangers: [NodeRecord], below head: Height
-    ) async throws(TestnetError) -> (name: String, checked: Height)? {
-        for (ranger, status) in zip(rangers, try await call(.rangerStatus, on: rangers)) {
-            let checked = try await onChain { () throws(ChainError) in try status.field("validatedHeight").uint64() }
-            let hasStopped = status["stopped"].map { !$0.isNull } ?? false
-            if checked < head, !hasStopped { return (ranger.name, checked) }
+    private func inconclusive(_ reason: String) -> TestnetError {
+        .operation("cannot check for faults", reason: "\(reason); see \(network.command("status"))")
+    }
+
+    private func unfinishedWork(of node: NodeRecord, through head: Height) async throws(TestnetError) -> String? {
+        let status: JSONTree = try await call(.rangerStatus, on: [node])[0]
+        if let count = status["pendingEvidence"]?.unsigned, count > 0 { return "is still checking proposals or proofs" }
+        if let stopped = status["stopped"]?.nonNull {
+            return stopped["fault"]?.nonNull == nil ? "has halted at a fault that it has not proven" : nil
         }
-        return nil
+        let checked = try await onChain { () throws(ChainError) in try status.field("validatedHeight").uint64() }
+        return node.role == .ranger && checked < head
+            ? "has validated only up to block \(checked), but the head is block \(head)" : nil
     }
 }

@@ -11,9 +11,10 @@ package import Primitives
 public struct Links: Sendable {
     let network: LocalNetwork
 
-    public init(_ network: LocalNetwork) {
-        self.network = network
-    }
+    /// A second process with the key of a node.
+    private let twin: NodeRecord?
+
+    public init(_ network: LocalNetwork, twin: NodeRecord? = nil) { (self.network, self.twin) = (network, twin) }
 
     /// Two nodes by name, in the order of the names.
     public struct Edge: Hashable, Comparable, Sendable, CustomStringConvertible {
@@ -62,7 +63,7 @@ public struct Links: Sendable {
     ///
     /// - Returns: The links that are cut.
     public func partition(_ sides: [[String]]) async throws(TestnetError) -> [Edge] {
-        for name in sides.flatMap(\.self) { _ = try network.record.node(name) }
+        for name in sides.flatMap(\.self) where name != twin?.name { _ = try network.record.node(name) }
         let named = sides.flatMap(\.self)
         guard Set(named).count == named.count else {
             throw .operation("invalid partition", reason: "a node is listed more than once")
@@ -141,7 +142,8 @@ public struct Links: Sendable {
         // Stored first, so that a node that starts meanwhile reads the new state.
         try store(state.filter { $0.value != Disturbance() })
         do throws(TestnetError) {
-            _ = try await together(network.record.nodes.filter(network.isRunning)) { node throws(TestnetError) in
+            _ = try await together((network.record.nodes + (twin.map { [$0] } ?? [])).filter(network.isRunning)) {
+                node throws(TestnetError) in
                 do throws(RPCClientError) { try await send(to: node, seed: seed) } catch {
                     throw .disobeyed(node, error)
                 }
@@ -166,7 +168,10 @@ public struct Links: Sendable {
     /// The faults on the links of one node.
     package func faults(of name: String) -> [(peer: Address, fault: Disturbance)] {
         let state: [Edge: Disturbance] = inForce
-        return network.record.nodes.compactMap { peer in state[Edge(name, peer.name)].map { (peer.address, $0) } }
+        // Other nodes cannot tell twins apart, so each twin filters its own links.
+        return network.record.nodes.filter { $0.address != twin?.address }.compactMap { peer in
+            state[Edge(name, peer.name)].map { (peer.address, $0) }
+        }
     }
 
     private func send(to node: NodeRecord, seed: UInt64) async throws(RPCClientError) {

@@ -21,6 +21,8 @@ public struct NodeStatus: Sendable {
     public var headTime: UInt64?
     /// Who was paid for the head: the reward address of its proposer.
     public var beneficiary: String?
+    /// The cheat codes that the head applies, such as "balance of 0x…".
+    var overrides: [String] = []
     /// The round in which the head was sealed.
     public var round: UInt64?
     /// Addresses of those who sealed the head.
@@ -228,6 +230,9 @@ public final class StatusReader: Sendable {
             status.headHash = head["hash"]?.text
             status.headTime = head["timestamp"]?.unsigned
             status.beneficiary = head["miner"]?.text
+            status.overrides = (head["overrides"]?.items ?? []).map {
+                [$0["kind"], $0["address"]].compactMap(\.?.text).joined(separator: " of ")
+            }
         }
         status.peers = (try? answers[1].get())?.unsigned
         if let certificate = try? answers[2].get() {

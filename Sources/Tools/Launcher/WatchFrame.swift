@@ -25,6 +25,7 @@ package struct WatchFrame {
         let sealers = leader.sealers.map(record.name(of:))
         return "block \(height)\(round)\(proposer)"
             + (sealers.isEmpty ? "" : ", sealed by \(sealers.joined(separator: " "))")
+            + (leader.overrides.first.map { ", \(leader.overrides.count.counted("override")) (first: \($0))" } ?? "")
     }
 
     private func proposerName(_ status: NodeStatus) -> String? {

@@ -1,6 +1,7 @@
 package import Configuration
 package import JSON
 package import Lab
+internal import Misconduct
 internal import Platform
 internal import Primitives
 
@@ -116,7 +117,13 @@ extension JSONField {
     fileprivate func step(
         fault: String?, level: Level?, in outline: inout ScenarioOutline
     ) throws(ConfigurationError) -> Scenario.Step {
-        let action = try action(fault: fault, level: level, in: outline)
+        let edits: FaultDefinition? = try self["edits"].present?.faultDefinition(in: outline)
+        guard edits == nil || self["fault"].value == nil else {
+            throw self["fault"].fault("either \"fault\" or \"edits\", not both")
+        }
+        let action = try action(
+            fault: edits == nil ? fault : Injection.Fault.custom.rawValue,
+            level: edits.flatMap { Level(rawValue: $0.level.rawValue) } ?? level, in: outline)
         outline.disruptions.append(action)
         let moment: Scenario.Moment
         if self["height"].value != nil {
@@ -133,7 +140,24 @@ extension JSONField {
         for field in try self["expect"].present?.array(max: Scenario.expectationsMax) ?? [] {
             expectations.append(try field.expectation(in: outline))
         }
-        return Scenario.Step(moment, action, expecting: expectations)
+        var step: Scenario.Step = Scenario.Step(moment, action, expecting: expectations)
+        step.edits = edits?.settings
+        return step
+    }
+
+    private func faultDefinition(in outline: ScenarioOutline) throws(ConfigurationError) -> FaultDefinition {
+        do throws(FaultFileError) {
+            let definition: FaultDefinition = try FaultDefinition(value?.valuesByPath ?? [:])
+            let validators: [String] = (0..<outline.manifest.council).map { "cn\($0 + 1)" }
+            // The nodes have no addresses yet, so this only checks the names.
+            _ = try definition.resolved(
+                among: (validators + (0..<outline.manifest.rangers).map { "rn\($0 + 1)" }).map {
+                    ($0, .zero, validators.contains($0))
+                })
+            return definition
+        } catch {
+            throw fault("a valid fault (\(error))")
+        }
     }
 
     private func action(
@@ -250,7 +274,7 @@ extension Disruption.Kind {
     fileprivate var keys: [String] {
         switch self {
         case .nothing, .heal, .snapshot: []
-        case .inject: ["fault", "level", "by"]
+        case .inject: ["fault", "level", "by", "edits"]
         case .kill, .start, .pause, .resume, .restart: ["nodes"]
         case .partition: ["sides"]
         case .delay: ["links", "by", "jitter"]

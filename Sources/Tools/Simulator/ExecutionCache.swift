@@ -70,7 +70,7 @@ final class ExecutionCache: BlockExecutor {
     func build<Ledger: LedgerReader>(
         _ request: BuildRequest, reading ledger: Ledger, on chain: ChainSpec,
         elapsed: (_ gasUsed: Gas) -> Duration
-    ) throws(ValidationFailure<Ledger.Failure>) -> ValidatedBlock {
+    ) throws -> ValidatedBlock {
         try RuleExecutor().build(request, reading: ledger, on: chain, elapsed: elapsed)
     }
 

@@ -137,14 +137,22 @@ extension LabRun {
         }
         var actor: Address?
         if case .node(let name) = culprit { actor = world.machines[index(of: name)].address }
+        let custom: FaultDefinition?
+        do {
+            custom = try scenario.steps[act.step].edits.map {
+                try FaultDefinition($0).resolved(
+                    among: world.machines.map { ($0.name, $0.address, !world.isRanger($0.index)) })
+            }
+        } catch { return "\(error)" }
         let injection = Injection(
-            fault: kind, level: place, height: height, round: round, actor: actor, seed: scenario.seed)
+            fault: kind, level: place, height: height, round: round, actor: actor, seed: scenario.seed, custom: custom)
         for index in indices {
             if let refusal = world.machines[index].byzantine?.refusal(of: injection) { return refusal }
         }
         world.order(injection)
         (act.height, act.round, act.isConfirmed) = (height, injection.round, false)
         act.culprits = world.actors(of: injection).compactMap { name(of: $0) }
+        act.isAtAnyHeight = custom?.forgesHeights == true
         // A ranger needs no turn: it lies at once.
         if kind == .lyingRanger { act.effect = seen.now }
         return nil

@@ -131,6 +131,8 @@ extension LabRun {
                 where report.injection.fault.rawValue == fault {
                     switch report.status {
                     case .applied: act.isConfirmed = true
+                    case .missed(let why)
+                    where report.injection.height == act.height && report.matches.values.contains(0): act.refusal = why
                     case .missed(let why): act.missed = why
                     case .waiting, .bystander: break
                     }

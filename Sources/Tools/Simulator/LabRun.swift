@@ -118,7 +118,8 @@ struct LabRun {
         }
         for expectation in step.expectations {
             switch expectation.what {
-            case .dropped, .refused, .alive, .notice(.keyClash, _, _): throw .expectation("\(expectation.what)")
+            case .dropped, .refused, .alive, .notice(.keyClash, _, _), .notice(.unrequestedOverride, _, _):
+                throw .expectation("\(expectation.what)")
             case .feature(let term, _): throw .feature("the expectation \(term.name)")
             default: break
             }

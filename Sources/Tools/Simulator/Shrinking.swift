@@ -30,7 +30,7 @@ extension SimulatedScenario {
     /// Ways to make a scenario smaller, each with what comes into question, the greatest steps first.
     fileprivate static let reductions: [@Sendable (SimulatedScenario) -> [SimulatedScenario]] = [
         { $0.without(\.accidents) }, { $0.without(\.handovers) }, { $0.without(\.injections) },
-        { $0.without(\.traitors) }, { $0.without(\.garblers) },
+        { $0.withSmallerFault }, { $0.without(\.traitors) }, { $0.without(\.garblers) },
         { $0.with(\.transfers, [0, $0.transfers / 2, max(0, $0.transfers - 1)]) },
         { $0.with(\.loss, [0]) }, { $0.with(\.duplication, [0]) }, { $0.with(\.clockSkew, [0]) },
         { $0.with(\.losesLatestBlocks, [false]) }, { $0.with(\.transferTime, [.zero]) },

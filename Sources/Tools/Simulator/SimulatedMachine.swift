@@ -140,8 +140,8 @@ extension SimulatedMachine.Disk {
     /// What the host reads after a restart: a proof about the sealed block right above the head freezes it.
     package var frozen: (height: Height, fault: Hash32)? {
         let next = store.tail.height + 1
-        let era = eras.recovery(at: next)?.era ?? 0
-        return faults.first { $0.fault.height == next && $0.fault.isSealed && $0.fault.era == era }.map {
+        let era = eras.recovery(at: next)
+        return faults.first { $0.fault.height == next && $0.fault.isSealed && $0.fault.recovery == era }.map {
             (next, $0.id)
         }
     }

@@ -42,6 +42,8 @@ public struct SimulatedScenario: Sendable, Hashable {
     var initialMining: ChainClock.Rhythm = .configured
     /// Whether members have stakes, rangers claim what they find, and a thief tries to take it from them.
     public var hasEconomy = false
+    /// How many cheat codes clients call. Nil for a chain that has none.
+    var cheatCodes: UInt64?
     /// Later rules that the council is to take up, and the machines that nobody has told of it.
     public var rulesChange: RulesChange?
     public var untold: [Int] = []

@@ -41,10 +41,16 @@ public enum Simulation {
         if scenario.conspiracy != nil {
             world.demandAccountability()
         } else {
+            world.detection = DetectionLedger()
             _ = world.run(until: scenario.safetyPhase)
-            if world.oracle.violation == nil { world.demandProgress() }
+            if world.oracle.violation == nil {
+                scenario.sealsCustomBlock ? world.demandVerdict() : world.demandProgress()
+            }
+            world.demandDetection()
         }
-        return SimulationReport(of: world)
+        var report: SimulationReport = SimulationReport(of: world)
+        if let outcome = world.outcomeOfCustomFault { report.figures = [(outcome, 1)] }
+        return report
     }
 }
 
@@ -80,7 +86,7 @@ extension World {
     }
 
     /// Where something wrong was sealed, every ranger has a proof of it a moment later.
-    private mutating func demandProofs() {
+    mutating func demandProofs() {
         guard oracle.wrongHeight != nil else { return }
         _ = run(until: now + Self.proofPatience) { world in
             world.rangers.indices.allSatisfy { world.machines[$0].disk.frozen?.height == world.oracle.wrongHeight }

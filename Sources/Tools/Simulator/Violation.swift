@@ -11,6 +11,8 @@ extension Oracle {
         case unchecked(height: Height)
         /// A ranger trusts a block that the rules forbid, or has no proof of it.
         case unnoticed(height: Height, by: String)
+        /// Provable misbehavior has reached an honest machine, and a ranger has no proof of it.
+        case undetected(height: Height, by: String)
         /// The votes that honest machines received convict too few of those who made a fork.
         case impunity(height: Height, convicted: [Address], wanted: Int)
         /// A ranger that could have known better has convicted too few of them.
@@ -84,6 +86,8 @@ extension Oracle {
             case .invalidBlock(let height, let why): "validity: block \(height): \(why)"
             case .unchecked(let height): "validity: block \(height) could not be checked"
             case .unnoticed(let height, let machine): "detection: \(machine) did not detect the invalid block \(height)"
+            case .undetected(let height, let machine):
+                "detection: \(machine) has no proof of the misbehavior at height \(height)"
             case .impunity(let height, let convicted, let wanted):
                 "accountability: the votes at height \(height) convict \(convicted.count.counted("validator")), "
                     + "expected \(wanted)"

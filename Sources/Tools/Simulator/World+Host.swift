@@ -14,7 +14,10 @@ extension World {
     mutating func perform(_ action: Action, of index: Int) {
         switch action {
         case .send(let message, let numbers):
-            if thief != nil, case .fault(let proof) = message { thief?.hear(of: proof.rlp) }
+            switch message {
+            case .fault(let proof), .evidence(.proof(let proof, _)): thief?.hear(of: proof.rlp)
+            default: break
+            }
             send(message, to: numbers, from: index)
         case .sendOnceStored(let message, let number): send(message, to: [number], from: index)
         case .connect(let endpoint): dial(endpoint, from: index)
@@ -37,7 +40,13 @@ extension World {
             machines[index].disk.followed.append(block)
             milestones += 1
         case .serveBlocks(let from, let count, let number): serve(from: from, count: count, over: number, at: index)
-        case .verify(let proof, let number): verifyProof(proof, from: number, at: index)
+        case .verify(let proof, let number, let history):
+            let outcome: ProofOutcome = ProofOutcome(
+                of: proof, history: history, on: spec(of: index), councils: machines[index].node?.councils,
+                scheme: SimulatedScheme())
+            answer(.verified(proof, from: number, outcome), to: index)
+        case .examine(let request):
+            answerFromLedger(.examined(request.proposal, result(of: request, at: index)), to: index)
         case .prove(let request): prove(request, at: index)
         case .archive(let votes): machines[index].disk.archive(votes)
         case .heard: break
@@ -178,15 +187,17 @@ extension World {
         answerFromLedger(.proved(block: request.block.hash, hosted(at: index).proof(for: request)), to: index)
     }
 
-    private mutating func verifyProof(_ proof: FaultProof, from number: PeerNumber?, at index: Int) {
-        let outcome: ProofOutcome
-        do {
-            let councils = machines[index].node?.councils
-            outcome = .proven(try verify(proof, on: spec(of: index), councils: councils, scheme: SimulatedScheme()))
-        } catch {
-            outcome = .refused("\(error)")
+    private func result(of request: ExaminationRequest, at index: Int) -> ExaminationResult {
+        let disk: SimulatedMachine.Disk = machines[index].disk
+        guard request.parentHeight != disk.store.tail.height else {
+            return hosted(at: index).result(of: request, after: disk.store.tail)
         }
-        answer(.verified(proof, from: number, outcome), to: index)
+        let parent: Block = disk.blocks.last { $0.block.lastHeight == request.parentHeight }?.block ?? origin.block
+        guard let ledger = oracle.ledger(after: parent.hash) else {
+            return .unreadable("the simulator does not keep that state")
+        }
+        return HostedChain(spec(of: index), head: parent.hash, ledger: ledger).result(
+            of: request, after: ChainHead(parent, certificate: nil))
     }
 
     private mutating func record(_ proof: FaultProof, _ fault: ProvenFault, at index: Int) {

@@ -95,6 +95,7 @@ extension World {
         guard machines[index].node != nil else { return }
         if keepsTrace { record("power cut at " + name(index)) }
         machines[index].powerOff()
+        forgetEvidence(at: index, withDisk: false)
         leaveTornVotes(at: index)
         losePower(at: index)
         breakLinks { $0.low == index || $0.high == index }
@@ -122,6 +123,7 @@ extension World {
         guard machines[index].node != nil else { return false }
         if keepsTrace { record(name(index) + " loses its disk") }
         machines[index].powerOff()
+        forgetEvidence(at: index, withDisk: true)
         machines[index].unsynced = []
         losePower(at: index)
         let underway = Duration.milliseconds(scenario.delay.upperBound + 1)
@@ -147,6 +149,8 @@ extension World {
         guard injection.fault != .lyingRanger else {
             return injection.actor.map { [$0] } ?? rangers.map(\.address)
         }
-        return InjectionCast(injection, in: origin.committee(at: injection.height))?.liars ?? []
+        return injection.culprits(in: origin.committee(at: injection.height)) { address in
+            machines.first { $0.address == address }?.name ?? ""
+        }
     }
 }

@@ -99,6 +99,7 @@ extension World {
         calledContracts.formUnion(kept.compactMap(\.to).filter { hasCode($0, at: index) })
         machines[index].disk.rollBack(to: state(after: height, at: index), by: eras, at: now)
         machines[index].unsynced = []
+        if let votes = detection?.votes { detection?.votes = votes.filter { $0.key.machine != index } }
         milestones += 1
         if let node = machines[index].node { machines[index].run(node) }
         corrupt([index])

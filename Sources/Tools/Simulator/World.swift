@@ -55,6 +55,7 @@ public struct World: Sendable {
     var proofs: [Hash32: FaultProof] = [:]
     var plot: Plot?
     var evidence: Evidence?
+    var detection: DetectionLedger?
     /// What the fork came to, if there was one.
     public internal(set) var finding: ForkFinding?
     let executions = ExecutionCache()
@@ -107,9 +108,11 @@ public struct World: Sendable {
 
     public init(_ scenario: SimulatedScenario) {
         let origin: SimulatedNetwork.Origin =
-            scenario.rulesChange == nil
-            ? SimulatedNetwork.origin(council: scenario.council, hasEconomy: scenario.hasEconomy)
-            : SimulatedNetwork.earliestOrigin(council: scenario.council)
+            scenario.cheatCodes != nil
+            ? SimulatedNetwork.developmentOrigin
+            : scenario.rulesChange == nil
+                ? SimulatedNetwork.origin(council: scenario.council, hasEconomy: scenario.hasEconomy)
+                : SimulatedNetwork.earliestOrigin(council: scenario.council)
         self.init(scenario, on: origin.changing(scenario.handovers))
     }
 
@@ -175,6 +178,11 @@ public struct World: Sendable {
         if let conspiracy = scenario.conspiracy {
             agenda.plan(.conspire, at: conspiracy.begins)
             agenda.plan(.reveal, at: conspiracy.begins + conspiracy.lasts)
+        }
+        for number in 0..<(scenario.cheatCodes ?? 0) {
+            let entry: Override = Override(
+                id: (number + 1) << 32, .addedBalance(Address(word0: 1, word1: 2, word2: 3), 1))
+            plan(.overridden([entry]), for: Int(number) % machines.count, at: .milliseconds(generator.pick(1...1_500)))
         }
         agenda.plan(.calm, at: scenario.safetyPhase)
         for injection in scenario.injections where injection.fault == .lyingRanger {
@@ -265,6 +273,7 @@ public struct World: Sendable {
     package mutating func deliver(_ event: Event, to index: Int) {
         fold(UInt64(index) << 40 ^ UInt64(now.milliseconds))
         witness(event, at: index)
+        noteEvidence(in: event, at: index)
         perform(machines[index].byzantine?.handle(event, at: now) ?? [], of: index)
     }
 
@@ -310,6 +319,7 @@ public struct World: Sendable {
     package mutating func take(_ note: Note, of index: Int) {
         fold(note.digestWord)
         if keepsTrace { record("\(name(index)) \(note.logText)") }
+        if case .unrequestedOverride = note { detection?.hasReportedOverride = true }
         if let reach = note.reach { count(reach) }
         if keepsNotes, notes.count < Self.notesMax { notes.append((now, index, note)) }
         oracle.noted(note, by: name(index), address: machines[index].address)

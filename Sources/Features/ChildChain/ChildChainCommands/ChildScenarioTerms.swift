@@ -99,7 +99,7 @@ struct ForgeAction: ScenarioAction {
 
     init(_ field: JSONField, in outline: ScenarioOutline) throws(ConfigurationError) {
         child = try ScenarioChild(field["child"], in: outline)
-        let known = Injection.Fault.allCases.filter { $0.levels.contains(.sealed) }
+        let known = Injection.Fault.builtIn.filter { $0.levels.contains(.sealed) }
         fault = (try field["fault"].present?.choice(among: known, by: \.rawValue) ?? .hiddenMint).rawValue
     }
 

@@ -175,7 +175,7 @@ extension CombinedSimulation {
             return false
         }
         let rules = worlds[level].genesis.rules
-        let sealable = Injection.Fault.allCases.filter {
+        let sealable = Injection.Fault.builtIn.filter {
             $0.levels.contains(.sealed) && ($0 != .wrongReward || level == 0)
                 && (!$0.takesFeePayer || rules.hasKlaytnTransactions)
         }

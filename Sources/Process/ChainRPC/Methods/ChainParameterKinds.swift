@@ -1,12 +1,12 @@
 import JSON
-import RPCServer
+package import RPCServer
 
 extension Parameter.Kind {
     static let parameterValue = Self("string or number", schema: ["anyOf": [JSONSchema.text, ["type": "integer"]]])
     static let klaytnTransaction = Self(
         "transaction object with typeInt and the fields of that type, or the sender-signed transaction in hex")
     static let accountKey = Self("object: keyType, key")
-    static let fault = Self("fault request object")
+    package static let fault = Self("fault request object")
     static let links = Self("array of link objects")
     static let recovery = Self("object: block, without, keepTransactions")
     static let rangerSubscription = Self("faults or verdicts")

@@ -185,6 +185,8 @@ extension JSONWriter {
         quantity(report.faultCount)
         name("rejectedReports")
         quantity(report.rejectedReports)
+        name("pendingEvidence")
+        quantity(report.pendingEvidence)
         name("penalisedPeers")
         quantity(report.penalisedPeers)
         name("halted")

@@ -1,7 +1,7 @@
-import EthRPC
+package import EthRPC
 import JSON
 import Primitives
-import RPCServer
+package import RPCServer
 
 /// testnet_*: faults on purpose. In the table only where the manifest allows them.
 func testnetMethods(_ context: RPCContext, _ testnet: any TestnetService) -> [RPCMethod] {
@@ -99,25 +99,28 @@ private func linkOrder(_ value: JSONValue) throws(ArgumentError) -> LinkOrder {
 extension RPCContext {
     /// Reads `{fault, level, height, round, seed, node, check}`. The height is a quantity, or "+2" for two above the
     /// head; the next height by default.
-    fileprivate func faultRequest(
+    package func faultRequest(
         _ arguments: Arguments
     ) throws(RPCError) -> (request: FaultRequest, onlyChecking: Bool) {
         let head = chain.headHeight
         return try arguments.read(0) { value throws(ArgumentError) in
             guard let object = value.object else { throw ArgumentError("expected an object, found \(value.kind)") }
             let known = ["fault", "level", "height", "round", "seed", "node", "check"]
-            if let stranger = object.members.first(where: { !known.contains($0.name) }) {
+            let edits: [String: String] = JSONTree(value).valuesByPath.filter { !known.contains($0.key) }
+            let name: String? = object["fault"]?.string ?? (edits.isEmpty ? nil : "custom")
+            if name != "custom", let stranger = object.members.first(where: { !known.contains($0.name) }) {
                 throw ArgumentError("unknown field \(stranger.name.prefix(RPCError.echoedTextMax))")
             }
-            guard let fault = object["fault"]?.string else {
+            guard let fault = name else {
                 throw ArgumentError("fault is missing: expected the name of a fault")
             }
-            let request = FaultRequest(
+            var request = FaultRequest(
                 fault: fault, level: try levelArgument(object["level"]),
                 height: try heightArgument(object["height"], head: head),
                 round: try object["round"].present.map(quantityArgument),
                 seed: try object["seed"].present.map(quantityArgument) ?? 0,
                 actor: try object["node"].present.map(addressArgument))
+            request.edits = edits
             return (request, try object["check"].present.map(flagArgument) ?? false)
         }
     }
@@ -135,7 +138,7 @@ private func flagArgument(_ value: JSONValue) throws(ArgumentError) -> Bool {
 
 private func levelArgument(_ value: JSONValue?) throws(ArgumentError) -> FaultLevel? {
     guard let value = value.present else { return nil }
-    guard let level = value.string.flatMap(FaultLevel.init) else {
+    guard let level = value.string.flatMap(FaultLevel.init(named:)) else {
         throw ArgumentError("level must be one of \(FaultLevel.allCases.map(\.rawValue).joined(separator: ", "))")
     }
     return level
@@ -143,7 +146,10 @@ private func levelArgument(_ value: JSONValue?) throws(ArgumentError) -> FaultLe
 
 private func heightArgument(_ value: JSONValue?, head: Height) throws(ArgumentError) -> Height {
     guard let value = value.present else { return head + 1 }
-    guard let text = value.string, text.hasPrefix("+") else { return try quantityArgument(value) }
+    guard let text = value.string, text.hasPrefix("+") else {
+        if let height = value.string.flatMap({ Height($0) }) { return height }
+        return try quantityArgument(value)
+    }
     guard let distance = UInt64(text.dropFirst()), distance <= 1 << 32 else {
         throw ArgumentError("height must be a quantity or +N")
     }
@@ -191,6 +197,10 @@ extension JSONWriter {
 
     fileprivate mutating func status(_ status: FaultStatus) {
         armed(status.request)
+        if !status.matches.isEmpty {
+            name("matches")
+            value(JSONValue(JSONTree.object(status.matches.mapValues { .string(UInt64($0).quantity) })))
+        }
         name("status")
         switch status.outcome {
         case .waiting: string("waiting")

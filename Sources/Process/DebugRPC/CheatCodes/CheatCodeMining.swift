@@ -65,7 +65,10 @@ extension RPCContext {
         guard try mayDeriveBlocks() else { return MiningSchedule.sealedBlocksMax }
         // The margin is for blocks that others cause meanwhile.
         let head = chain.headHeight
-        let room = try nextVotedChange(after: head).map { $0 - head - min($0 - head, MiningSchedule.sealedBlocksMax) }
+        let stops: [Height?] = try await [nextVotedChange(after: head), cheatCodes.overrides?.nextFaultHeight()]
+        let room = stops.compactMap(\.self).filter { $0 > head }.min().map {
+            $0 - head - min($0 - head, MiningSchedule.sealedBlocksMax)
+        }
         return max(room ?? .max, MiningSchedule.sealedBlocksMax)
     }
 

@@ -13,6 +13,7 @@ package final class LoadedBlock: Sendable {
     let blobBaseFee: UInt256
     private let chain: any ChainReader
     private let loaded = Mutex<(senders: [Address]?, receipts: [Receipt]?)>((nil, nil))
+    private let loadedOverrides: Mutex<[Override]?> = Mutex(nil)
     private let replayed = Mutex<[Outcome.Status]?>(nil)
 
     /// - Parameter senders: Who signed, of a block that is not of the chain.
@@ -27,6 +28,19 @@ package final class LoadedBlock: Sendable {
 
     /// For a derived block, the last height of its run.
     func runEnd() throws(RPCError) -> Height? { try reading { () throws(ChainReadError) in try chain.runEnd(header) } }
+
+    /// Without the request to mine the block. A derived block has none.
+    func overrides() throws(RPCError) -> [Override] {
+        if let known = loadedOverrides.withLock({ $0 }) { return known }
+        let found: [Override] =
+            header.extraData.isEmpty
+            ? []
+            : try reading { () throws(ChainReadError) in try chain.overrides(at: header.number) }.filter {
+                !$0.isMining
+            }
+        loadedOverrides.withLock { $0 = found }
+        return found
+    }
 
     package func senders() throws(RPCError) -> [Address] {
         if let known = loaded.withLock({ $0.senders }) { return known }

@@ -31,8 +31,22 @@ extension JSONWriter {
             name("runEnd")
             quantity(end)
         }
+        if case let overrides = try loaded.overrides(), !overrides.isEmpty {
+            name("overrides")
+            array(overrides) { writer, entry in writer.object { $0.fields(of: entry.change) } }
+        }
         further(&self)
         endObject()
+    }
+
+    private mutating func fields(of change: Override.Change) {
+        let (kind, address, slot, value) = change.fields
+        for case (let key, let text?) in [
+            ("kind", kind), ("address", address?.hex), ("slot", slot?.quantity), ("value", value),
+        ] as [(StaticString, String?)] {
+            name(key)
+            string(text)
+        }
     }
 
     private mutating func transactions(of loaded: LoadedBlock, hydrated: Bool) throws(RPCError) {

@@ -79,6 +79,9 @@ public protocol ChainReader: StateHistory {
     /// The time of the block at that height in milliseconds since 1970; nil where only its header's seconds are known.
     func milliseconds(at height: Height) throws(ChainReadError) -> UInt64?
 
+    /// The cheat codes that the block at that height applies.
+    func overrides(at height: Height) throws(ChainReadError) -> [Override]
+
     /// One receipt for each transaction of the block; nil above the head.
     func receipts(at height: Height) throws(ChainReadError) -> [Receipt]?
 
@@ -114,6 +117,8 @@ extension ChainReader {
 
     /// The same.
     public func milliseconds(at height: Height) throws(ChainReadError) -> UInt64? { nil }
+
+    public func overrides(at height: Height) throws(ChainReadError) -> [Override] { [] }
 
     /// What a reader of a chain says that never goes back.
     public var rollbacks: RollbackHistory { RollbackHistory() }

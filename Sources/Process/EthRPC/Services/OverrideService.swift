@@ -66,6 +66,9 @@ public protocol OverrideService: Sendable {
     /// The highest block that any node had begun to agree on at the latest `submit`.
     func heightUnderWay() async -> Height
 
+    /// The lowest height above the head for which a fault is injected.
+    func nextFaultHeight() async -> Height?
+
     func clock() async -> PendingClock
 
     func pendingWork() async -> PendingWork

@@ -27,6 +27,8 @@ public struct RangerReport: Sendable {
     public let faultCount: Int
     /// Reports of others that did not verify.
     public let rejectedReports: Int
+    /// The proposals and proofs that the node is still checking.
+    public var pendingEvidence: Int = 0
     public let penalisedPeers: Int
 
     public init(

@@ -13,6 +13,12 @@ public enum FaultLevel: String, Sendable, CaseIterable {
     case gossip = "G"
     /// In what somebody says or does not say, not in a block.
     case conduct = "C"
+
+    /// By name or by code.
+    package init?(named text: String) {
+        guard let level = Self.allCases.first(where: { $0.rawValue == text || "\($0)" == text }) else { return nil }
+        self = level
+    }
 }
 
 /// A fault to commit on purpose, at a height and round, never at a time.
@@ -32,6 +38,8 @@ public struct FaultRequest: Sendable, Hashable {
     public var initiator: Address?
     /// In a response: this node is the initiator, and the block is already proposed.
     public var isTooLate: Bool = false
+    /// The other fields of a custom fault, by key path.
+    public var edits: [String: String] = [:]
 
     public init(
         fault: String, level: FaultLevel?, height: Height, round: UInt64?, seed: UInt64, actor: Address? = nil
@@ -81,6 +89,8 @@ public struct FaultStatus: Sendable, Hashable {
     public let outcome: Outcome
     /// Whether the node has proposed the faulty block of an injection that was missed.
     public let hasProposed: Bool
+    /// By the path of a message rule: how many messages it has matched.
+    public var matches: [String: Int] = [:]
 
     public init(_ request: FaultRequest, _ outcome: Outcome, hasProposed: Bool = false) {
         (self.request, self.outcome, self.hasProposed) = (request, outcome, hasProposed)

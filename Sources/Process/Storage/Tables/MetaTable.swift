@@ -1,3 +1,4 @@
+internal import Chain
 internal import Primitives
 
 /// Facts about the file, by name.
@@ -56,6 +57,23 @@ final class MetaTable {
             throw .corrupted(path: path, what: "meta.state_root", expected: "a hash", found: root)
         }
     }
+
+    /// Nil if the council had not changed in the fault's era, or an earlier release has stored the fault.
+    func history(ofFault id: Hash32) throws(StorageError) -> CouncilHistory? {
+        read.bind(1, Self.historyKey(id))
+        guard let text = try read.first({ (row) throws(StorageError) in row.text(0) }) else { return nil }
+        do { return try CouncilHistory(rlp: Bytes(hex: text)) } catch {
+            throw .corrupted(
+                path: path, what: "meta.\(Self.historyKey(id))", expected: "a history of the council", found: "\(error)"
+            )
+        }
+    }
+
+    func setHistory(_ history: CouncilHistory, ofFault id: Hash32) throws(StorageError) {
+        try write.bind(1, Self.historyKey(id)).bind(2, history.rlp.hex).run()
+    }
+
+    private static func historyKey(_ id: Hash32) -> String { "fault_history_\(id.hex)" }
 
     func set(_ key: Key, _ value: String) throws(StorageError) {
         try write.bind(1, key.rawValue).bind(2, value).run()

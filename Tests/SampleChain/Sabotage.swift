@@ -1,6 +1,7 @@
 public import Chain
 import Crypto
 public import EVM
+public import Misconduct
 public import Primitives
 public import Validation
 
@@ -84,7 +85,7 @@ public enum Sabotage: Hashable, Sendable {
         if case .wrongProposer(let beneficiary) = self { request.beneficiary = beneficiary }
         let forced = try forcedTransactions(reading: ledger)
         if !forced.isEmpty { request.candidates = forced + (try honest(request, reading: ledger, on: chain)) }
-        let good = try conduct.build(request, forcing: forced.count, reading: ledger, on: chain)
+        let good = try conduct.build(request, forcing: Set(forced.indices), reading: ledger, on: chain)
         var header = good.block.header
         switch self {
         case .wrongStateRoot: header.stateRoot = keccak256(header.stateRoot)
@@ -130,16 +131,13 @@ public enum Sabotage: Hashable, Sendable {
     }
 }
 
-extension SentTransaction {
-    /// The same content under (r, n − s): it recovers the same sender, and has another hash.
-    fileprivate var withOtherSignature: SentTransaction {
-        let signature = transaction.signature
-        let other = AccountSignature(
-            r: signature.r, s: secp256k1Order &- signature.s, yParity: !signature.yParity)
-        return SentTransaction(Transaction(transaction.content, signature: other), from: sender)
-    }
-}
+extension Conduct {
+    public struct Mint: Hashable, Sendable {
+        public var address: Address
+        public var amount: UInt256
 
-/// The order n of secp256k1 (SEC 2, section 2.4.1): with (r, s) also (r, n − s) is a signature.
-private let secp256k1Order = UInt256(
-    limbs: 0xbfd2_5e8c_d036_4141, 0xbaae_dce6_af48_a03b, 0xffff_ffff_ffff_fffe, 0xffff_ffff_ffff_ffff)
+        public init(address: Address, amount: UInt256) { (self.address, self.amount) = (address, amount) }
+    }
+
+    public init(mint: Mint) { self.init(state: [StateEdit(mint.address, balance: .add(mint.amount), as: .hidden)]) }
+}

@@ -1,0 +1,49 @@
+import Crypto
+import Primitives
+
+extension Injection {
+    /// Nil if the fault is neither a file nor an edited block.
+    public var definition: FaultDefinition? {
+        guard let settings = builtInSettings else { return custom }
+        do { return try FaultDefinition(settings) } catch {
+            preconditionFailure("the built-in fault \(fault.rawValue) is invalid: \(error)")
+        }
+    }
+
+    private var builtInSettings: FaultSettings? {
+        let klay: String = "1000000000000000000"
+        let unfunded: FaultSettings = ["insert": "transfer", "from": "pauper", "set.value": klay]
+        let sponsored: FaultSettings = [
+            "insert": "klaytnTransfer", "from": "player", "feePayer": TransactionEdit.sponsor,
+        ]
+        func transaction(_ base: FaultSettings, _ changes: FaultSettings = [:], at index: Int = 0) -> FaultSettings {
+            base.merging(changes) { $1 }.nested(in: "transactions.\(index)")
+        }
+        return switch fault {
+        case .wrongStateRoot: ["header.stateRoot": "hash"]
+        case .wrongTransactionsRoot: ["header.transactionsRoot": "hash"]
+        case .hiddenMint:
+            ["address": drawnAddress("mint").hex, "balance": "+\(klay)000", "as": "hidden"].nested(in: "state.0")
+        case .wrongStorageWrite: ["execution.xorFirstWrite": drawn("write").hex]
+        case .wrongReward: ["execution.rewardTo": drawnAddress("payee").hex]
+        case .overspend: transaction(unfunded)
+        case .badTransactionSignature: transaction(unfunded, ["highS": "true"])
+        case .nonceReplay: transaction(["insert": "previous"])
+        case .wrongFeePayer: transaction(sponsored).merging(["execution.feeFromFund": "true"]) { $1 }
+        case .forgedFeePayer: transaction(sponsored, ["feePayerSigner": "forger"])
+        case .replacedKey:
+            transaction(sponsored, ["insert": "klaytnAccountUpdate", "newKey": "successor"]).merging(
+                transaction(sponsored, at: 1)
+            ) { $1 }
+        default: nil
+        }
+    }
+
+    func drawnAddress(_ purpose: String) -> Address { Address(lastBytesOf: drawn(purpose)) }
+
+    func drawn(_ purpose: String) -> Hash32 { keccak256(Bytes("firetower/injection/\(purpose)/\(seed)".utf8)) }
+}
+
+extension FaultSettings {
+    func nested(in path: String) -> FaultSettings { Dictionary(uniqueKeysWithValues: map { ("\(path).\($0)", $1) }) }
+}

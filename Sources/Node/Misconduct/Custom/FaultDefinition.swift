@@ -1,0 +1,145 @@
+import Chain
+import FaultProofs
+public import Primitives
+import Validation
+
+/// A checked fault file: edits of one block, and rules for the messages of its height (docs/custom-faults.md).
+public struct FaultDefinition: Hashable, Sendable {
+    private static let rulesMax: Int = 64
+
+    public let settings: FaultSettings
+    public let name: String?
+    public let summary: String?
+    /// Such as "12" or "+2".
+    public let height: String?
+    public let round: UInt64?
+    /// The rule that a proof must name, or "none".
+    public let expectedRule: String?
+    public private(set) var messages: [MessageRule] = []
+    /// Who gets the edited proposal. Empty for the validators.
+    let recipients: [NodeReference]
+    /// They come first among those who seal the block with the proposer.
+    let signers: [NodeReference]
+    let usesPool: Bool
+    private(set) var transactions: [TransactionEdit] = []
+    private(set) var receipts: [Int: FieldEdits] = [:]
+    let header: FieldEdits
+    let blockExtension: FieldEdits
+    /// How the proposer and its colluders execute the block.
+    private(set) var conduct: Conduct = Conduct()
+    private let chosenLevel: Injection.Level?
+
+    public init(_ settings: FaultSettings) throws(FaultFileError) {
+        var reader: FaultReader = try FaultReader(settings)
+        (self.settings, name, summary) = (settings, reader.text("name"), reader.text("summary"))
+        chosenLevel = try reader.choice(
+            "level",
+            among: [
+                ("sealed", .sealed), ("proposal", .proposal), ("conduct", .conduct), ("S", .sealed), ("P", .proposal),
+                ("C", .conduct),
+            ])
+        round = try reader.count("round", max: Int(Injection.roundMax)).map(UInt64.init)
+        expectedRule = try reader.choice("expect.rule", among: (["none"] + ProvenFault.rules).map { ($0, $0) })
+        let guilty: Injection.Level? = try reader.choice(
+            "expect.guilty", among: [("sealers", .sealed), ("proposer", .proposal)])
+        (recipients, signers) = (
+            reader.names("recipients").map(NodeReference.init), reader.names("signers").map(NodeReference.init)
+        )
+        height = try reader.value("height", "a block number, or +N for the Nth block from now") {
+            UInt64($0) ?? 0 > 0 ? $0 : nil
+        }
+        // Only `testnet_proposeBlock` checks it, so that a saved block can be injected again.
+        _ = reader.text(FaultPreview.baseKey)
+        usesPool = try reader.flag("pool") ?? true
+        (header, blockExtension) = try (
+            reader.edits("header", of: Header.self), reader.edits("extension", of: BlockExtension.self)
+        )
+        for path in reader.items("transactions") { transactions.append(try TransactionEdit(path, &reader)) }
+        for path in reader.items("state") { conduct.state.append(try StateEdit(path, &reader)) }
+        for path in reader.items("messages") { messages.append(try MessageRule(path, &reader)) }
+        for path in reader.items("receipts") {
+            let index: Int = try reader.count("\(path).index", max: TransactionEdit.positionMax) ?? 0
+            receipts[index, default: [:]].merge(try reader.edits("\(path).set", of: Receipt.self)) { $1 }
+        }
+        conduct.payee = try reader.address("execution.rewardTo")
+        conduct.wrongWriteMask = try reader.value("execution.xorFirstWrite", "a number") {
+            UInt256(decimalOrHex: $0[...])
+        }
+        conduct.shiftsFee = try reader.flag("execution.feeFromFund") ?? false
+        try reader.rejectUnknown()
+        guard editsBlock || !messages.isEmpty else {
+            throw FaultFileError("", "the fault has no edit and no message rule")
+        }
+        guard messages.count <= Self.rulesMax else {
+            throw FaultFileError("messages", "expected at most \(Self.rulesMax) rules")
+        }
+        if let reason = refusal(of: level) { throw FaultFileError("level", reason) }
+        guard guilty ?? level == level else {
+            throw FaultFileError("expect.guilty", "level sealed convicts the sealers, and level proposal the proposer")
+        }
+        if !transactions.isEmpty {
+            conduct.waived = Set(BlockRule.allCases).subtracting([.stateRoot, .accessListRoot])
+        }
+        if header["stateRoot"] != nil { conduct.waived.insert(.stateRoot) }
+        if editsResults { conduct.waived = Set(BlockRule.allCases) }
+    }
+
+    public var level: Injection.Level {
+        chosenLevel ?? (!editsBlock ? .conduct : refusal(of: .sealed) == nil ? .sealed : .proposal)
+    }
+
+    public var editsBlock: Bool {
+        !(usesPool && transactions.isEmpty && header.isEmpty && !editsResults && conduct == Conduct())
+    }
+
+    public var forgesHeights: Bool {
+        messages.contains { if case .alter(let fields, _, _) = $0.effect { fields["height"] != nil } else { false } }
+    }
+
+    public var hasOverrides: Bool { conduct.state.contains { $0.record == .override } }
+
+    /// Whether colluders cannot tell the block by its roots.
+    var editsResults: Bool {
+        header.keys.contains { $0 != "stateRoot" } || !blockExtension.isEmpty || !receipts.isEmpty
+    }
+
+    func refusal(of level: Injection.Level) -> String? {
+        guard editsBlock == (level != .conduct) else {
+            return "block edits have level sealed or proposal, and message rules alone have level conduct"
+        }
+        guard level == .sealed,
+            let field = ["parentHash", "number", "transactionsRoot", "extraData"].first(where: { header[$0] != nil })
+        else { return nil }
+        return
+            "a block with another \(field) cannot be sealed, because no node would take it for the next block: use level proposal"
+    }
+
+    /// The same with addresses in place of the signers' names.
+    ///
+    /// - Throws: If it names a node that the network does not have.
+    public func resolved(among nodes: [(name: String, address: Address, isValidator: Bool)]) throws(FaultFileError)
+        -> FaultDefinition
+    {
+        func address(_ selector: NodeReference, at path: String, signs: Bool) throws(FaultFileError) -> String {
+            if selector.roundsLater != nil { return selector.text }
+            let known: [(name: String, address: Address, isValidator: Bool)] = nodes.filter { $0.isValidator || !signs }
+            if let node = known.first(where: { [$0.name.lowercased(), $0.address.hex].contains(selector.text) }) {
+                return node.address.hex
+            }
+            throw FaultFileError(
+                path,
+                "expected proposer, proposer+N or one of \(known.map(\.name).joined(separator: ", ")), found \(selector.text.debugDescription)"
+            )
+        }
+        for selector in recipients { _ = try address(selector, at: "recipients", signs: false) }
+        for rule in messages {
+            for selector in rule.nodes { _ = try address(selector, at: "\(rule.path).node", signs: true) }
+            for selector in rule.recipients { _ = try address(selector, at: "\(rule.path).when.to", signs: false) }
+        }
+        var result: FaultSettings = settings.filter { !$0.key.lowercased().hasPrefix("signers") }
+        for (index, selector) in signers.enumerated() {
+            result["signers.\(index)"] = try address(selector, at: "signers", signs: true)
+        }
+        return try FaultDefinition(result)
+    }
+}

@@ -1,0 +1,117 @@
+import Primitives
+
+/// A fault file as the values of its key paths, such as "state.0.balance": "+5" (docs/custom-faults.md).
+public typealias FaultSettings = [String: String]
+
+public struct FaultFileError: Error, Hashable, Sendable, CustomStringConvertible {
+    public let path: String
+    public let reason: String
+
+    public init(_ path: String, _ reason: String) { (self.path, self.reason) = (path, reason) }
+
+    public var description: String { path.isEmpty ? reason : "\(path): \(reason)" }
+}
+
+/// Takes values out of `FaultSettings` in any letter case, so that what remains is unknown.
+struct FaultReader {
+    static let settingsMax: Int = 16_384
+    private static let echoMax: Int = 80
+
+    /// By path in lower case.
+    private var unread: [String: (path: String, text: String)] = [:]
+    private var asked: [String] = []
+
+    init(_ settings: FaultSettings) throws(FaultFileError) {
+        guard settings.count <= Self.settingsMax else {
+            throw FaultFileError("", "a fault has at most \(Self.settingsMax.grouped) values")
+        }
+        for (path, text) in settings.sorted(by: { $0.key < $1.key })
+        where unread.updateValue((path, text), forKey: path.lowercased()) != nil {
+            throw FaultFileError(path, "it is set twice")
+        }
+    }
+
+    mutating func text(_ path: String) -> String? {
+        asked.append(path)
+        return unread.removeValue(forKey: path.lowercased())?.text
+    }
+
+    mutating func value<Value>(_ path: String, _ expected: String, _ parse: (String) -> Value?) throws(FaultFileError)
+        -> Value?
+    {
+        guard let text = text(path) else { return nil }
+        guard let value = parse(text) else {
+            throw FaultFileError(
+                path, "expected \(expected), found \(String(text.prefix(Self.echoMax)).debugDescription)")
+        }
+        return value
+    }
+
+    mutating func choice<Value>(_ path: String, among choices: [(String, Value)]) throws(FaultFileError) -> Value? {
+        try value(path, "one of " + choices.map(\.0).joined(separator: ", ")) { text in
+            choices.first { $0.0.lowercased() == text.lowercased() }?.1
+        }
+    }
+
+    mutating func flag(_ path: String) throws(FaultFileError) -> Bool? {
+        try choice(path, among: [("true", true), ("false", false)])
+    }
+
+    mutating func count(_ path: String, max: Int) throws(FaultFileError) -> Int? {
+        try value(path, "a number from 0 to \(max)") {
+            UInt256(decimalOrHex: $0[...]).flatMap { $0 <= UInt256(UInt64(max)) ? Int($0.truncatedToUInt64) : nil }
+        }
+    }
+
+    mutating func address(_ path: String) throws(FaultFileError) -> Address? {
+        try value(path, "an address") { try? Address(hex: $0.lowercased()) }
+    }
+
+    /// The paths of an array's items, in their order.
+    func items(_ path: String) -> [String] {
+        let prefix: String = path.lowercased() + "."
+        return Set(
+            unread.keys.filter { $0.hasPrefix(prefix) }.compactMap {
+                UInt($0.dropFirst(prefix.count).prefix { $0 != "." })
+            }
+        ).sorted().map { "\(path).\($0)" }
+    }
+
+    /// An array of names, or one text with commas between them.
+    mutating func names(_ path: String) -> [String] {
+        ([path] + items(path)).compactMap { text($0) }.flatMap {
+            $0.lowercased().split { $0 == "," || $0 == " " }.map(String.init)
+        }
+    }
+
+    /// - Parameter path: The object of which all known keys have been read. Nil for the whole file.
+    mutating func rejectUnknown(in path: String? = nil) throws(FaultFileError) {
+        let prefix: String = path.map { $0.lowercased() + "." } ?? ""
+        guard let unknown = unread.filter({ $0.key.hasPrefix(prefix) }).map(\.value.path).min() else { return }
+        let parent: String = unknown.lastIndex(of: ".").map { unknown[...$0].lowercased() } ?? ""
+        let known: Set<Substring> = Set(
+            asked.filter { $0.lowercased().hasPrefix(parent) }.map { $0.dropFirst(parent.count).prefix { $0 != "." } })
+        throw FaultFileError(
+            unknown,
+            "unknown key"
+                + (known.isEmpty || parent.isEmpty ? "" : ": expected one of " + known.sorted().joined(separator: ", "))
+        )
+    }
+}
+
+extension UInt256 {
+    init?(decimalOrHex text: Substring) {
+        let isHex: Bool = text.hasPrefix("0x") || text.hasPrefix("0X")
+        let (digits, radix): (Substring, UInt64) = isHex ? (text.dropFirst(2), 16) : (text, 10)
+        guard !digits.isEmpty else { return nil }
+        self = 0
+        for character in digits {
+            guard character.isASCII, let digit = character.hexDigitValue, digit < radix,
+                case (let product, false) = multipliedReportingOverflow(by: UInt256(radix)),
+                case (let sum, false) = product.addingReportingOverflow(UInt256(UInt64(digit)))
+            else { return nil }
+            self = sum
+        }
+    }
+
+}
