@@ -6,7 +6,7 @@
 
 import argparse
 
-from dashboard import Dashboard, open_overview
+from dashboard import PICTURES, Dashboard, open_overview
 from network import REAL_TIME, Network
 from nodes import expect
 
@@ -25,6 +25,18 @@ def payment_is_sent(page, network):
     page.fill("#amount", "0.25")
     page.act("pay")
     expect(network.nodes["cn1"].eth.get_balance(RECIPIENT) == 25 * 10**16, "the payment has not arrived")
+
+
+def edited_block_is_proven(page, network):
+    page.go("controls")
+    for selector, value in [("#fault", "custom"), ("#field", "baseFeePerGas"), ("#change", "+1")]:
+        page.fill(selector, value)
+    page.picture(PICTURES / "edit-block.png")
+    page.act("inject custom --level P --set header.baseFeePerGas=+1")
+    network.run("faults", "--expect", "baseFee", "--wait", "60s")
+    network.set_balance(RECIPIENT, 5)
+    page.go(f"block/{network.nodes['cn1'].eth.block_number}")
+    page.find("[data-override=balance]")
 
 
 def load_is_generated(page, network):
@@ -102,6 +114,7 @@ SERIES = [
     ({"rangers": 1, "blockTime": "250ms"},
      [payment_is_sent, theme_is_kept, load_is_generated, child_chain_is_added, parent_fault_is_respected]),
     ({"rangers": 1}, [validator_is_readmitted, idle_chain_gets_its_fault]),
+    ({"rangers": 1, "automine": True}, [edited_block_is_proven]),
     ({"council": 1, "rangers": 0, "allowFaultInjection": False}, [nothing_can_be_clicked]),
 ]
 

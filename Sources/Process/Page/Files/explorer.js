@@ -206,6 +206,7 @@ function drawBlock([argument = "", pageText]) {
           ],
           ["Gas used", `${grouped(number(header.gasUsed))} of ${grouped(number(header.gasLimit))}`],
           ["Base fee", `${grouped(BigInt(header.baseFeePerGas ?? 0))} peb`],
+          ["Cheat codes", header.overrides?.map(drawOverride)],
         ]),
       ),
       card(
@@ -258,3 +259,9 @@ register({
     { path: "search", parent: "explorer", draw: drawSearch },
   ],
 });
+
+/** @param {{kind: string, address?: string, slot?: string, value?: string}} override */
+function drawOverride({ kind, address, slot, value }) {
+  const target = address ? [" of ", accountLink(address), slot ? `, slot ${slot}` : ""] : [];
+  return el("div", { "data-override": kind }, kind, ...target, value && kind !== "code" ? `: ${value}` : "");
+}

@@ -39,6 +39,7 @@ const titles = {
   "silent-proposer": "Skip a proposal",
   "unjustified-proposal": "Propose without justification",
   "lying-ranger": "Report a false fault",
+  custom: "Edit a field of the next block",
 };
 
 /**
@@ -92,17 +93,41 @@ export function injectAction(label, fault, ...options) {
   };
 }
 
-const form = { fault: "wrong-reward", level: "", node: "" };
+const form = { fault: "wrong-reward", level: "", node: "", field: "gasUsed", change: "+1" };
 
-/** @param {{fault: string, levels: string[], deed: string, summary: string}[]} faults */
-function drawForm(faults) {
+const custom = { fault: "custom", levels: ["P", "S"], deed: "proposer", summary: "the proposer changes the header before signing it" };
+const headerFields = ["gasUsed", "gasLimit", "baseFeePerGas", "timestamp", "miner", "stateRoot", "receiptsRoot", "mixHash", "difficulty"];
+const changes = [
+  ["+1", "Add 1"],
+  ["-1", "Subtract 1"],
+  ["0", "Set to 0"],
+  ["previous", "Copy from the parent"],
+  ["hash", "Replace by its hash"],
+];
+
+const drawEdit = () => [
+  choice(
+    "field",
+    "Field",
+    headerFields.map((name) => [name, name]),
+    form.field,
+    (value) => (form.field = value),
+  ),
+  choice("change", "Change", changes, form.change, (value) => (form.change = value)),
+];
+
+/** @param {{fault: string, levels: string[], deed: string, summary: string}[]} builtIn */
+function drawForm(builtIn) {
+  const faults = [...builtIn, custom];
   const fault = faults.find((one) => one.fault === form.fault) ?? faults[0];
   const level = fault.levels.includes(form.level) ? form.level : fault.levels[0];
   const candidates = network.nodes.filter((node) =>
     fault.deed === "ranger" ? isRanger(node) : network.council.has(node.address),
   );
   const node = candidates.some(({ name }) => name === form.node) ? form.node : "";
-  const options = [...(level === fault.levels[0] ? [] : ["--level", level]), ...(node ? ["--node", node] : [])];
+  const isCustom = fault === custom;
+  const options = [...(level === fault.levels[0] && !isCustom ? [] : ["--level", level]), ...(node ? ["--node", node] : [])];
+  if (isCustom) options.push("--set", `header.${form.field}=${form.change}`);
   return [
     el(
       "div",
@@ -114,6 +139,7 @@ function drawForm(faults) {
         fault.fault,
         (value) => (form.fault = value),
       ),
+      ...(isCustom ? drawEdit() : []),
       choice(
         "level",
         "Level",
