@@ -11,6 +11,7 @@ import pathlib
 import shlex
 import shutil
 import subprocess
+import tempfile
 import urllib.request
 from collections.abc import Iterator
 from typing import Any
@@ -75,10 +76,18 @@ class Network:
             raise FiretowerError(f"{method}: {answer['error']['message']}")
         return answer["result"]
 
-    def inject(self, fault: str, *options: str, wait: str = "60s") -> str:
-        """Injects a fault, waits until a node has detected it, and returns the report. `options` are those of `inject`."""
+    def inject(self, fault: str | dict[str, Any], *options: str, wait: str = "60s") -> str:
+        """Injects a fault, waits until a node has detected it, and returns the report.
+
+        `fault` is a name or the content of a fault file. `options` are those of `inject`.
+        """
         __tracebackhide__ = True
-        return self.run("inject", fault, "--wait", wait, *options)
+        if isinstance(fault, str):
+            return self.run("inject", fault, "--wait", wait, *options)
+        with tempfile.NamedTemporaryFile("w", suffix=".json", encoding="utf-8") as file:
+            json.dump(fault, file)
+            file.flush()
+            return self.inject("custom", "--file", file.name, *options, wait=wait)
 
     def stop(self, node: str) -> None:
         """Stops a node gracefully."""
