@@ -35,7 +35,7 @@ FEATURES = {
     "faults": [
         "FaultProofsTests", "MisconductTests", "LabTests", "ProcessTests.Processes/`A fault`",
         "ProcessTests.Processes/`An answer for a test`", "ProcessTests.Processes/`A proof file on an empty machine`",
-        "ProcessTests.Processes/LabTests", "SimulatorTests.MutationTests", "custom-faults",
+        "ProcessTests.Processes/LabTests", "SimulatorTests.MutationTests", "custom-faults", "random-faults",
     ],
     "follow": [
         "FollowerTests", "SealsTests", "ProcessTests.FollowProgramTests",
@@ -84,6 +84,6 @@ SECOND_TIER: list[str] = [
     # Long runs with a browser.
     "dashboard-incidents", "web3-clients", "court-tasks", "shard-clients",
     # Searches, load and long scenarios. Each of these features has other tests on real processes in the first tier.
-    "gateway-chaos", "soak-step", "child-chain-clients", "economy-clients", "court-dogecoin", "bridge-contracts",
+    "gateway-chaos", "random-faults", "soak-step", "child-chain-clients", "economy-clients", "court-dogecoin", "bridge-contracts",
     "bridge-deployment",
 ]

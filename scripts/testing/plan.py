@@ -198,6 +198,7 @@ class Plan:
             client("anvil", *with_program("Tests/Clients/anvil.py")),
             client("barriers", *with_program("Tests/Clients/barriers.py")),
             client("custom-faults", *with_program("Tests/Clients/custom_faults.py")),
+            client("random-faults", *with_program("Tests/Clients/random_faults.py")),
             client("overrides", *with_program("Tests/Clients/overrides.py")),
             client("brownie", *with_program(frameworks, "brownie")),
             client("ape", *with_program(frameworks, "ape")),
