@@ -95,7 +95,8 @@ class Edits(Case):
         self.network.run("stop", "cn4")
         rule = RULES["messages"][0]
         self.assertEqual(self.inject({"messages": [rule | {"when": {"kind": "prepare"}}]})["convicted"], ["cn2"])
-        earlier = {"messages": [{"node": "cn3", "when": {"kind": "commit"}, "do": {"both": {"height": "-1"}}}], "expect": {"rule": "none"}}
+        forgery = {"node": "cn3", "when": {"kind": "commit"}, "do": {"both": {"height": "-1", "round": 0}}}
+        earlier = {"messages": [forgery], "expect": {"rule": "none"}}
         self.assertEqual(self.inject(earlier, code=1)["convicted"], ["cn3"])
         unmatched = {"messages": [rule | {"when": {"round": 99}}], "expect": {"rule": "none"}}
         self.assertEqual(self.inject(unmatched, code=1)["unmatchedRules"], ["messages.0 at cn2"])
