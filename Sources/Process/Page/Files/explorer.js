@@ -17,6 +17,8 @@ const latestMax = 10;
 /** How far eth_feeHistory looks back for blocks with transactions. */
 const searchedBlocksMax = 1024;
 const pageSize = 25;
+/** Only a whole block lists its overrides, and one with more transactions than this is too large to load for them. */
+const hashesMax = 3_000;
 const listedAccountsMax = 20;
 const abiBytesMax = 4_000_000;
 
@@ -161,6 +163,7 @@ async function readBlock(argument, page) {
     count: number(count),
     certificate,
     verdict,
+    overrides: number(count) > hashesMax ? null : (await call("eth_getBlockByHash", header.hash, false))?.overrides,
     transactions: await readTransactions(number(header.number), positions),
   };
 }
@@ -206,7 +209,7 @@ function drawBlock([argument = "", pageText]) {
           ],
           ["Gas used", `${grouped(number(header.gasUsed))} of ${grouped(number(header.gasLimit))}`],
           ["Base fee", `${grouped(BigInt(header.baseFeePerGas ?? 0))} peb`],
-          ["Cheat codes", header.overrides?.map(drawOverride)],
+          ["Cheat codes", block.overrides?.map(drawOverride)],
         ]),
       ),
       card(
