@@ -21,7 +21,9 @@ extension Node {
         guard !ranger.desk.hasConvictedSealers(of: hash, in: eras.recovery(at: block.block.number)) else { return }
         let height = block.block.header.number
         let isSealer = { (peer: Peer) in block.certificate.signers.contains(peer.address) }
-        let able = fault.isShownByAccessList ? table.peers.filter { $0.head >= height || isSealer($0) } : []
+        let holders: [Peer] = table.peers.filter { $0.head >= height }
+        // A validator that has counted the commits itself can be ahead of every announcement.
+        let able: [Peer] = !fault.isShownByAccessList ? [] : holders.isEmpty ? table.peers.filter(isSealer) : holders
         let peers = (able.filter(isSealer) + able.filter { !isSealer($0) }).map(\.number)
         let asked = investigations.indict(block, hash: hash, after: ancestry, peers: peers)
         guard !asked.isEmpty else { return prove(with: nil) }
