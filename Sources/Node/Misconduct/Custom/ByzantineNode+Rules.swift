@@ -30,7 +30,7 @@ extension ByzantineNode {
                 matches: Dictionary(uniqueKeysWithValues: own.map { ($0.path, 0) })))
     }
 
-    func peers(among selectors: [NodeReference], for injection: Injection, in committee: Committee) -> [PeerNumber] {
+    func peers(among selectors: [NodePattern], for injection: Injection, in committee: Committee) -> [PeerNumber] {
         node.peers.filter { peer in
             selectors.contains { $0.selects(peer.hello?.name ?? "", peer.address, for: injection, in: committee) }
         }.map(\.number)

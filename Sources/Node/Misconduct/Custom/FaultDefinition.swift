@@ -17,9 +17,9 @@ public struct FaultDefinition: Hashable, Sendable {
     public let expectedRule: String?
     public private(set) var messages: [MessageRule] = []
     /// Who gets the edited proposal. Empty for the validators.
-    let recipients: [NodeReference]
+    let recipients: [NodePattern]
     /// They come first among those who seal the block with the proposer.
-    let signers: [NodeReference]
+    let signers: [NodePattern]
     let usesPool: Bool
     private(set) var transactions: [TransactionEdit] = []
     private(set) var receipts: [Int: FieldEdits] = [:]
@@ -43,7 +43,7 @@ public struct FaultDefinition: Hashable, Sendable {
         let guilty: Injection.Level? = try reader.choice(
             "expect.guilty", among: [("sealers", .sealed), ("proposer", .proposal)])
         (recipients, signers) = (
-            reader.names("recipients").map(NodeReference.init), reader.names("signers").map(NodeReference.init)
+            reader.names("recipients").map(NodePattern.init), reader.names("signers").map(NodePattern.init)
         )
         height = try reader.value("height", "a block number, or +N for the Nth block from now") {
             UInt64($0) ?? 0 > 0 ? $0 : nil
@@ -120,7 +120,7 @@ public struct FaultDefinition: Hashable, Sendable {
     public func resolved(among nodes: [(name: String, address: Address, isValidator: Bool)]) throws(FaultFileError)
         -> FaultDefinition
     {
-        func address(_ selector: NodeReference, at path: String, signs: Bool) throws(FaultFileError) -> String {
+        func address(_ selector: NodePattern, at path: String, signs: Bool) throws(FaultFileError) -> String {
             if selector.roundsLater != nil { return selector.text }
             let known: [(name: String, address: Address, isValidator: Bool)] = nodes.filter { $0.isValidator || !signs }
             if let node = known.first(where: { [$0.name.lowercased(), $0.address.hex].contains(selector.text) }) {

@@ -18,9 +18,9 @@ public struct MessageRule: Hashable, Sendable {
 
     /// Where the file has it.
     let path: String
-    public let nodes: [NodeReference]
+    public let nodes: [NodePattern]
     /// Empty for all.
-    let recipients: [NodeReference]
+    let recipients: [NodePattern]
     let effect: Effect
     private let kind: String?
     private let round: Int?
@@ -28,8 +28,8 @@ public struct MessageRule: Hashable, Sendable {
     init(_ path: String, _ reader: inout FaultReader) throws(FaultFileError) {
         self.path = path
         (nodes, recipients) = (
-            reader.names("\(path).node").map(NodeReference.init),
-            reader.names("\(path).when.to").map(NodeReference.init)
+            reader.names("\(path).node").map(NodePattern.init),
+            reader.names("\(path).when.to").map(NodePattern.init)
         )
         kind = try reader.choice("\(path).when.kind", among: Self.kinds.map { ($0, $0) })
         round = try reader.count("\(path).when.round", max: 1_000)
@@ -78,7 +78,7 @@ public struct MessageRule: Hashable, Sendable {
 }
 
 /// A node's name or address, "proposer", or "proposer+2" for the proposer two rounds later.
-public struct NodeReference: Hashable, Sendable {
+public struct NodePattern: Hashable, Sendable {
     public let text: String
 
     init(_ text: String) { self.text = text }
@@ -97,7 +97,7 @@ extension Injection {
     /// The validators against which it may yield a proof.
     public func culprits(in committee: Committee, named name: (Address) -> String) -> [Address] {
         let cast: [Address] = InjectionCast(self, in: committee)?.liars ?? []
-        let forgers: [NodeReference] = (custom?.messages ?? []).filter(\.isForgery).flatMap(\.nodes)
+        let forgers: [NodePattern] = (custom?.messages ?? []).filter(\.isForgery).flatMap(\.nodes)
         return cast
             + committee.members.map(\.address).filter { member in
                 !cast.contains(member)
