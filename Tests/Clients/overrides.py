@@ -303,8 +303,8 @@ class Together(unittest.TestCase):
     def test_an_economy_accounts_for_new_money_and_seals_every_block(self):
         network = self.enterContext(Network(economy={}, council=1, rangers=1, blockTime="200ms"))
         rpc, ranger = network.clients
-        wait_until("a reward is paid", lambda: rpc.head("number") > 0)
-        self.assertIn(-32000, [rpc.error_code("anvil_setStorageAt", f"0x{0x401:040x}", slot, word(0)) for slot in ("0x0", "0x1")])
+        for slot in range(3):
+            self.assertEqual(rpc.error_code("anvil_setStorageAt", f"0x{0x401:040x}", hex(slot), word(0)), -32000)
         rpc("evm_setAutomine", True)
         rpc("anvil_setBalance", STRANGER, 10**30)
         self.assertEqual(rpc.error_code("anvil_setCoinbase", STRANGER), -32000)

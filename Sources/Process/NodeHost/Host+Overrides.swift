@@ -51,6 +51,10 @@ extension Host {
         let system: [Override.Change] = changes.filter {
             $0.fields.address.map { natives[$0] != nil || Precompiles.contains($0, of: .osaka) } == true
         }
+        for case .storage(SystemAddress.rewards, let slot, _) in system
+        where node.rules.economy != nil && slot <= SupplySlots.burnt {
+            return "this slot counts the supply, which every block must match: use anvil_setBalance to create KLAY"
+        }
         guard !system.isEmpty, let added = node.numbered(system) else { return nil }
         var request: BuildRequest = node.buildRequest
         (request.candidates, request.overrides) = ([], request.overrides.filter { !$0.isMining })
