@@ -7,6 +7,7 @@
 import json
 import pathlib
 import re
+import types
 import unittest
 
 from anvil import CONTRACT, STRANGER, TOKEN, wait_until
@@ -77,6 +78,11 @@ class Edits(Case):
         block["header"]["gasUsed"] = "0x1"
         self.assertEqual(self.cn1("testnet_proposeBlock", block, "sealed")["rule"], "gasUsed")
         wait_until("all four are convicted", lambda: len({name for fault in self.ranger("ranger_getFaults") for name in fault["guilty"]}) == 4)
+        self.expect_proof("gasUsed")
+
+    def test_the_python_of_the_manual(self):
+        [code] = re.findall(r"```python\n(.*?)```", MANUAL, re.S)
+        exec(code, {"firetower": types.SimpleNamespace(rpc=self.cn1)})
         self.expect_proof("gasUsed")
 
     def test_the_scenarios_with_edits_and_twins(self):

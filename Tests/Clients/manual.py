@@ -30,8 +30,8 @@ SHOWN = {
     "klaytn.md": ["TxTypeFeeDelegatedValueTransfer 31000 gas"],
     "cheat-codes.md": ["1"],
 }
-# Their Python needs the installed package: `scripts/test packages` and `scripts/test tutorial` run it.
-INSTALLED = ("install.md", "tutorial-bapp.md", "gateway.md")
+# Their Python needs the installed package: the parts packages, tutorial and custom-faults run it.
+INSTALLED = ("install.md", "tutorial-bapp.md", "gateway.md", "custom-faults.md")
 METHODS = [REPOSITORY / "docs" / name for name in ("json-rpc.md", "network-methods.md", "cheat-codes.md")]
 # Klaytn's families have a method for each of Ethereum's, which the manual does not repeat.
 TWINS = ("klay", "kaia")
