@@ -6,7 +6,7 @@ import Ranger
 
 // The forensic archive: every genuine vote is kept, wherever it was found, and told to rangers once.
 extension Node {
-    /// Whoever takes no part sees consensus from outside: it keeps the votes.
+    /// A node that does not vote only archives the votes.
     mutating func observe(_ message: ConsensusMessage, from number: PeerNumber?) {
         let signed = message.signedVote
         guard ranger.archive.covers(signed.vote.height, head: followedHeight), hear([signed], from: number) else {

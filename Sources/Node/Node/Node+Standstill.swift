@@ -51,7 +51,7 @@ extension Node {
         stopIfFrozen()
     }
 
-    /// A peer goes on above the height that this node does not trust: it may run a release that ignores offers.
+    /// Resends the proof to a peer that continues past the fault, because earlier releases ignore offers.
     mutating func explainStandstill(to number: PeerNumber) {
         guard let stop = ranger.frozen, let peer = table[number],
             let proof = proofQueue.published[stop.fault]

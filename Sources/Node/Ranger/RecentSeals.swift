@@ -36,7 +36,7 @@ public struct RecentSeals: Sendable {
         }
     }
 
-    /// Adds the next header. One that is not above the last begins anew.
+    /// Adds the next header. One that is not above the last replaces all others.
     public mutating func add(_ header: SealedHeader) {
         if let last = headers.last, header.height <= last.height { headers = [] }
         headers.append(header)
