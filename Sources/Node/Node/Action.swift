@@ -82,6 +82,8 @@ public struct ExaminationRequest: Sendable {
     let council: Council
     /// Whether this node has accepted a block with that hash.
     let isKnown: Bool
+    /// Those in which it was proposed.
+    let eras: Eras
 
     public var parentHeight: Height { proposal.vote.vote.height - 1 }
 }

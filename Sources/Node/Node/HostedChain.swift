@@ -51,6 +51,8 @@ public struct HostedChain<Ledger: LedgerReader> {
 
     /// The answer to `Action.examine`, if this is the chain up to `parent`.
     public func result(of request: ExaminationRequest, after parent: ChainHead) -> ExaminationResult {
+        var spec: ChainSpec = spec
+        spec.eras = request.eras
         if request.repeatsKnownBlock(after: parent, on: spec) { return .valid }
         let (block, signed): (Block, SignedVote) = (request.proposal.block, request.proposal.vote)
         let ancestry: Ancestry = request.ancestry(after: parent, on: spec)
@@ -67,7 +69,7 @@ public struct HostedChain<Ledger: LedgerReader> {
         }
         return .invalid(
             why: why,
-            proof(for: ProofRequest(block: block, ancestry: ancestry, accusation: .proposed(signed), accessList: nil)))
+            proveInvalid(block, by: .proposed(signed), after: ancestry, reading: ledger, on: spec))
     }
 }
 

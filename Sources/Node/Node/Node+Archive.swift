@@ -69,7 +69,7 @@ extension Node {
         if !votes.isEmpty { emit(.archive(votes)) }
     }
 
-    /// What this event has brought: rangers are told, whoever said it, and a ranger will store it.
+    /// What this event has brought: rangers are told, whoever said it, and this node will store it.
     ///
     /// Two statements that contradict each other may have gone to different validators, and a ranger may know a part
     /// of the council only. What is in an archive already is not told again, so this ends.
@@ -77,7 +77,7 @@ extension Node {
         if let height = forks.takeHeightToRevise() { reviseFork(at: height) }
         guard let (votes, told) = voteQueue.takeArchived() else { return }
         emit(.heard(votes))
-        if isRanger, voteQueue.addUnstored(votes) { storeVotes() }
+        if voteQueue.addUnstored(isRanger ? votes : told) { storeVotes() }
         let rangers = table.rangerNumbers.filter { $0 != source }
         for start in stride(from: 0, to: told.count, by: Message.votesMax) {
             send(.votes(Array(told[start..<min(start + Message.votesMax, told.count)])), to: rangers)

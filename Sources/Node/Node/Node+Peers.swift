@@ -70,7 +70,7 @@ extension Node {
         } else if peer.hello == nil {
             return penalise(number, because: "sent a message before its hello")
         }
-        if isHeard(message, from: peer) { route(message, from: peer) }
+        if isHeard(message, from: peer) { route(message, from: peer) } else { collectEvidence(in: message, from: peer) }
     }
 
     private mutating func route(_ message: Message, from peer: Peer) {
@@ -178,7 +178,7 @@ extension Node {
         remindOfEra()
         reviseRequest()
         for height in forks.heights { reviseFork(at: height) }
-        storeVotes()
+        if !runState.isRollingBack { storeVotes() }
         offerProofs(to: table.numbers)
         examineSuspects()
         accuseFurtherSealers()

@@ -126,7 +126,7 @@ extension Node {
         examineSuspects(includingCandidates: true)
         for height in forks.heights { reviseFork(at: height, isLastChance: true) }
         runState.beginRollback(to: eras)
-        voteQueue.dropUnstored()
+
         mempool.dropPostponed()
         for timer in NodeTimer.allCases where timer != .maintenance { emit(.cancelTimer(timer)) }
         emit(.rollBack(by: eras))

@@ -11,20 +11,26 @@ extension Node {
     public var pendingEvidenceCount: Int { suspects.count(through: tail.height) + ranger.desk.verifyingCount }
 
     mutating func suspect(_ proposal: Proposal, from number: PeerNumber?) {
-        let (signed, vote): (SignedVote, Vote) = (proposal.vote, proposal.vote.vote)
-        guard vote.kind == .proposal, vote.height > 0, proposal.block.hash == vote.block, isRanger || !vote.isDrill,
-            ranger.archive.covers(vote.height, head: followedHeight), !suspects.knows(signed)
-        else { return }
-        // Another node must not use up the signer's quota, or hide the real body, with a body of its own.
-        let isFromSigner: Bool = number.flatMap { table[$0]?.address } == signed.validator
-        guard isFromSigner || vote.content == proposal.block.contentHash || vote.isDrill && proposal.block.isWhole,
-            (try? verifiedByCouncil(signed)) != nil
+        let signed: SignedVote = proposal.vote
+        guard isRanger || !signed.vote.isDrill, ranger.archive.covers(signed.vote.height, head: followedHeight),
+            !suspects.knows(signed),
+            isAuthentic(proposal, from: number), (try? verifiedByCouncil(signed)) != nil
         else { return }
         suspects.add(proposal)
     }
 
+    /// Another node must not use up the signer's quota, or hide the real body, with a body of its own.
+    func isAuthentic(_ proposal: Proposal, from number: PeerNumber?) -> Bool {
+        let vote: Vote = proposal.vote.vote
+        guard vote.kind == .proposal, vote.height > 0, proposal.block.hash == vote.block else { return false }
+        return number.flatMap { table[$0]?.address } == proposal.vote.validator
+            || vote.content == proposal.block.contentHash || vote.isDrill && proposal.block.isWhole
+    }
+
     mutating func examineSuspects(includingCandidates: Bool = false) {
-        guard !suspects.isEmpty, runState.isRunning else { return }
+        guard runState.isRunning else { return }
+        examineSuspectsOfPreviousEra()
+        guard !suspects.isEmpty else { return }
         // A validator that is catching up is about to learn which proposals were sealed.
         let height: Height = takesPart && isCatchingUp && !includingCandidates ? tail.height : tail.height + 1
         for proposal in suspects.beginExamining(through: height, includingCandidates: includingCandidates) {
@@ -40,18 +46,20 @@ extension Node {
                 .examine(
                     ExaminationRequest(
                         proposal: proposal, council: councils.council(at: vote.height),
-                        isKnown: isSealed || buffer.executedBlock(vote.block) != nil)))
+                        isKnown: isSealed || buffer.executedBlock(vote.block) != nil, eras: eras)))
         }
     }
 
     mutating func examined(_ proposal: Proposal, _ result: ExaminationResult) {
-        suspects.finish(proposal.vote)
+        let isCurrent: Bool = suspects.knows(proposal.vote)
+        if isCurrent { suspects.finish(proposal.vote) }
+        previousEra?.suspects.finish(proposal.vote)
         switch result {
         case .valid: break
         case .invalid(let why, let proof):
             investigations.record(
                 BadBlocks.Entry(proposal.block, hash: proposal.block.hash, why: why, proposal: proposal.vote))
-            if let proof { verifyOwn(proof) }
+            if let proof { isCurrent ? verifyOwn(proof) : verifyInPreviousEra(proof) }
         case .unreadable(let reason):
             note(.blockRefused(height: proposal.vote.vote.height, why: "cannot be checked: \(reason)"))
         }

@@ -36,6 +36,7 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     var forks = ForkTracker()
     var investigations = BlockInvestigations()
     var suspects: SuspectProposals = SuspectProposals()
+    var previousEra: PreviousEra?
     var overrideReports: OverrideReports = OverrideReports()
     /// What a validator without its vote log knows again; nil where the log is whole.
     var recollection: Recollection?
@@ -125,12 +126,14 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         return actions
     }
 
-    /// Starts over from `memory` after a rollback. Only the clocks, the peers, the known faults and a halt carry over.
+    /// Starts over from `memory` after a rollback. Only the clocks, the peers, the evidence and a halt carry over.
     mutating func reset(to memory: NodeMemory, in eras: Eras) {
         var next = Node(settings: settings.rolledBack(by: eras), scheme: scheme, memory: memory)
         (next.time, next.proofQueue, next.table, next.actions) = (time, proofQueue, table, actions)
         // The disk may have failed during the rollback.
         if let reason = runState.haltReason { _ = next.runState.halt(because: reason) }
+        voteQueue.dropUnstored(above: memory.tail.height)
+        _ = next.voteQueue.addUnstored(voteQueue.takeUnstored())
         next.time.rolledBack()
         next.proofQueue.rolledBack()
         let council = next.councils.council(at: memory.tail.height + 1)
@@ -138,6 +141,11 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
         next.ranger = RangerState(
             desk: ranger.desk, seals: RecentSeals(ranger.seals.headers.filter { $0.height <= memory.tail.height }))
         next.ranger.desk.stopWaiting()
+        next.ranger.archive = ranger.archive
+        next.ranger.archive.forget(above: memory.tail.height)
+        next.previousEra = PreviousEra(
+            eras: self.eras, councils: councils, head: followedHeight, shared: memory.tail.height,
+            archive: ranger.archive, suspects: suspects)
         self = next
     }
 

@@ -1,4 +1,5 @@
 import Chain
+import Primitives
 
 /// Votes on their way into and out of the archive: not verifiable yet, not relayed yet, or not on disk yet.
 struct VoteQueue: Sendable {
@@ -45,7 +46,7 @@ struct VoteQueue: Sendable {
         return unstored
     }
 
-    mutating func dropUnstored() {
-        unstored = []
+    mutating func dropUnstored(above height: Height) {
+        unstored.removeAll { $0.vote.height > height }
     }
 }

@@ -166,7 +166,17 @@ public struct VoteArchive: Sendable {
     private mutating func forget(head: Height) {
         guard head > newest else { return }
         newest = head
-        for height in heights.keys.filter({ $0 < head && !covers($0, head: head) }).sorted() {
+        remove(heights.keys.filter { $0 < head && !covers($0, head: head) })
+    }
+
+    /// After a rollback to `head`, validators vote on the higher heights again.
+    public mutating func forget(above head: Height) {
+        (newest, runs) = (head, runs.filter { $0.lowerBound <= head })
+        remove(heights.keys.filter { $0 > head })
+    }
+
+    private mutating func remove(_ old: [Height]) {
+        for height in old.sorted() {
             for (validator, shelf) in (heights.removeValue(forKey: height) ?? [:]).sorted(by: { $0.key < $1.key }) {
                 take(shelf.votes.count, from: validator)
             }

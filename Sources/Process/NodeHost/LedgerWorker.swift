@@ -22,7 +22,7 @@ actor LedgerWorker {
     private let board: Board
     /// Nil unless the chain is for development.
     private let console: ConsoleWorker?
-    /// Evidence that waits for the disk: what a ranger stores beside the chain.
+    /// Evidence that waits for the disk: what a node stores beside the chain.
     private let votes = Backlog<SignedVote>(countMax: 1 << 15)
     private let followed = Backlog<CertifiedBlock>(countMax: 256)
     /// Blocks to build that wait. One is asked for in each round, and rounds go by while the disk refuses.
@@ -191,7 +191,8 @@ actor LedgerWorker {
                 return .unreadable("no block ends at height \(request.parentHeight)")
             }
             if request.repeatsKnownBlock(after: parent, on: board.chain) { return .valid }
-            let ledger: PastLedger = try store.view.ledger(at: request.parentHeight)
+            // The limits of a flush bound the distance to the next checkpoint.
+            let ledger: PastLedger = try store.view.ledger(at: request.parentHeight, undoneChangesMax: .max - 1)
             return HostedChain(board.chain, head: parent.hash, ledger: ledger).result(of: request, after: parent)
         } catch {
             return .unreadable("\(error)")

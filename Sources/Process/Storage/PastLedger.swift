@@ -73,9 +73,11 @@ public struct PastLedger: LedgerReader {
 
 extension StoreView {
     /// The state after block `height` with its tries. Below the flushed height this undoes what came after, at most
-    /// `PastLedger.undoneChangesMax` changes.
-    public func ledger(at height: Height) throws(StorageError) -> PastLedger {
-        try PastLedger(view: self, height: height)
+    /// `undoneChangesMax` changes.
+    public func ledger(at height: Height, undoneChangesMax: Int = PastLedger.undoneChangesMax) throws(StorageError)
+        -> PastLedger
+    {
+        try PastLedger(view: self, height: height, undoneChangesMax: undoneChangesMax)
     }
 
     /// The same of a chain that a `ForeignStore` holds.

@@ -34,7 +34,7 @@ public struct SimulatedMachine: Sendable {
         var silentThrough: Height?
         package var faults: [(id: Hash32, fault: ProvenFault)] = []
         var proofs: [(proof: FaultProof, fault: ProvenFault)] = []
-        /// The forensic archive of a ranger.
+        /// The forensic archive.
         package var archive: [SignedVote] = []
         /// What clients handed in here, in their envelopes.
         var journal: [Bytes] = []

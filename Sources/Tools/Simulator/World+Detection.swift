@@ -18,7 +18,7 @@ struct DetectionLedger: Sendable {
     struct Witness: Hashable, Sendable {
         let offence: Offence
         let machine: Int
-        let life: Int
+
     }
 
     /// A node needs this long to check a message and store its proof.
@@ -27,7 +27,7 @@ struct DetectionLedger: Sendable {
     /// When each became provable at its machine.
     var due: [Witness: Duration] = [:]
     var hasReportedOverride: Bool = false
-    var votes: [Witness: [SignedVote]] = [:]
+    var votes: [Witness: [(vote: SignedVote, time: Duration)]] = [:]
     /// By the signed vote of a proposal.
     var isInvalid: [SignedVote: Bool] = [:]
 }
@@ -46,7 +46,7 @@ extension World {
         default: return
         }
         guard let signed = message?.signedVote, oracle.liars.contains(signed.validator), isHonest(index),
-            let node = machines[index].node, !node.isRollingBack,
+            let node = machines[index].node,
             let peer = node.peers.first(where: { $0.number == number }), peer.hello != nil,
             peer.era == node.eras.identity.genesis,
             case let height = signed.vote.height, height > 0, height <= node.tail.height + 1,
@@ -58,10 +58,13 @@ extension World {
         else { return }
         let witness: DetectionLedger.Witness = .init(
             offence: .init(validator: signed.validator, height: height, era: node.eras.recovery(at: height)),
-            machine: index, life: machines[index].life)
-        var isProvable: Bool = detection?.votes[witness]?.contains { proveContradiction($0, signed) != nil } == true
-        detection?.votes[witness, default: []].append(signed)
-        if case .proposal(let proposal) = message, judge(proposal, by: council, at: index) { isProvable = true }
+            machine: index)
+        var isProvable: Bool =
+            detection?.votes[witness]?.contains { proveContradiction($0.vote, signed) != nil } == true
+        detection?.votes[witness, default: []].append((signed, now))
+        if case .proposal(let proposal) = message, !node.isRollingBack, judge(proposal, by: council, at: index) {
+            isProvable = true
+        }
         if isProvable, detection?.due[witness] == nil { detection?.due[witness] = now }
     }
 
@@ -94,6 +97,11 @@ extension World {
     mutating func forgetEvidence(at index: Int, withDisk: Bool) {
         guard let due = detection?.due else { return }
         let busy: Duration = max(.zero, machines[index].ledgerFree - now) + scenario.transferTime * scenario.transfers
+        for (witness, votes) in detection?.votes ?? [:] where witness.machine == index {
+            detection?.votes[witness] = votes.filter {
+                !withDisk && $0.time + DetectionLedger.storingTime * 2 + busy < now
+            }
+        }
         detection?.due = due.filter {
             $0.key.machine != index || !withDisk && $0.value + DetectionLedger.storingTime + busy < now
         }
