@@ -47,6 +47,9 @@ public struct NodeRejection: Error, Hashable, Sendable, CustomStringConvertible 
         case syncing
         /// The node has stopped because its chain has a proven fault.
         case stopped
+        /// The sender lives on another shard, or is moving.
+        case otherShard
+        case aboveBlockGasLimit
         case other
     }
 
@@ -89,6 +92,7 @@ extension NodeRejection.Kind {
         ("replacement transaction underpriced", .nonceTaken), ("node has stopped", .stopped), ("catching up", .syncing),
         ("insufficient funds", .insufficientFunds), ("txpool is full", .poolFull),
         ("account limit exceeded", .poolFull),
+        ("sender is not on this shard", .otherShard), ("exceeds block gas limit", .aboveBlockGasLimit),
         ("in-flight transaction limit", .poolFull), ("nonce too high", .poolFull), ("try again", .poolFull),
     ]
 }

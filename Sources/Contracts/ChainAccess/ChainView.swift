@@ -63,6 +63,11 @@ public struct BlockSummary: Hashable, Sendable {
     public let gasLimit: Gas
     public let baseFee: UInt256
 
+    /// How many items of a batch fit into one transaction, with a tenth of its gas for the rest.
+    public func capacity(gasEach: Gas, countMax: Int) -> Int {
+        max(1, min(countMax, Int(min(gasLimit, TransactionSender.gasMax) / 10 * 9 / gasEach)))
+    }
+
     public init(height: Height, hash: Hash32, timestamp: UInt64, gasLimit: Gas, baseFee: UInt256) {
         (self.height, self.hash, self.timestamp) = (height, hash, timestamp)
         (self.gasLimit, self.baseFee) = (gasLimit, baseFee)

@@ -18,6 +18,8 @@ public struct PendingTransaction: Sendable {
     let era: UInt64
     /// The chain's height when it was first seen in the pool, or last offered to other nodes.
     var offeredAt: Height?
+    /// The height since which it is the sender's first.
+    var firstSince: Height?
     public internal(set) var waitReason = WaitReason.inPool
 
     public var nonce: UInt64 { transaction.nonce }

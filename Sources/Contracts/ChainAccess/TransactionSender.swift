@@ -15,12 +15,15 @@ public struct TransactionSender: Sendable {
 
     private let key: AccountKey
     private let policy: FeePolicy
-    private let ownsAccount: Bool
+    /// Nil unless it owns the account.
+    private let blockedBlocksMax: Height?
     private var submitted: UInt64 = 0
     private var updates: UInt64 = 0
     private var staleUpdates = 0
     /// The foreign nonce that holds up `pending`, and the height at which that was first seen.
     private var blocked: (nonce: UInt64, since: Height)?
+    /// The fees of the last attempt to cancel that nonce.
+    private var cancellation: (nonce: UInt64, fees: FeeOffer)?
     /// The latest calls that have run out of gas, oldest first.
     private var underestimated: [ContractCall] = []
 
@@ -39,11 +42,31 @@ public struct TransactionSender: Sendable {
     static let staleUpdatesMax = 100
     private static let underestimatedMax: Int = 16
     private static let transferGas: Gas = 21_000
+    /// Enough for a typical duty, such as answering the close of a channel.
+    private static let dutyGas: Gas = 300_000
+    /// Blocks after which a pending transaction is an `obstacle`.
+    static let overdueBlocks: Height = 12
 
-    /// - Parameter ownsAccount: Whether nobody else sends from the account. A stuck transaction that an earlier process
-    ///   left in the pool is then cancelled.
-    public init(key: AccountKey, fees policy: FeePolicy = .prompt, ownsAccount: Bool = false) {
-        (self.key, account, self.policy, self.ownsAccount) = (key, key.address, policy, ownsAccount)
+    /// - Parameters:
+    ///   - ownsAccount: Whether nobody else sends from the account. A stuck transaction that an earlier process left in
+    ///     the pool is then cancelled.
+    ///   - hasDeadlines: Whether that must happen as soon as two blocks have passed it over.
+    public init(
+        key: AccountKey, fees policy: FeePolicy = .prompt, ownsAccount: Bool = false, hasDeadlines: Bool = false
+    ) {
+        (self.key, account, self.policy) = (key, key.address, policy)
+        blockedBlocksMax = !ownsAccount ? nil : hasDeadlines ? 2 : Self.blockedBlocksMax
+    }
+
+    /// Why the first pending transaction has been passed over for many blocks. Its owner reports that as a health finding.
+    public private(set) var obstacle: String?
+
+    /// Why an agent with this balance could not act when a duty arises. Nil if it could.
+    public static func shortage(of account: Address, balance: UInt256, baseFee: UInt256) -> String? {
+        guard !baseFee.isZero, balance / UInt256(dutyGas) < FeeOffer(price: baseFee, tip: FeePolicy.tip).cap else {
+            return nil
+        }
+        return "\(account) has \(balance.formattedKLAY), which does not pay for the gas of a transaction"
     }
 
     /// A gas limit for `call`, a quarter above the estimate, or twice that if the call has run out of gas before.
@@ -70,7 +93,7 @@ public struct TransactionSender: Sendable {
 
     /// Signs `call` with the next free nonce and submits it. If this throws, nothing was sent.
     ///
-    /// - Parameter gasLimit: Nil to estimate it.
+    /// - Parameter gasLimit: Nil to estimate it. It is lowered to the gas limit of a block.
     @discardableResult
     public mutating func submit(
         _ call: ContractCall, gasLimit: Gas? = nil, on chain: some ChainView
@@ -78,7 +101,7 @@ public struct TransactionSender: Sendable {
         guard pending.count < Self.pendingMax else {
             throw .failed("cannot send from \(account)", reason: "\(Self.pendingMax) transactions are pending already")
         }
-        let gas = if let gasLimit { gasLimit } else { try await self.gasLimit(for: call, on: chain) }
+        var gas: Gas = if let gasLimit { gasLimit } else { try await self.gasLimit(for: call, on: chain) }
         let balance = try await chain.balance(of: account)
         let fees = policy.offer(at: try await chain.fees(), balance: balance)
         var attempts = 0
@@ -94,6 +117,11 @@ public struct TransactionSender: Sendable {
             } catch {
                 let isNonceUsed = [.alreadyKnown, .nonceTooLow, .nonceTaken].contains(error.rejection)
                 if isNonceUsed, attempts < Self.nonceAttemptsMax { continue }
+                if error.rejection == .aboveBlockGasLimit, case let limit = try await chain.head().gasLimit, limit < gas
+                {
+                    gas = limit
+                    continue
+                }
                 if balance.isZero, error.rejection == .insufficientFunds {
                     throw .failed("\(account) has no KLAY on chain \(chain.chainID) to pay for gas", reason: "\(error)")
                 }
@@ -134,6 +162,9 @@ public struct TransactionSender: Sendable {
         guard staleUpdates == 0 || staleUpdates > Self.staleUpdatesMax else { return [] }
         era = progress.era
         let fees = used.count < pending.count ? try await chain.fees() : nil
+        // The council may have lowered the gas limit below that of a transaction which blocks pass over.
+        let isPassedOver: Bool = fees != nil && (pending[0].firstSince ?? progress.head) + 1 < progress.head
+        let gasMax: Gas = isPassedOver ? try await chain.head().gasLimit : .max
 
         var results: [(id: PendingTransaction.ID, result: TransactionResult)] = []
         var remaining: [PendingTransaction] = []
@@ -148,14 +179,24 @@ public struct TransactionSender: Sendable {
             } else if entry.era != era, entry.nonce >= progress.pendingNonce {
                 result = .rolledBack
             } else if let fees {
-                result = await keepInPool(&entry, progress, fees, on: chain)
+                result = await keepInPool(&entry, progress, fees, gasMax: gasMax, on: chain)
             }
             if case .included(let receipt) = result { noteGasUse(of: entry, receipt) }
             if let result { results.append((entry.id, result)) } else { remaining.append(entry) }
         }
         pending = remaining
         if let fees { await unblock(progress, fees, on: chain) }
+        noteObstacle(at: progress.head)
         return results
+    }
+
+    private mutating func noteObstacle(at head: Height) {
+        guard let first = pending.first else { return obstacle = nil }
+        let since: Height = min(head, first.firstSince ?? head)
+        pending[0].firstSince = since
+        obstacle =
+            head - since < Self.overdueBlocks
+            ? nil : "\(first.transaction.hash.hex) is still pending: \(first.waitReason)"
     }
 
     /// An inner call that runs out of gas leaves each caller a 64th of its gas (EIP-150), so some remains unused.
@@ -165,12 +206,15 @@ public struct TransactionSender: Sendable {
         underestimated = (underestimated + [entry.call]).suffix(Self.underestimatedMax)
     }
 
-    /// Makes sure that the node has `entry` with a fee cap that covers the base fee.
+    /// Makes sure that the node has `entry` with a fee cap that covers the base fee, and a gas limit that fits.
     private func keepInPool(
-        _ entry: inout PendingTransaction, _ progress: AccountProgress, _ level: FeeLevel, on chain: some ChainView
+        _ entry: inout PendingTransaction, _ progress: AccountProgress, _ level: FeeLevel, gasMax: Gas,
+        on chain: some ChainView
     ) async -> TransactionResult? {
-        let (isMissing, isUnderpriced) = (entry.nonce >= progress.pendingNonce, entry.fees.cap < level.baseFee)
-        guard isMissing || isUnderpriced else {
+        let (isMissing, isOutdated) = (
+            entry.nonce >= progress.pendingNonce, entry.fees.cap < level.baseFee || entry.transaction.gasLimit > gasMax
+        )
+        guard isMissing || isOutdated else {
             entry.waitReason = .inPool
             // A node can receive blocks through a peer, and still be unable to pass transactions on to validators.
             let offeredAt = entry.offeredAt ?? progress.head
@@ -181,14 +225,18 @@ public struct TransactionSender: Sendable {
         }
         guard entry.waitReason == .inPool || updates.isMultiple(of: Self.retryPeriod) else { return nil }
         var transaction = entry.transaction
-        if isUnderpriced {
-            let fees = policy.offer(at: level, balance: .max).replacing(entry.fees)
-            transaction = sign(entry.call, nonce: entry.nonce, gasLimit: transaction.gasLimit, fees: fees, on: chain)
+        if isOutdated {
+            // Replacing what fits into no block needs no higher fees, which the account may be unable to pay.
+            let fees: FeeOffer =
+                entry.fees.cap >= level.baseFee
+                ? entry.fees : policy.offer(at: level, balance: .max).replacing(entry.fees)
+            transaction = sign(
+                entry.call, nonce: entry.nonce, gasLimit: min(transaction.gasLimit, gasMax), fees: fees, on: chain)
         }
         var failure: ChainError?
         do throws(ChainError) { try await chain.submit(transaction) } catch { failure = error }
         if failure?.rejection == .alreadyKnown { failure = nil }
-        if isUnderpriced, failure?.isUnavailable ?? true { entry.reprice(to: transaction) }
+        if isOutdated, failure?.isUnavailable ?? true { entry.reprice(to: transaction) }
         entry.waitReason = failure.map { .notAccepted($0) } ?? .inPool
         guard isMissing, case .rejected(let rejection) = failure, [.insufficientFunds, .other].contains(rejection.kind)
         else { return nil }
@@ -203,9 +251,11 @@ public struct TransactionSender: Sendable {
         // Until a block has passed it over, the foreign transaction is merely earlier in the queue.
         guard progress.head > since || progress.pendingNonce <= progress.nonce else { return }
         var reason = WaitReason.behind(nonce: progress.nonce, account: account)
-        if ownsAccount, progress.head >= since + Self.blockedBlocksMax {
-            // Its fees are unknown, but a sender like this one paid no more than the current offer.
-            let offer = policy.offer(at: level, balance: .max)
+        if let blockedBlocksMax, progress.head >= since + blockedBlocksMax {
+            // Its fees are unknown, but each attempt doubles the offer until the pool accepts it.
+            let offer: FeeOffer =
+                cancellation.flatMap { $0.nonce == progress.nonce ? $0.fees : nil }
+                ?? policy.offer(at: level, balance: .max)
             let fees = offer.cap.isZero ? offer : FeeOffer(tip: offer.tip * 2, cap: offer.cap * 2)
             let empty = ContractCall(to: account)
             blocked = (progress.nonce, progress.head)
@@ -214,6 +264,7 @@ public struct TransactionSender: Sendable {
                     sign(empty, nonce: progress.nonce, gasLimit: Self.transferGas, fees: fees, on: chain))
             } catch {
                 reason = .notAccepted(error)
+                if error.rejection == .nonceTaken, fees.cap >> 128 == 0 { cancellation = (progress.nonce, fees) }
             }
         }
         for index in pending.indices { pending[index].waitReason = reason }

@@ -33,6 +33,9 @@ struct CourtActionSender: Sendable {
     private struct Failures {
         private(set) var count = 0
         private(set) var lastHeight: Height?
+        /// The latest warning, once the action has failed too often for a lost race.
+        private(set) var problem: String?
+        private static let racesMax: Int = 3
         /// The failures that the action itself caused, unlike a full pool or a rollback.
         var rejections = 0
 
@@ -40,6 +43,7 @@ struct CourtActionSender: Sendable {
             _ reason: String, to action: CourtAction, at height: Height, _ events: inout [CourtAgentEvent]
         ) {
             (count, lastHeight) = (count + 1, height)
+            if count > Self.racesMax { problem = "could not \(action.wording.goal): \(reason)" }
             if count.nonzeroBitCount == 1 { events.append(.warning("could not \(action.wording.goal): \(reason)")) }
         }
     }
@@ -68,6 +72,7 @@ struct CourtActionSender: Sendable {
         sender = TransactionSender(key: settings.key, ownsAccount: settings.onlyTask == nil)
     }
 
+    var problem: String? { sender.obstacle ?? failures.values.compactMap(\.problem).min() }
     var isIdle: Bool { submissions.isEmpty }
 
     func isPending(_ subject: CourtAction.Subject) -> Bool { submissions.contains { $0.action.subject == subject } }

@@ -162,3 +162,8 @@ package enum CourtAgentEvent: Hashable, Sendable {
         }
     }
 }
+
+extension CourtAgent {
+    /// Why it cannot make a move that is due.
+    package var problem: String? { actions.problem }
+}

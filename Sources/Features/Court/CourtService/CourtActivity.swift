@@ -3,9 +3,10 @@ import ChainClient
 import CourtContracts
 import NodeHost
 import Primitives
+import Synchronization
 
 /// Detects new moves in the court from inside a node, so that an idle challenger costs almost nothing.
-package struct CourtActivity: Sendable {
+package final class CourtActivity: Sendable {
     /// Changes with every new move and every rollback.
     struct Mark: Equatable {
         let rollbacks: Int
@@ -14,6 +15,10 @@ package struct CourtActivity: Sendable {
 
     let node: NodeContext
     let follower: ChainFollower = ChainFollower()
+    /// Why the challenger cannot make a move that is due.
+    let problem: Mutex<String?> = Mutex(nil)
+
+    init(node: NodeContext) { self.node = node }
 
     /// Nil if the store cannot be read. The challenger then uses JSON-RPC, which reports the error.
     var mark: Mark? {

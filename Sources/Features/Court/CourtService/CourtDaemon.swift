@@ -5,6 +5,7 @@ import Configuration
 import Coordination
 package import CourtAgents
 package import Primitives
+import Synchronization
 
 /// Runs a solver or a challenger against real nodes.
 package struct CourtDaemon: Sendable {
@@ -47,6 +48,7 @@ package struct CourtDaemon: Sendable {
             let mark: CourtActivity.Mark? = activity?.mark
             if let mark, mark == idleAt { return idle }
             let (events, failure) = await agent.step(on: chain)
+            activity?.problem.withLock { [problem = agent.problem] in $0 = problem }
             for event in events {
                 let line = event.text(node: chain.address.endpoint.description)
                 if case .warning = event { warn(line) } else { log(line) }

@@ -4,9 +4,11 @@ import ChainClient
 import Configuration
 import Coordination
 package import CourtAgents
+import Health
 import Logging
 package import NodeHost
 import Primitives
+import Synchronization
 import Validation
 import Waiting
 
@@ -24,6 +26,9 @@ extension RangerChallenger {
         }
         guard node.settings.role == .ranger, node.settings.rangersChallenge != .never else { return result }
         result.agents = [{ await run(in: node, activity) }]
+        result.healthChecks = { _ in
+            HealthCheck.agent("challenger", of: node.settings.name, blockedBy: activity.problem.withLock { $0 })
+        }
         result.agentReport = { request in
             guard request.target(on: node.chain.rules.chainID) != nil, activity.hasMoves else {
                 return PositionReport(.reached)

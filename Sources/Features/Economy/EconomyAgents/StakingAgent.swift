@@ -41,6 +41,10 @@ public struct StakingAgent: Sendable {
     /// The last offer that was too low to replace the pool's transaction with the same nonce.
     private var outbid: (nonce: UInt64, fees: FeeOffer)?
 
+    private var shortage: String?
+    /// How many transactions in a row have had to be replaced.
+    private var lateCount: Int = 0
+
     /// Proofs that are kept.
     public static let findsMax = 64
     static let drillBlocksMax = 16
@@ -58,6 +62,11 @@ public struct StakingAgent: Sendable {
     }
 
     public var address: Address { key.address }
+
+    /// Why it cannot send its transactions.
+    public var problem: String? {
+        shortage ?? (lateCount < 2 ? nil : "no block has included the last \(lateCount) transactions of \(address)")
+    }
 
     /// Takes up a fault that the node knows of. A ranger claims it. A validator looks for its own drill block in the
     /// proof, which is how it finds that block again after a restart.
@@ -134,13 +143,16 @@ public struct StakingAgent: Sendable {
     public mutating func act<Ledger: LedgerReader>(
         after head: ChainHead, reading ledger: Ledger, _ archive: some BlockArchive, on chain: ChainSpec
     ) throws(Ledger.Failure) -> Transaction? {
-        guard let account = try ledger.account(address) else { return nil }
+        let found: Account? = try ledger.account(address)
+        shortage = TransactionSender.shortage(
+            of: address, balance: found?.balance ?? 0, baseFee: head.header.baseFeePerGas)
+        guard let account = found else { return nil }
         var isLate = false
         if let pending, account.nonce <= pending.nonce {
             guard head.height >= pending.since + Self.patience else { return nil }
             isLate = true
         }
-        pending = nil
+        (pending, lateCount) = (nil, isLate ? lateCount + 1 : 0)
         let sandbox = Sandbox(chain, after: head, reading: ledger)
         guard let (order, gasUsed) = try nextOrder(after: head.height, in: sandbox, archive) else { return nil }
         pending = (account.nonce, head.height)
