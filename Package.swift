@@ -101,8 +101,8 @@ let featureRules: [Target] = [
     pure(
         "ShardAgents",
         uses: [
-            "Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "ChildChainContracts", "ChildChainAgents",
-            "ShardContracts",
+            "Primitives", "Crypto", "ABI", "Chain", "Validation", "ChainAccess", "ChildChainContracts",
+            "ChildChainAgents", "ShardContracts",
         ]),
 ]
 
@@ -250,9 +250,10 @@ let featureServices: [Target] = [
     shell(
         "ShardService",
         uses: [
-            "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "ChainAccess",
-            "OffChain", "ChildChainAgents", "ShardContracts", "ShardAgents", "Coordination", "RPCServer", "EthRPC",
-            "Configuration", "ChainClient", "NodeHost", "ServiceHost", "ChildChainService", .logging,
+            "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "EVM", "Chain", "Validation", "Calls",
+            "ChainAccess", "OffChain", "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents",
+            "Coordination", "RPCServer", "EthRPC", "Configuration", "ChainClient", "NodeHost", "ServiceHost",
+            "ChildChainService", .logging,
         ]),
     shell(
         "GatewayService",
@@ -437,6 +438,12 @@ let samples: [Target] = [
     pure("ContractCases", uses: ["Primitives", "Crypto", "ABI", "EVM", "NativeCalls"]),
     pure("SealMaker", uses: ["Primitives", "Crypto", "EVM", "Chain", "Validation", "EthereumChain", "Seals"]),
     shell("FuzzCases", uses: ["Primitives", "Crypto", "EVM", "Fixtures"]),
+    shell(
+        "MessageCases",
+        uses: [
+            "Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "ChainAccess", "ChildChainContracts",
+            "ChildChainAgents", "ShardContracts", "ShardAgents", "Simulator", "ShardSimulator", "FuzzCases",
+        ]),
     pure("WasmCases", uses: ["Primitives", "Wasm"]),
     pure(
         "CourtCases",
@@ -485,7 +492,10 @@ let trials: [Target] = [
         uses: ["Primitives", "JSON", "Configuration", "ChainClient", "Launcher", "Fixtures", .arguments]),
     program(
         "fuzz", in: "Tests/Fuzz",
-        uses: ["Platform", "Primitives", "EVM", "FuzzCases", "CourtCases", "ProofCases", "RPCCases", .arguments],
+        uses: [
+            "Platform", "Primitives", "EVM", "FuzzCases", "MessageCases", "CourtCases", "ProofCases", "RPCCases",
+            .arguments,
+        ],
         exclude: ["compare.py", "specs_oracle.py", "requirements.txt"]),
     program(
         "wasm-trial", in: "Tests/WasmTrial", uses: ["Primitives", "Crypto", "Wasm", "WasmCases"],
@@ -568,7 +578,8 @@ let tests: [Target] = [
         "ShardTests",
         uses: [
             "Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "ChainAccess", "NativeCalls",
-            "ChildChainContracts", "ShardContracts", "ShardAgents", "SystemContracts", "Simulator", "ShardSimulator",
+            "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents", "SystemContracts", "Simulator",
+            "ShardSimulator", "MessageCases",
         ]),
     tests("HealthTests", uses: ["Primitives", "Health", "EconomyAgents", "ChildChainAgents", "CourtAgents"]),
     tests("ConsensusTests", uses: ["Primitives", "Crypto", "Chain", "Consensus"]),

@@ -3,6 +3,7 @@ import CourtCases
 import EVM
 import Foundation
 import FuzzCases
+import MessageCases
 import Primitives
 
 /// Runs random contracts, random fault proofs or random requests, case after case, and checks what must hold for each.
@@ -18,11 +19,13 @@ struct FuzzCommand: AsyncParsableCommand {
             """)
 
     enum Kind: String, ExpressibleByArgument, CaseIterable {
-        case evm, proofs, rpc, court
+        case evm, proofs, rpc, court, messages
     }
 
     @Option(
-        help: "evm for contracts, proofs for fault proofs that must not hold, rpc for requests, court for disputes.")
+        help: ArgumentHelp(
+            "evm for contracts, proofs for fault proofs that must not hold, rpc for requests, court for disputes, "
+                + "messages for shards and child chains against a plain chain."))
     var kind = Kind.evm
 
     @Flag(help: "Instead, change each byte of three fault proofs to every other value.")
@@ -77,6 +80,8 @@ struct FuzzCommand: AsyncParsableCommand {
                 try await requests.runCase(next, patience)
             } else if let proofs {
                 try proofs.runCase(next, patience)
+            } else if kind == .messages {
+                try await compareMessages(next, patience)
             } else if kind == .court {
                 try playGame(next, patience)
             } else {
@@ -101,6 +106,17 @@ struct FuzzCommand: AsyncParsableCommand {
             throw ExitCode.failure
         }
         write("\(seed) \(result.digest.hex.dropFirst(2).prefix(16))\n")
+    }
+
+    private func compareMessages(_ seed: UInt64, _ patience: Patience) async throws {
+        patience.begin(seed)
+        do {
+            var run = MessageCase(seed: seed)
+            write("\(seed) shards \(try await run.runOnShards()), child \(try await run.runOnChild())\n")
+        } catch {
+            note("seed \(seed): \(error); again: fuzz --kind messages --seed \(seed) --count 1")
+            throw ExitCode.failure
+        }
     }
 
     private func playGame(_ seed: UInt64, _ patience: Patience) throws {

@@ -1,6 +1,6 @@
 import EVM
 import Fixtures
-import Primitives
+public import Primitives
 
 /// Writes random code that has something to do: operands that fit, jumps that land, contracts that make contracts.
 ///
@@ -13,6 +13,10 @@ struct CodeWriter {
         var addresses: [Address]
         /// No loops and no calls of the contract itself: behind its one call of itself it goes deep but not wide.
         var isStraight = false
+        /// If set, the code has none of these opcodes, and names no account but `addresses` and its own creations.
+        var excludedOpcodes: Set<UInt8>?
+        /// If set, BALANCE and EXTCODEHASH name only these.
+        var inspected: [Address]?
     }
 
     private enum Target {
@@ -145,7 +149,7 @@ struct CodeWriter {
         case 85..<88: shuffle()
         case 88..<92: callPrecompile()
         case 92..<97 where nesting > 0: create(nesting: nesting)
-        case 97 where !setting.isStraight && chance(1, of: 8):
+        case 97 where !setting.isStraight && setting.excludedOpcodes == nil && chance(1, of: 8):
             emit(drawOpcode())
             height = 0
         default: write(pick(OpcodeShape.memory))
@@ -154,7 +158,12 @@ struct CodeWriter {
 
     /// An opcode with operands under it, and what becomes of its result.
     private mutating func write(_ shape: OpcodeShape) {
-        for operand in shape.operands.reversed() { pushOperand(operand) }
+        guard setting.excludedOpcodes?.contains(shape.opcode) != true else { return }
+        if let inspected = setting.inspected, shape.opcode == 0x31 || shape.opcode == 0x3f {
+            push(UInt256(inspected[numbers.below(inspected.count)]))
+        } else {
+            for operand in shape.operands.reversed() { pushOperand(operand) }
+        }
         emit(shape.opcode, takes: shape.operands.count, leaves: shape.results)
         if shape.results > 0 { settle() }
     }
@@ -287,7 +296,8 @@ struct CodeWriter {
         case .length: chance(1, of: 10) ? 0 : drawSize(usual: 100, seldom: 3_000)
         case .slot: chance(1, of: 20) ? drawWord() : UInt256(UInt64(numbers.below(5)))
         case .address:
-            chance(1, of: 20) ? drawWord() : UInt256(setting.addresses[numbers.below(setting.addresses.count)])
+            chance(1, of: 20) && setting.excludedOpcodes == nil
+                ? drawWord() : UInt256(setting.addresses[numbers.below(setting.addresses.count)])
         case .gas: chance(1, of: 10) ? drawWord() : UInt256(UInt64(numbers.below(100_000)))
         case .value: chance(7, of: 10) ? 0 : chance(1, of: 8) ? drawWord() : UInt256(UInt64(numbers.below(1_000)))
         case .blockNumber: UInt256(FuzzCase.blockNumber &+ 2 &- UInt64(numbers.below(262)))
@@ -351,4 +361,14 @@ struct CodeWriter {
     private mutating func chance(_ favourable: Int, of all: Int) -> Bool {
         numbers.below(all) < favourable
     }
+}
+
+/// A random contract whose results can be compared between chains.
+public func randomContract(
+    seed: UInt64, naming addresses: [Address], inspecting inspected: [Address]?, without opcodes: Set<UInt8>
+) -> Bytes {
+    var writer = CodeWriter(
+        CodeWriter.Setting(fork: .osaka, addresses: addresses, excludedOpcodes: opcodes, inspected: inspected),
+        SeededNumbers(seed: seed))
+    return writer.writeContract(nesting: 2, statements: 4 + Int(seed % 24))
 }

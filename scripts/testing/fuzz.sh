@@ -13,7 +13,7 @@ remove_fuzz_run() {
 # Two processes run the same random cases and must agree; neither may crash, hang or find a fault.
 run_fuzz() {
     local minutes=10 seed=$((RANDOM * 32768 + RANDOM + 1)) oracle='' count=2000
-    local usage="usage: scripts/test fuzz [--kind evm|proofs|rpc|court] [--minutes M] [--seed N] [--with revm|specs [--count N]]"
+    local usage="usage: scripts/test fuzz [--kind evm|proofs|rpc|court|messages] [--minutes M] [--seed N] [--with revm|specs [--count N]]"
     while [ "$#" -gt 0 ]; do
         [ "$#" -ge 2 ] || die "$usage"
         case $1 in

@@ -6,10 +6,13 @@ extension FeatureEntry {
     package static let stagedProofs = FeatureEntry(name: "stagedProofs")
     /// The amendment with which the cheat codes of a development chain are overrides instead of transactions.
     package static let overrides = FeatureEntry(name: "overrides")
+    /// The amendment with which a cross-chain message runs like a transaction of its own, and cannot block its lane.
+    package static let isolatedMessages: FeatureEntry = FeatureEntry(name: "isolatedMessages")
 }
 
 extension ChainRules {
     package var hasSafeSlashing: Bool { feature(named: FeatureEntry.safeSlashing.name) != nil }
     package var hasStagedProofs: Bool { feature(named: FeatureEntry.stagedProofs.name) != nil }
+    package var hasIsolatedMessages: Bool { feature(named: FeatureEntry.isolatedMessages.name) != nil }
     package var hasOverrides: Bool { isForDevelopment && feature(named: FeatureEntry.overrides.name) != nil }
 }

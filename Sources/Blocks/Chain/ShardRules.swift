@@ -76,7 +76,11 @@ public struct ShardIdentity: Hashable, Sendable {
     public let rules: ShardRules
     public let number: UInt8
 
-    public init(rules: ShardRules, number: UInt8) { (self.rules, self.number) = (rules, number) }
+    public let hasIsolatedMessages: Bool
+
+    public init(rules: ShardRules, number: UInt8, hasIsolatedMessages: Bool = false) {
+        (self.rules, self.number, self.hasIsolatedMessages) = (rules, number, hasIsolatedMessages)
+    }
 }
 
 extension ChainRules {
@@ -86,7 +90,7 @@ extension ChainRules {
     /// Nil unless this is a shard.
     public var shard: ShardIdentity? {
         guard parent != nil, let shards, let number = shards.number(ofChain: chainID) else { return nil }
-        return ShardIdentity(rules: shards, number: number)
+        return ShardIdentity(rules: shards, number: number, hasIsolatedMessages: hasIsolatedMessages)
     }
 }
 
@@ -126,4 +130,17 @@ public struct DirectoryEntry: Hashable, Sendable {
     public func supersedes(_ other: DirectoryEntry) -> Bool {
         isContract == other.isContract ? version > other.version : isContract
     }
+}
+
+/// Where a shard with `isolatedMessages` keeps what it knows of the root, in the storage of `SystemAddress.shards`.
+public enum RootSlots {
+    /// The seconds by which the root's clock is ahead.
+    public static let clockOffset: UInt256 = 3
+    /// The lowest height within reach of BLOCKHASH whose hash is unknown.
+    public static let firstMissingHash: UInt256 = 4
+    /// How far back BLOCKHASH reaches.
+    public static let hashesMax: Height = 256
+
+    /// It holds zero while the hash is unknown.
+    public static func hash(of height: Height) -> UInt256 { UInt256(1_024 + height % (hashesMax + 1)) }
 }

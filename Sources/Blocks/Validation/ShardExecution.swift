@@ -1,5 +1,5 @@
 package import ABI
-import Chain
+package import Chain
 import EVM
 package import Primitives
 
@@ -11,6 +11,8 @@ package enum ShardHooks {
     /// Takes an `AccountActivity`. If it reverts, the transaction fails with that reason.
     package static let settle = ABIMethod<([Address], [Address], [Address], [Address]), Void>.nonpayable(
         "settle", "credited", "created", "creators", "balancesRead")
+    /// The accounts that a transaction or a message has used besides its recipient. The router orders by them.
+    package static let accessed: ContractEvent<[Address]> = ContractEvent("Accessed", .plain("accounts"))
 }
 
 /// How a transaction runs on a shard (docs/shard-protocol.md). One that concerns only local accounts pays for two reads
@@ -22,28 +24,16 @@ struct ShardExecution {
     /// The hooks are not paid for: a wallet gives a transfer 21,000 gas, wherever its recipient lives.
     private static let hookGas: Gas = 1 << 40
 
-    /// Why the shard must not include the transaction. Relayers and voters live anywhere, so any account may call a
-    /// native contract, if it signs for this very shard.
-    func breach<State: StateReader>(
-        by sender: Address, in journal: inout Journal<State>
-    ) throws(State.Failure) -> String? {
-        let isForShard: Bool = transaction.chainID == shard.rules.chainID(ofShard: shard.number)
-        if isForShard, transaction.to.map(SystemAddress.nativeRange.contains) == true { return nil }
-        let entry: DirectoryEntry = try entry(of: sender, in: &journal)
-        if entry.isActive(on: shard.number) { return nil }
-        return entry.isMoving ? "one that is moving" : "one of shard \(entry.home)"
-    }
-
     /// - Parameter execute: Runs a message on `machine`.
     func run<State: StateReader>(
         _ message: CallMessage, in environment: Environment, on journal: inout Journal<State>, machine: Machine,
         executing execute: (inout Journal<State>, CallMessage, Environment) throws(State.Failure) -> Outcome
     ) throws(State.Failure) -> Outcome {
         var environment: Environment = environment
-        environment.shardTransaction = transaction.hash
+        (environment.shardTransaction, environment.chargesNewAccounts) = (transaction.hash, !shard.hasIsolatedMessages)
         if let recipient = transaction.to, try !isLocal(recipient, in: &journal) {
             let input: Bytes = ShardHooks.forward.data(
-                (message.caller, recipient, message.value, message.gas, message.input))
+                (message.caller, recipient, message.value, message.gas + accessListCredit, message.input))
             let outcome: Outcome = try execute(&journal, Self.hook(input), environment)
             // The gas travels with the message, and none of it comes back.
             return Outcome(status: outcome.status, gasLeft: outcome.succeeded ? 0 : message.gas, created: nil)
@@ -52,14 +42,17 @@ struct ShardExecution {
             return try execute(&journal, message, environment)
         }
         // Contracts see the same chain id and block numbers on every shard. Votes count the shard's own blocks.
-        if transaction.to != SystemAddress.council {
-            environment.block.chainID = shard.rules.chainID
-            environment.block.number = try journal.peek(SystemAddress.shards, DirectoryEntry.rootHeightSlot)
-                .truncatedToUInt64
-        }
+        if transaction.to != SystemAddress.council { try shard.showRoot(in: &environment, &journal) }
         let checkpoint: Checkpoint = journal.checkpoint()
-        let outcome: Outcome = try execute(&journal, message, environment)
-        var activity: AccountActivity = journal.activity(since: checkpoint)
+        let outcome: Outcome
+        if let rules = ReadRules(shard), transaction.to.map(SystemAddress.nativeRange.contains) != true {
+            outcome = try rules.enforce(on: &journal, machine: machine) { (journal) throws(State.Failure) in
+                try execute(&journal, message, environment)
+            }.outcome
+        } else {
+            outcome = try execute(&journal, message, environment)
+        }
+        var activity: AccountActivity = journal.activity(since: checkpoint, isComplete: shard.hasIsolatedMessages)
         activity.credited = try foreign(among: activity.credited, in: &journal)
         // A delivery has judged each message by itself. If it failed as a whole, its lane would be blocked for ever.
         let isDelivery: Bool = transaction.to == SystemAddress.shards || transaction.to == SystemAddress.mailbox
@@ -74,22 +67,21 @@ struct ShardExecution {
         return Outcome(status: .reverted, gasLeft: outcome.gasLeft, created: nil)
     }
 
-    private static func hook(_ input: Bytes) -> CallMessage {
-        CallMessage(caller: SystemAddress.caller, target: .call(SystemAddress.shards), input: input, gas: hookGas)
+    /// The access list does not travel, so the message gets what the first accesses will cost instead (EIP-2929).
+    private var accessListCredit: Gas {
+        shard.hasIsolatedMessages
+            ? transaction.accessList.reduce(0) { $0 + 2_600 + 2_100 * Gas($1.storageKeys.count) } : 0
     }
 
-    private func entry<State: StateReader>(
-        of account: Address, in journal: inout Journal<State>
-    ) throws(State.Failure) -> DirectoryEntry {
-        let word: UInt256 = try journal.peek(SystemAddress.shards, DirectoryEntry.slot(of: account))
-        return DirectoryEntry(word: word, of: account, under: shard.rules)
+    private static func hook(_ input: Bytes) -> CallMessage {
+        CallMessage(caller: SystemAddress.caller, target: .call(SystemAddress.shards), input: input, gas: hookGas)
     }
 
     private func isLocal<State: StateReader>(
         _ account: Address, in journal: inout Journal<State>
     ) throws(State.Failure) -> Bool {
         if ShardRules.isOnEveryShard(account) { return true }
-        return try entry(of: account, in: &journal).isActive(on: shard.number)
+        return try shard.entry(of: account, in: &journal).isActive(on: shard.number)
     }
 
     private func foreign<State: StateReader>(
@@ -98,5 +90,47 @@ struct ShardExecution {
         var found: [Address] = []
         for account in accounts where try !isLocal(account, in: &journal) { found.append(account) }
         return found
+    }
+}
+
+extension ShardIdentity {
+    /// The sender's entry, if this shard must not include the transaction. Relayers and voters live anywhere, so any
+    /// account may call a native contract, if it signs for this very shard.
+    package func foreignSender<Failure>(
+        _ sender: Address, of transaction: Transaction, directory: (_ slot: UInt256) throws(Failure) -> UInt256
+    ) throws(Failure) -> DirectoryEntry? {
+        guard !isRelayed(transaction) else { return nil }
+        let entry: DirectoryEntry = DirectoryEntry(
+            word: try directory(DirectoryEntry.slot(of: sender)), of: sender, under: rules)
+        return entry.isActive(on: number) ? nil : entry
+    }
+
+    package func isRelayed(_ transaction: Transaction) -> Bool {
+        transaction.chainID == rules.chainID(ofShard: number)
+            && transaction.to.map(SystemAddress.nativeRange.contains) == true
+    }
+
+    func entry<State: StateReader>(of account: Address, in journal: inout Journal<State>) throws(State.Failure)
+        -> DirectoryEntry
+    {
+        DirectoryEntry(
+            word: try journal.peek(SystemAddress.shards, DirectoryEntry.slot(of: account)), of: account, under: rules)
+    }
+
+    package func refusal(ofBalanceOf account: Address, on home: UInt8) -> String {
+        "Shard: the balance of \(account) is on shard \(home). Pass it as an argument, or move the account "
+            + "to shard \(number) with `firetower shards move`"
+    }
+
+    /// Replaces this shard's chain id, height, time and block hashes with those that the router shows.
+    fileprivate func showRoot<State: StateReader>(in environment: inout Environment, _ journal: inout Journal<State>)
+        throws(State.Failure)
+    {
+        environment.block.chainID = rules.chainID
+        environment.block.number = try journal.peek(SystemAddress.shards, DirectoryEntry.rootHeightSlot)
+            .truncatedToUInt64
+        guard hasIsolatedMessages else { return }
+        environment.block.timestamp &+= try journal.peek(SystemAddress.shards, RootSlots.clockOffset).truncatedToUInt64
+        environment.blockHashCell = { (SystemAddress.shards, RootSlots.hash(of: $0)) }
     }
 }

@@ -21,6 +21,8 @@ public struct TransactionPolicy: Hashable, Sendable {
     public var takesKlaytnClaims: Bool = false
     /// Nil unless the chain is a shard.
     public var shard: ShardIdentity?
+    /// Whether a factory's contracts get a payee for a forced exit.
+    package var namesBeneficiaries: Bool = false
 
     public init(gasMax: Gas?, blobsMax: Int, takesClaims: Bool = false, economy: EconomyRules? = nil) {
         self.gasMax = gasMax
@@ -35,7 +37,11 @@ public struct TransactionPolicy: Hashable, Sendable {
             gasMax: rules.transactionGasMax, blobsMax: 0, takesClaims: rules.isForDevelopment, economy: rules.economy)
         (takesKlaytn, takesKlaytnClaims) = (rules.hasKlaytnTransactions, rules.hasOverrides)
         if rules.parent != nil { (envelopeBytesMax, shard) = (Self.shownBytesMax, rules.shard) }
+        namesBeneficiaries = rules.parent != nil && shard == nil && rules.hasIsolatedMessages
     }
+
+    /// A shard takes no tips, because its proposer may live on another shard.
+    public var waivesTips: Bool { shard?.hasIsolatedMessages == true }
 
     /// The longest transaction of a chain below another one, which somebody may have to show there: nodes take 128 KiB.
     private static let shownBytesMax = 96 << 10

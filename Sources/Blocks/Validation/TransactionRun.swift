@@ -51,7 +51,9 @@ private struct TransactionRun {
         self.transaction = transaction
         self.sender = sender
         self.context = context
-        price = transaction.effectiveGasPrice(baseFee: context.block.baseFeePerGas) ?? transaction.maxFeePerGas
+        let offered: UInt256 =
+            transaction.effectiveGasPrice(baseFee: context.block.baseFeePerGas) ?? transaction.maxFeePerGas
+        price = context.policy.waivesTips ? min(offered, context.block.baseFeePerGas) : offered
     }
 
     func apply<State: StateReader>(
@@ -140,7 +142,10 @@ private struct TransactionRun {
         guard !context.exemptions.contains(.senderShard) else { return }
         let found: String?
         do throws(State.Failure) {
-            found = try ShardExecution(shard: shard, transaction: transaction).breach(by: sender, in: &journal)
+            found = try shard.foreignSender(sender, of: transaction) { slot throws(State.Failure) in
+                try journal.peek(SystemAddress.shards, slot)
+            }
+            .map { $0.isMoving ? "one that is moving" : "one of shard \($0.home)" }
         } catch {
             throw .unreadable(error)
         }
@@ -260,6 +265,7 @@ private struct TransactionRun {
             caller: sender, target: transaction.to.map { .call($0) } ?? .create(nonce: transaction.nonce),
             value: transaction.value, input: transaction.data, gas: gas - spare)
         message.runsCode = transaction.klaytn?.fields.type.runsCode ?? true
+        let checkpoint: Checkpoint = journal.checkpoint()
         let outcome =
             if let shard = context.policy.shard {
                 try ShardExecution(shard: shard, transaction: transaction)
@@ -267,6 +273,9 @@ private struct TransactionRun {
             } else {
                 try execute(&journal, message, environment)
             }
+        if context.policy.namesBeneficiaries, outcome.gasLeft < message.gas {
+            try journal.nameBeneficiary(sender, ofContractsSince: checkpoint)
+        }
         let gasLeft = outcome.gasLeft == 0 ? 0 : outcome.gasLeft + spare
         let gasUsed = gasUsed(gasLeft: gasLeft, refund: journal.refund)
         let peakGasUsed = self.gasUsed(gasLeft: gasLeft, refund: 0)

@@ -54,6 +54,8 @@ extension SystemCall {
         _ key: Hash32, statement encoded: Bytes, on chain: ChainContext,
         _ body: (inout SystemCall, StagedStatement) throws(Failure) -> Void
     ) throws(Failure) {
+        // Its block would have a lower bound than the other messages count on.
+        try require(!journal.isInInnerTransaction, "a cross-chain message cannot verify a staged proof")
         let statement = try statement(encoded, on: chain)
         try closeSession(key, for: statement, on: chain)
         try charge(Self.rejectionGas)

@@ -15,7 +15,7 @@ package struct SystemCall<State: StateReader>: ~Copyable {
     /// Peb; the contract's already.
     package let value: UInt256
     /// What code sees that the contract calls.
-    private let environment: Environment
+    let environment: Environment
     /// No state may change: in a static call, and in a view.
     var isStatic: Bool
     var journal: Journal<State>
@@ -141,35 +141,6 @@ package struct SystemCall<State: StateReader>: ~Copyable {
         do throws(State.Failure) { return try change(&journal) } catch { throw .unreadable(error) }
     }
 
-    /// Calls `target` in the contract's name, whose code runs with `allowance` gas. What is left of that comes back.
-    ///
-    /// - Returns: Whether it succeeded, and what it returned or reverted with.
-    package mutating func run(
-        _ target: Address, value: UInt256, _ input: Bytes, gas allowance: Gas, on machine: Machine
-    ) throws(Failure) -> (succeeded: Bool, output: Bytes) {
-        let message = CallMessage(caller: address, target: .call(target), value: value, input: input, gas: allowance)
-        return try run(message, on: machine) { _ in }
-    }
-
-    /// The same for any caller, in an environment that `adjust` has changed.
-    package mutating func run(
-        _ message: CallMessage, on machine: Machine, adjust: (inout Environment) -> Void
-    ) throws(Failure) -> (succeeded: Bool, output: Bytes) {
-        try requireWritable()
-        try charge(message.gas)
-        var environment: Environment = environment
-        adjust(&environment)
-        do throws(State.Failure) {
-            let outcome = try journal.run(message, in: environment, on: machine)
-            gas.restore(outcome.gasLeft)
-            // Code that halts says nothing.
-            if case .halted(let halt) = outcome.status { return (false, RevertReason.message(halt.rawValue).output) }
-            return (outcome.succeeded, machine.output)
-        } catch {
-            throw .unreadable(error)
-        }
-    }
-
     // MARK: Balances
 
     /// Whether there is code at `account`, at the price of EXTCODEHASH (EIP-2929).
@@ -182,7 +153,10 @@ package struct SystemCall<State: StateReader>: ~Copyable {
     package mutating func code(of account: Address) throws(Failure) -> Bytes {
         try chargeAccess(to: account)
         let found = try read(account)
-        do throws(State.Failure) { return try journal.code(of: found) } catch { throw .unreadable(error) }
+        let code: Bytes
+        do throws(State.Failure) { code = try journal.code(of: found) } catch { throw .unreadable(error) }
+        guard journal.logRead(ofCode: found?.codeHash ?? .zero, bytes: code.count) else { throw .halted(.outOfGas) }
+        return code
     }
 
     /// Peb, at the price of BALANCE (EIP-2929).

@@ -12,6 +12,8 @@ public struct OfferedTransaction: Sendable, Hashable {
     public var isFromContract: Bool
     /// Who signed its authorizations (EIP-7702), as far as they recover.
     public var authorities: [Address]
+    /// Where the sender lives, if this shard cannot include the transaction.
+    public var foreignHome: DirectoryEntry?
     /// The sender's.
     var key: StoredKey = .legacy
     /// Fee payer and recipient of a transaction of Klaytn, unless they are its sender.

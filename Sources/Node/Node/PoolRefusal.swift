@@ -22,6 +22,7 @@ public enum PoolRefusal: Error, Sendable, Equatable, CustomStringConvertible {
     case futureReplacesPending
     case exceedsBlockGasLimit(limit: Gas)
     case senderIsContract(Address)
+    case foreignSender(Address, DirectoryEntry)
     case senderFull(limit: Int)
     case tooLarge(limit: Int, found: Int)
     case tooManyAuthorizations(limit: Int, found: Int)
@@ -58,6 +59,9 @@ public enum PoolRefusal: Error, Sendable, Equatable, CustomStringConvertible {
         case .futureReplacesPending: "future transaction tries to replace pending"
         case .exceedsBlockGasLimit(let limit): "exceeds block gas limit: at most \(limit)"
         case .senderIsContract(let sender): "sender not an eoa: address \(sender) has code"
+        case .foreignSender(let sender, let entry):
+            "sender is not on this shard: \(sender) \(entry.isMoving ? "is moving" : "lives on shard \(entry.home)"). "
+                + "Send through the router"
         case .senderFull(let limit): "account limit exceeded: pooled \(limit) txs"
         case .tooLarge(let limit, let found): "oversized data: transaction size \(found), limit \(limit)"
         case .tooManyAuthorizations(let limit, let found):

@@ -102,6 +102,10 @@ public struct TransactionPool: Sendable {
             throw .tooManyAuthorizations(limit: limits.authorizationsMax, found: transaction.authorizations.count)
         }
         guard !entry.isFromContract else { throw .senderIsContract(entry.sent.sender) }
+        // A peer may have seen the sender arrive already, and so may this node before a rollback.
+        if let home = entry.foreignHome, conditions.isLocal, !conditions.isRecalled {
+            throw .foreignSender(entry.sent.sender, home)
+        }
         guard let cost = transaction.costMax else {
             throw .insufficientFunds(balance: entry.account?.balance ?? .zero, need: .max)
         }
@@ -111,7 +115,7 @@ public struct TransactionPool: Sendable {
             slots: (bytes + limits.slotBytes - 1) / limits.slotBytes,
             replacing: inherits ? senders[entry.sent.sender]?.transaction(at: transaction.nonce) : nil)
         if takesKlaytn { try checkParties(of: pooled, entry) }
-        let newcomer = try place(pooled, PoolSender(entry), baseFee: conditions.baseFee)
+        let newcomer = try place(pooled, PoolSender(entry), baseFee: conditions.baseFee, gasLimit: conditions.gasLimit)
         for victim in try victims(for: newcomer, baseFee: conditions.baseFee) { remove(victim) }
         arrivals += 1
         return insert(pooled, entry)
@@ -139,7 +143,7 @@ public struct TransactionPool: Sendable {
 
     /// Checks `new` against what waits already, and tells what room it needs.
     private func place(
-        _ new: PooledTransaction, _ unknown: PoolSender, baseFee: UInt256
+        _ new: PooledTransaction, _ unknown: PoolSender, baseFee: UInt256, gasLimit: Gas
     ) throws(PoolRefusal) -> Newcomer {
         let sender = senders[new.sender] ?? unknown
         guard new.nonce >= sender.nonce else { throw .nonceTooLow(expected: sender.nonce, found: new.nonce) }
@@ -153,7 +157,10 @@ public struct TransactionPool: Sendable {
             throw .overdraft(balance: sender.balance, waiting: others, cost: new.cost)
         }
         if let old {
-            guard mayReplace(old, by: new) else { throw .replacementUnderpriced }
+            // The council may have lowered the gas limit below that of the old one.
+            guard mayReplace(old, by: new) || old.transaction.gasLimit > gasLimit else {
+                throw .replacementUnderpriced
+            }
         } else if sender.waiting.count >= limits.perSenderMax {
             throw .senderFull(limit: limits.perSenderMax)
         }

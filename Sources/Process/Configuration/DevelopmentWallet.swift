@@ -13,6 +13,9 @@ public struct DevelopmentWallet: Hashable, Sendable {
 
     /// Further accounts of a test network's mnemonic: those that its members are paid to.
     public static let rewardAccounts: Range<UInt32> = 1000..<2000
+    /// Those of channel and Plasma nodes. The genesis of a root chain funds the first `fundedServiceCount`.
+    public static let serviceAccounts: Range<UInt32> = 3000..<3064
+    public static let fundedServiceCount: Int = 16
 
     public init(mnemonic: String, accounts: Int) {
         self.mnemonic = mnemonic

@@ -34,6 +34,8 @@ public struct RPCConfiguration: Sendable {
     public var developmentAccounts: [AccountKey] = []
     /// The key of an account that is paid for blocks, where the node has it: it votes for the node's member.
     public var rewardKey: @Sendable (Address) -> AccountKey? = { _ in nil }
+    /// The key of a channel or Plasma node. The node signs for those, but does not list them.
+    public var serviceKey: @Sendable (Address) -> AccountKey? = { _ in nil }
     /// Host names that a request may name beyond localhost and IP addresses; "*" for any.
     public var hostNames: [String] = []
     /// Web origins that may call beyond those on loopback; "*" for any.

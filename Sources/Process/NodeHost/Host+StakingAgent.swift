@@ -58,6 +58,8 @@ extension Host {
         }
     }
 
+    var stakingProblem: String? { staking?.problem }
+
     /// Has this member hold a drill soon.
     ///
     /// - Returns: Why it cannot; nil where it will.

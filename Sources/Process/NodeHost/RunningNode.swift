@@ -7,6 +7,7 @@ package import Crypto
 import EconomyAgents
 import EthRPC
 import FaultProofs
+import Health
 package import Logging
 import Misconduct
 import NIOCore
@@ -266,10 +267,14 @@ package struct RunningNode {
             configuration.callObserver = { console.show($0, gas: $1) }
         }
         configuration.featureHealthChecks = extensions.compactMap(\.healthChecks)
+        configuration.featureHealthChecks.append { [host] _ in
+            HealthCheck.agent("staking", of: settings.name, blockedBy: await host.stakingProblem)
+        }
         configuration.eras = rollbacks(settings, coordinator, readers)
         configuration.developmentAccounts = try settings.developmentAccounts?.keys ?? []
         if let wallet = settings.developmentAccounts {
-            configuration.rewardKey = { wallet.rewardKey(of: $0) }
+            configuration.rewardKey = { wallet.key(of: $0, among: DevelopmentWallet.rewardAccounts) }
+            configuration.serviceKey = { wallet.key(of: $0, among: DevelopmentWallet.serviceAccounts) }
         }
         let testnet = HostTestnet(host: host, file: InjectionFile(in: settings.dataDirectory))
         return try await RPCServer.start(
@@ -346,10 +351,10 @@ extension DevelopmentWallet {
     /// Pays where a fault on purpose takes a fee payer: the last one, whose key people are least likely to change.
     fileprivate var sponsor: AccountKey? { try? HDWallet(mnemonic: mnemonic).account(UInt32(accounts - 1)) }
 
-    /// The key of an account that some member is paid to; nil where the mnemonic does not have it.
-    fileprivate func rewardKey(of address: Address) -> AccountKey? {
+    /// Nil if none of these accounts of the mnemonic has the address.
+    fileprivate func key(of address: Address, among indices: Range<UInt32>) -> AccountKey? {
         let wallet = HDWallet(mnemonic: mnemonic)
-        for index in Self.rewardAccounts {
+        for index in indices {
             if let key = try? wallet.account(index), key.address == address { return key }
         }
         return nil

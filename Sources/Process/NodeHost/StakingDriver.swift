@@ -23,6 +23,7 @@ struct StakingDriver {
 
     init(_ agent: StakingAgent) { self.agent = agent }
 
+    var problem: String? { agent.problem }
     var isRanger: Bool { agent.isRanger }
 
     mutating func add(_ fault: Fault) {

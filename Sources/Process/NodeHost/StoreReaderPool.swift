@@ -107,6 +107,9 @@ package final class StoreReaderPool: Sendable {
         var entry = OfferedTransaction(
             sent, account: account,
             isFromContract: !code.isEmpty && !isDelegation(code) && !sent.transaction.claimsSender)
+        entry.foreignHome = try rules?.shard?.foreignSender(sent.sender, of: sent.transaction) {
+            (slot) throws(StorageError) in try view.storage(SystemAddress.shards, slot, at: height)
+        }
         guard rules?.hasKlaytnTransactions == true else { return entry }
         try entry.readParties(
             account: { (address) throws(StorageError) in try view.account(address, at: height) },

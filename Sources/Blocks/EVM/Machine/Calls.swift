@@ -18,6 +18,7 @@ extension CallStack {
         let number = overlay.number(of: target)
         guard overlay.accounts[number].isLoaded else { return .need(.account(number)) }
         guard var code = overlay.code(of: number) else { return .need(.code(number)) }
+        overlay.logCode(of: number, bytes: code.count)
         var codeAddress: Address? = target
         var delegateNumber: Int?
         if environment.block.fork >= .prague, let delegate = code.delegate {
@@ -25,6 +26,7 @@ extension CallStack {
             guard overlay.accounts[named].isLoaded else { return .need(.account(named)) }
             guard let delegated = overlay.code(of: named) else { return .need(.code(named)) }
             (code, codeAddress, delegateNumber) = (delegated, nil, named)
+            overlay.logCode(of: named, bytes: code.count)
         }
         // From here on nothing is lacking.
         guard let input = range(firstRange), let output = range(firstRange + 2) else {
@@ -36,7 +38,9 @@ extension CallStack {
         if fork < .berlin { cost = fork.callGas }
         if let delegateNumber { cost += overlay.accessCost(delegateNumber, environment.block.fork) }
         if !value.isZero { cost += DynamicGas.callValue }
-        if isCall, overlay.isMade(number, by: value, fork) { cost += DynamicGas.newAccount }
+        if isCall, overlay.isMade(number, by: value, fork), environment.chargesNewAccounts {
+            cost += DynamicGas.newAccount
+        }
         let memoryEnd = max(input.end, output.end)
         let gas = grow(frame.memoryBase, from: frame.memoryCount, to: memoryEnd, gas: frame.gas) - cost
         guard gas >= 0 else { return halt(.outOfGas, &overlay, &tracer) }
@@ -50,7 +54,7 @@ extension CallStack {
         frames[level].stackCount -= firstRange + 4
         returnData.removeAll()
         let childGas = granted + (value.isZero ? 0 : DynamicGas.callStipend)
-        if let halt = refusal(of: value, by: frame.account, overlay) {
+        if let halt = refusal(of: value, by: frame.account, &overlay) {
             let bytes = Input.memory(start: frame.memoryBase + input.start, count: input.count)
             showRefused(halt, Self.kind(of: opcode), frame, target, value, bytes, childGas, gas - granted, &tracer)
             frames[level].gas += childGas
@@ -91,7 +95,7 @@ extension CallStack {
         let granted = environment.block.fork.keepsGasBack ? frame.gas - frame.gas / 64 : frame.gas
         let kind: TracedCall.Kind = creation.salt == nil ? .create : .create2
         let halt =
-            refusal(of: creation.value, by: frame.account, overlay) ?? (creator.nonce == .max ? .nonceOverflow : nil)
+            refusal(of: creation.value, by: frame.account, &overlay) ?? (creator.nonce == .max ? .nonceOverflow : nil)
         if let halt {
             let initCode = Input.memory(start: frame.memoryBase + creation.start, count: creation.count)
             showRefused(
@@ -122,11 +126,14 @@ extension CallStack {
         let number = overlay.number(of: heir)
         guard overlay.accounts[number].isLoaded else { return .need(.account(number)) }
         let balance = overlay.accounts[frame.account].current?.balance ?? 0
+        overlay.logBalance(of: frame.account)
         // Unlike others, SELFDESTRUCT pays nothing for a warm account.
         let access = overlay.accessCost(number, environment.block.fork)
         var cost = access == DynamicGas.warmAccess ? 0 : access
         let fork = environment.block.fork
-        if fork.keepsGasBack, overlay.isMade(number, by: balance, fork) { cost += DynamicGas.newAccount }
+        if fork.keepsGasBack, overlay.isMade(number, by: balance, fork), environment.chargesNewAccounts {
+            cost += DynamicGas.newAccount
+        }
         guard frame.gas >= cost else { return halt(.outOfGas, &overlay, &tracer) }
         frames[level].gas -= cost
         frames[level].stackCount -= 1
@@ -175,11 +182,13 @@ extension CallStack {
     }
 
     /// Why a call cannot be opened though its opcode runs: then it fails without a cost.
-    private func refusal(of value: UInt256, by payer: Int, _ overlay: borrowing Overlay) -> Halt? {
+    private func refusal(of value: UInt256, by payer: Int, _ overlay: inout Overlay) -> Halt? {
         // The outermost call has depth 0, so this many are open below the next one.
         if frames.count > MachineLimits.depthMax { return .callDepth }
         let balance = overlay.accounts[payer].current?.balance ?? 0
-        return balance < value ? .insufficientBalance : nil
+        guard balance < value else { return nil }
+        overlay.logBalance(of: payer)
+        return .insufficientBalance
     }
 
     private func target(of creation: Creation, _ frame: Frame, nonce: UInt64) -> Creation.Target {

@@ -63,6 +63,10 @@ public struct Environment: Sendable {
     public var feePayer: Address?
     /// On a shard: the transaction that has caused this execution, which may have started on another shard.
     public var shardTransaction: Hash32?
+    /// False on a shard, which cannot know whether an account of another shard exists.
+    package var chargesNewAccounts: Bool = true
+    /// Where BLOCKHASH reads, if `block.number` counts the blocks of another chain.
+    package var blockHashCell: (@Sendable (Height) -> (contract: Address, slot: UInt256))?
 
     public init(
         block: BlockEnvironment, origin: Address, gasPrice: UInt256 = 0, blobHashes: [Hash32] = [],

@@ -105,6 +105,7 @@ extension CallStack {
                 let number = overlay.number(of: Address(truncating: r.top))
                 if !overlay.accounts[number].isLoaded { return lack(.account(number), rule, r) }
                 guard let code = overlay.code(of: number) else { return lack(.code(number), rule, r) }
+                overlay.logCode(of: number, bytes: code.count)
                 r.gas &-= overlay.accessCost(number, environment.block.fork) &- DynamicGas.warmAccess
                 if r.gas < 0 { return .halted(.outOfGas) }
                 r.top = UInt256(UInt64(code.count))
@@ -112,6 +113,7 @@ extension CallStack {
                 let number = overlay.number(of: Address(truncating: r.top))
                 if !overlay.accounts[number].isLoaded { return lack(.account(number), rule, r) }
                 guard let code = overlay.code(of: number) else { return lack(.code(number), rule, r) }
+                overlay.logCode(of: number, bytes: code.count)
                 r.drop(1)
                 r.gas &-= overlay.accessCost(number, environment.block.fork) &- DynamicGas.warmAccess
                 if r.gas < 0 { return .halted(.outOfGas) }
@@ -151,7 +153,9 @@ extension CallStack {
             case .prevrandao: r.push(UInt256(environment.block.prevRandao))
             case .gaslimit: r.push(environment.block.gasLimit)
             case .chainid: r.push(environment.block.chainID)
-            case .selfbalance: r.push(overlay.accounts[frame.account].current?.balance ?? 0)
+            case .selfbalance:
+                overlay.logBalance(of: frame.account)
+                r.push(overlay.accounts[frame.account].current?.balance ?? 0)
             case .basefee: r.push(environment.block.baseFeePerGas)
             case .blobhash:
                 let hashes = environment.blobHashes
@@ -174,7 +178,7 @@ extension CallStack {
                 if !overlay.cells[cell].isLoaded { return lack(.cell(cell), rule, r) }
                 if !overlay.cells[cell].isWarm, environment.block.fork >= .berlin {
                     r.gas &-= DynamicGas.coldSlot &- DynamicGas.warmAccess
-                    if r.gas < 0 { return .halted(.outOfGas) }
+                    if r.gas < 0 || overlay.hasExhaustedReads { return .halted(.outOfGas) }
                     overlay.warm(cell: cell)
                 }
                 overlay.access(cell: cell)
@@ -185,7 +189,7 @@ extension CallStack {
                 let cell = overlay.number(of: r.top, in: frame.account)
                 if !overlay.cells[cell].isLoaded { return lack(.cell(cell), rule, r) }
                 r.gas &-= overlay.storeCost(cell, r.word(1), environment.block.fork)
-                if r.gas < 0 { return .halted(.outOfGas) }
+                if r.gas < 0 || overlay.hasExhaustedReads { return .halted(.outOfGas) }
                 overlay.store(r.word(1), in: cell, environment.block.fork)
                 r.drop(2)
             case .pc: r.push(UInt64(r.position))

@@ -50,7 +50,9 @@ extension Journal {
         while true {
             switch step {
             case .proceed: break
-            case .need(let need): try meet(need, &stack)
+            case .need(.blockHash(let height)):
+                stack.load(blockHash: try blockHash(height, in: environment), of: height)
+            case .need(let need): try read(need)
             case .native(let callee):
                 step = try answer(callee, in: environment, &stack, &tracer)
                 continue
@@ -64,13 +66,12 @@ extension Journal {
         }
     }
 
-    /// Reads what the machine lacks.
-    private mutating func meet(_ need: Need, _ stack: inout CallStack) throws(State.Failure) {
-        if case .blockHash(let height) = need {
-            stack.load(blockHash: try state.blockHash(height), of: height)
-        } else {
-            try read(need)
-        }
+    /// The result of BLOCKHASH for one of the last 256 blocks.
+    private mutating func blockHash(_ height: Height, in environment: Environment) throws(State.Failure) -> Hash32 {
+        guard let (contract, slot) = environment.blockHashCell?(height) else { return try state.blockHash(height) }
+        let word: UInt256 = try peek(contract, slot)
+        if word.isZero { overlay.reads?.unknownBlock = height }
+        return word.hash
     }
 
     private mutating func read(_ need: Need) throws(State.Failure) {
@@ -126,7 +127,7 @@ extension Journal {
             callee.address = target
             callee.code = Code(message.input)
             callee.input = .memory(start: 0, count: 0)
-            if overlay.needsStoragePresence(callee.account) { try meet(.storagePresence(callee.account), &stack) }
+            if overlay.needsStoragePresence(callee.account) { try read(.storagePresence(callee.account)) }
             overlay.access(callee.account)
             overlay.warm(callee.account)
             return stack.openCreation(callee, &overlay, in: environment, &tracer)

@@ -43,6 +43,7 @@ extension CallStack {
         _ callee: Callee, _ overlay: inout Overlay, in environment: borrowing Environment, _ tracer: inout some Tracer
     ) -> Step {
         show(callee, callee.address, &tracer)
+        overlay.logAccount(callee.account)
         let taken = overlay.accounts[callee.account].current
         // EIP-684, EIP-7610
         if let taken, taken.nonce != 0 || taken.hasCode || overlay.accounts[callee.account].hasStorage == true {
@@ -140,7 +141,9 @@ extension CallStack {
     }
 
     mutating func halt(_ halt: Halt, _ overlay: inout Overlay, _ tracer: inout some Tracer) -> Step {
-        close(.halted(halt), &overlay, &tracer)
+        // The callers must not read on with the gas that they have kept.
+        if overlay.hasExhaustedReads { for level in 0..<frames.count { frames[level].gas = 0 } }
+        return close(.halted(halt), &overlay, &tracer)
     }
 
     /// What a native contract answered.

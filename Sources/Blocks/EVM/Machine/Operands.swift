@@ -133,6 +133,11 @@ extension Overlay {
     /// all in the opcode's own price, as if the account was warm.
     mutating func accessCost(_ number: Int, _ fork: Fork) -> Int64 {
         access(number)
+        if reads != nil {
+            logAccount(number)
+            // More gas than any transaction has.
+            if hasExhaustedReads { return 1 << 60 }
+        }
         guard fork >= .berlin else { return DynamicGas.warmAccess }
         if warm(number) { return DynamicGas.warmAccess }
         // Precompiled contracts are warm from the start.

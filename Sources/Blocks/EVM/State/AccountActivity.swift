@@ -16,14 +16,19 @@ package struct AccountActivity {
 }
 
 extension Journal {
-    package func activity(since checkpoint: Checkpoint) -> AccountActivity { overlay.activity(since: checkpoint) }
+    /// - Parameter isComplete: Whether contracts without code count too, and a creator that has destroyed itself is
+    ///   replaced by its own creator.
+    package func activity(since checkpoint: Checkpoint, isComplete: Bool = false) -> AccountActivity {
+        overlay.activity(since: checkpoint, isComplete: isComplete)
+    }
 
     /// Lets the next message start with empty transient storage, like a transaction of its own (EIP-1153).
     package mutating func clearTransientStorage() { overlay.clearTransients() }
 }
 
 extension Overlay {
-    func activity(since checkpoint: Checkpoint) -> AccountActivity {
+    func activity(since checkpoint: Checkpoint, isComplete: Bool) -> AccountActivity {
+        var creatorsOfDestroyed: [Int32: Int32] = [:]
         var (activity, written, read): (AccountActivity, Set<Int32>, Set<Int32>) = (AccountActivity(), [], [])
         for position in checkpoint.undoCount..<undo.count {
             switch undo[position] {
@@ -35,7 +40,12 @@ extension Overlay {
                 activity.credited.append(entry.address)
             case .created(let index, let creator):
                 let entry: AccountEntry = accounts[Int(index)]
-                guard !entry.isDestroyed, entry.current?.hasCode == true else { continue }
+                let creator: Int32 = creatorsOfDestroyed[creator] ?? creator
+                guard !entry.isDestroyed, isComplete ? entry.current?.nonce ?? 0 > 0 : entry.current?.hasCode == true
+                else {
+                    if isComplete { creatorsOfDestroyed[index] = creator }
+                    continue
+                }
                 activity.created.append(entry.address)
                 activity.creators.append(accounts[Int(creator)].address)
             case .balanceRead(let index) where read.insert(index).inserted:

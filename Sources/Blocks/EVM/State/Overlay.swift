@@ -69,12 +69,12 @@ struct Overlay: ~Copyable {
     private var accountTable = IndexTable()
     private var cellTable = IndexTable()
     private var transientTable = IndexTable()
-    private(set) var accounts = Buffer<AccountEntry>(capacity: 64)
-    private(set) var cells = Buffer<CellEntry>(capacity: 64)
-    private var transients = Buffer<TransientEntry>(capacity: 16)
+    var accounts = Buffer<AccountEntry>(capacity: 64)
+    var cells = Buffer<CellEntry>(capacity: 64)
+    private(set) var transients = Buffer<TransientEntry>(capacity: 16)
     /// Accounts and cells that the transaction under way has mentioned, in this order.
-    private var listedAccounts = Buffer<Int32>(capacity: 64)
-    private var listedCells = Buffer<Int32>(capacity: 64)
+    private(set) var listedAccounts = Buffer<Int32>(capacity: 64)
+    private(set) var listedCells = Buffer<Int32>(capacity: 64)
     private(set) var undo = Buffer<Undo>(capacity: 64)
     var codes = CodeShelf()
     var logs = LogBook()
@@ -82,6 +82,8 @@ struct Overlay: ~Copyable {
     var keepsEmptyAccounts = false
     /// EIP-3529. It may be negative within a call.
     var refund: Int64 = 0
+    var reads: ReadLog?
+    var isInInnerTransaction: Bool = false
 
     // MARK: Accounts
 
@@ -183,7 +185,10 @@ struct Overlay: ~Copyable {
     }
 
     @inline(never)
-    mutating func noteBalanceRead(_ index: Int) { undo.append(.balanceRead(index: Int32(truncatingIfNeeded: index))) }
+    mutating func noteBalanceRead(_ index: Int) {
+        undo.append(.balanceRead(index: Int32(truncatingIfNeeded: index)))
+        logBalance(of: index)
+    }
 
     mutating func markDestroyed(_ index: Int) {
         guard !accounts[index].isDestroyed else { return }
@@ -259,6 +264,7 @@ struct Overlay: ~Copyable {
     mutating func warm(cell index: Int) {
         guard !cells[index].isWarm else { return }
         cells[index].isWarm = true
+        reads?.noteColdSlot()
         list(cell: index)
         undo.append(.warmCell(index: Int32(truncatingIfNeeded: index)))
     }
@@ -433,6 +439,7 @@ struct Overlay: ~Copyable {
         accounts.removeAll()
         cells.removeAll()
         codes.removeGiven()
+        (reads, isInInnerTransaction) = (nil, false)
         forgetSpan()
     }
 }

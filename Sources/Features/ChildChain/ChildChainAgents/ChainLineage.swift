@@ -76,6 +76,7 @@ package struct LineageGenesis: Sendable {
     let tree: ChainTreeRules?
     let parentHasTreeRules: Bool
     let parentHasStagedProofs: Bool
+    let parentHasIsolatedMessages: Bool
     package let shard: ShardIdentity?
 
     var isShard: Bool { shard != nil }
@@ -94,6 +95,7 @@ package struct LineageGenesis: Sendable {
         rootIdentity = try await chains.root.genesis().identity
         let parentRules = try await chains.parent.genesis().rules
         (tree, parentHasTreeRules) = (child.rules.tree, parentRules.hasTreeRules)
+        parentHasIsolatedMessages = parentRules.hasIsolatedMessages
         (parentHasStagedProofs, shard) = (parentRules.hasStagedProofs, child.rules.shard)
     }
 

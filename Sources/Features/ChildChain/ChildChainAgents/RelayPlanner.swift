@@ -31,9 +31,6 @@ struct RelayPlanner<View: ChainView> {
     var child: View { chains.child }
     var id: UInt64 { child.chainID }
 
-    /// The gas of the messages in one delivery, which leaves room below the limit of a transaction.
-    private static var deliveryGasMax: Gas { 15_000_000 }
-
     // MARK: Checkpoints and fault proofs
 
     /// The next step in having the parent judge the invalid block at which the child's node has stopped.
@@ -214,17 +211,17 @@ struct RelayPlanner<View: ChainView> {
         let sent = try await source.messageCounts(with: target.chainID, at: .height(height)).sent
         let received = try await target.messageCounts(with: source.chainID).received
         guard sent > received else { return nil }
-        var gas: Gas = 0
-        let messages = try await source.messages(
-            to: target.chainID, from: received + 1, countMax: MailboxCall.lettersMax, through: height
-        ).prefix { message in
-            gas += message.deliveryGas
-            return gas <= Self.deliveryGasMax
-        }
+        let waiting: [Letter] = try await source.messages(
+            to: target.chainID, from: received + 1, countMax: MailboxCall.lettersMax, through: height)
+        let isIsolated: Bool =
+            target.chainID == id ? genesis.child.rules.hasIsolatedMessages : genesis.parentHasIsolatedMessages
+        let messages: [Letter] = try await BatchLimits(of: target, isIsolated: isIsolated).batch(
+            of: waiting, frameGas: MailboxCall.frameGasMax, on: target
+        ).messages
         guard !messages.isEmpty else { return nil }
         let slot = Lane(to: target.chainID).slot(ofLetter: received + UInt64(messages.count))
         return MessageBatch(
-            source: source.chainID, target: target.chainID, first: received + 1, messages: Array(messages),
+            source: source.chainID, target: target.chainID, first: received + 1, messages: messages,
             witness: try await source.witness(of: SystemAddress.mailbox, [slot], at: height))
     }
 }

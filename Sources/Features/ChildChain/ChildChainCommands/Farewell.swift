@@ -53,6 +53,7 @@ struct Farewell {
         // Who makes blocks has tips.
         let others =
             (0..<UInt32(network.record.nodes.count)).map { Provision.rewardAccountsFrom + $0 }
+            + Array(DevelopmentWallet.serviceAccounts)
             + Array(Provision.loadFeePayerAccounts.lowerBound..<Provision.loadAccountsFrom + Self.loadAccountsMax)
         let found = try await together(others) { index throws(TestnetError) in
             try Provision.account(index, of: wallet)

@@ -127,6 +127,9 @@ package struct ForcedExit: Sendable {
         return last > first ? ["delivered \((last - first).counted("message")) from before the freeze"] : []
     }
 
+    /// The callback of a returned message, and the most that its bytes cost.
+    private static let returnedMessageGas: Gas = 1_000_000
+
     private func returnMessages(on line: ExitLine, paidBy key: AccountKey) async throws(ChainError) -> [String] {
         var start = ExitProver(line)
         let returned = try await start.progress(of: .deposits)
@@ -134,12 +137,17 @@ package struct ForcedExit: Sendable {
         var rest = try await line.messagesInTransit(toParent: false).drop { UInt256($0.number) <= returned }
         var lines: [String] = []
         while let first = rest.first?.number {
-            let messages = rest.prefix(Self.returnedMessagesMax).map(\.message)
+            let room: Int = try await payer.head().capacity(
+                gasEach: Self.returnedMessageGas, countMax: Self.returnedMessagesMax)
+            var messages = rest.prefix(room).map(\.message)
             var prover = start
             for message in messages where message.answers > 0 { try await prover.words([], of: message.to, on: 0) }
             let data = MailboxCall.takeBack(
                 messages, from: line.id, header: line.headers[0], witness: prover.proof.witness)
             try await payer.send(.mailbox(data), from: key)
+            // The mailbox stops early if the callbacks have read much.
+            let last: UInt64 = try await start.progress(of: .deposits).truncatedToUInt64
+            messages = Array(messages.prefix(Int(max(first, last) - first) + 1))
             lines.append(
                 messages.count == 1
                     ? "returned message \(first) to its sender"

@@ -1,6 +1,7 @@
 import ABI
 import Crypto
 public import Primitives
+import Validation
 
 /// The `proof` argument of the mailbox's exit functions: the ABI encoding of these fields, in this order.
 public struct ExitProof: Sendable {
@@ -29,6 +30,6 @@ public struct ExitProof: Sendable {
 
     /// Where a mailbox stores the beneficiary that `account` has named.
     public static func beneficiarySlot(of account: Address) -> UInt256 {
-        UInt256(keccak256(Bytes("beneficiary".utf8) + account.bytes))
+        Validation.beneficiarySlot(of: account)
     }
 }

@@ -29,6 +29,9 @@ public struct Letter: Hashable, Sendable {
     /// Of the reason why one failed, as much comes back.
     static let reasonMax = 256
 
+    /// The gas that a block with this limit sets aside for the call.
+    public func gas(inBlocksOf limit: Gas) -> Gas { min(gas, limit / 2) }
+
     /// Who gets the value if the message is never delivered: its sender, or the account that a refund was going to.
     public var refundee: Address { answers == 0 ? from : to }
 

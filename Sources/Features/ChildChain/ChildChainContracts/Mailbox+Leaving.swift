@@ -79,8 +79,12 @@ extension Mailbox {
         try call.require(
             !letters.isEmpty && known == UInt256(hash), "these are not the letters from number \(done + 1) on")
         try call.setStorage(lane.slot(.takenBack), to: UInt256(last))
-        let machine = Machine()
+        let runner: MessageRunner = MessageRunner(ReadRules(rules))
         for (number, letter) in zip((done + 1)..., letters) {
+            guard runner.admitsMessage() else {
+                try call.setStorage(lane.slot(.takenBack), to: UInt256(number - 1))
+                break
+            }
             try call.reserve(Self.returnGas + Self.frameGas)
             if tree != nil, letter.answers > 0, !letter.value.isZero, try call.isContract(letter.to, in: state) {
                 try call.setStorage(lane.slot(ofSkipped: number), to: 1)
@@ -95,7 +99,7 @@ extension Mailbox {
             let answer = Letter(
                 from: Self.address, to: letter.from, value: letter.value, gas: Self.returnGas,
                 data: Self.reason("chain \(chain) is frozen"), answers: number)
-            try giveBack(answer, from: lane, on: machine, &call)
+            try giveBack(answer, from: lane, on: runner, &call)
         }
         try call.setStorage(Self.senderSlot, to: 0)
     }

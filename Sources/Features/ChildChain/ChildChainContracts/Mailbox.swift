@@ -48,9 +48,11 @@ struct Mailbox: SystemContract {
     let scheme: any SignatureScheme
     let tree: ChainTreeRules?
     let shards: ShardRules?
+    let policy: TransactionPolicy
 
     init(_ rules: ChainRules, verifying scheme: any SignatureScheme) {
         (self.rules, self.scheme, tree, shards) = (rules, scheme, rules.tree, rules.shards)
+        policy = TransactionPolicy(rules)
     }
 
     var amendedEvents: [ABIEvent] {
@@ -158,12 +160,15 @@ struct Mailbox: SystemContract {
         _ witness: [Bytes], _ encoded: [Bytes]
     ) throws(NativeFailure<State.Failure>) {
         try call.require(try call.storage(Self.senderSlot).isZero, "a letter is being delivered already")
-        let letters = try receive(encoded, from: chain, first: first, witness, &call) {
+        let batch: ReceivedBatch = try receive(encoded, from: chain, first: first, witness, &call) {
             (known, call) throws(NativeFailure<State.Failure>) in
             try stateRoot(of: chain, header, council, known, &call)
         }
-        let (machine, lane) = (Machine(), Lane(to: chain))
-        for (number, letter) in zip(first..., letters) { try open(letter, number, from: lane, on: machine, &call) }
+        let lane: Lane = Lane(to: chain)
+        try batch.open(under: ReadRules(rules), &call) {
+            (letter, number, runner, call) throws(NativeFailure<State.Failure>) in
+            try open(letter, number, from: lane, on: runner, &call)
+        }
         try call.setStorage(Self.senderSlot, to: 0)
     }
 
@@ -173,7 +178,7 @@ struct Mailbox: SystemContract {
     func receive<State: StateReader>(
         _ encoded: [Bytes], from chain: UInt64, first: UInt64, _ witness: [Bytes], _ call: inout SystemCall<State>,
         provenRoot: (WitnessLedger, inout SystemCall<State>) throws(NativeFailure<State.Failure>) -> Hash32
-    ) throws(NativeFailure<State.Failure>) -> [Letter] {
+    ) throws(NativeFailure<State.Failure>) -> ReceivedBatch {
         try call.require(
             (1...Self.deliveredMax).contains(encoded.count), "one call brings 1 to \(Self.deliveredMax) letters")
         let lane = Lane(to: chain)
@@ -183,7 +188,8 @@ struct Mailbox: SystemContract {
         try call.charge(SystemGas.hashing(witness.reduce(0) { $0 + $1.count }))
         let known = WitnessLedger(root: .zero, witness: witness)
         let root = try provenRoot(known, &call)
-        let (letters, hash) = try read(encoded, after: try call.storage(lane.slot(.receivedHash)).hash, &call)
+        let previous: Hash32 = try call.storage(lane.slot(.receivedHash)).hash
+        let (letters, hash) = try read(encoded, after: previous, &call)
         let last = first + UInt64(letters.count) - 1
         let shown: UInt256
         do throws(StateGap) {
@@ -195,7 +201,7 @@ struct Mailbox: SystemContract {
             shown == UInt256(hash), "chain \(chain) has not sent these letters after the \(first - 1) that have come")
         try call.setStorage(lane.slot(.received), to: UInt256(last))
         try call.setStorage(lane.slot(.receivedHash), to: UInt256(hash))
-        return letters
+        return ReceivedBatch(lane: lane, first: first, previous: previous, messages: letters)
     }
 
     /// As Solidity's contracts revert with it, so that clients read each reason in the same way.
@@ -217,14 +223,14 @@ struct Mailbox: SystemContract {
     }
 
     private func open<State: StateReader>(
-        _ letter: Letter, _ number: UInt64, from lane: Lane, on machine: Machine, _ call: inout SystemCall<State>
+        _ letter: Letter, _ number: UInt64, from lane: Lane, on runner: MessageRunner, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) {
         // Limits of blocks can be voted on. What has no room in any must not keep others from coming.
         let hasRoom = letter.gas <= call.block.gasLimit / 2
         // Whoever brings too little gas must not make a letter fail.
         if hasRoom { try call.reserve(letter.gas + Self.frameGas) }
         let isCovered = try take(letter.value, from: lane, &call)
-        if letter.answers > 0 { return isCovered ? try giveBack(letter, from: lane, on: machine, &call) : () }
+        if letter.answers > 0 { return isCovered ? try giveBack(letter, from: lane, on: runner, &call) : () }
         try call.setStorage(Self.senderSlot, to: UInt256(lane.chain) << 160 | UInt256(letter.from))
         let (succeeded, output) =
             if !isCovered {
@@ -235,7 +241,7 @@ struct Mailbox: SystemContract {
                 // It would send letters in its own name, and those tell contracts that letters of theirs have failed.
                 (false, Self.reason("a mailbox gets no letters"))
             } else {
-                try run(letter.to, value: letter.value, letter.data, gas: letter.gas, on: machine, &call)
+                try run(letter, input: letter.data, on: runner, &call)
             }
         let told = Bytes(output.prefix(Letter.reasonMax))
         try call.emit(Self.delivered, lane.chain, letter.to, number, succeeded, told)
@@ -249,12 +255,12 @@ struct Mailbox: SystemContract {
     /// A letter of this chain has failed: its value comes back. A contract is told by a call, to undo what it has done, such
     /// as to keep somebody's tokens.
     func giveBack<State: StateReader>(
-        _ letter: Letter, from lane: Lane, on machine: Machine, _ call: inout SystemCall<State>
+        _ letter: Letter, from lane: Lane, on runner: MessageRunner, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) {
         // So that nobody brings letters in the meantime.
         try call.setStorage(Self.senderSlot, to: UInt256(lane.chain) << 160 | UInt256(Self.address))
         let told = MailboxABI.letterReturned.data((lane.chain, letter.answers, letter.data))
-        let (hasTaken, _) = try run(letter.to, value: letter.value, told, gas: letter.gas, on: machine, &call)
+        let (hasTaken, _) = try run(letter, input: told, on: runner, &call)
         // Who does not know that call has the money all the same.
         if !hasTaken { try call.transfer(letter.value, to: letter.to) }
         try call.emit(Self.returned, lane.chain, letter.to, letter.answers, letter.value, letter.data)

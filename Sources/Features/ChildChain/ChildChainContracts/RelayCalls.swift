@@ -142,6 +142,8 @@ public enum MailboxCall {
 
     /// Letters that one call may bring.
     public static let lettersMax = Mailbox.deliveredMax
+    /// The most that the mailbox spends on a message besides its call, which it does if the message goes back.
+    public static let frameGasMax: Gas = Mailbox.frameGas
 
     /// - Parameters:
     ///   - first: The number of the first of `letters`.
@@ -204,8 +206,6 @@ public enum MailboxCall {
 }
 
 extension Letter {
-    /// What it takes at most to bring it, its part of the transaction's data included (EIP-7623).
-    public var deliveryGas: Gas { gas + Mailbox.frameGas + 40 * Gas(data.count + 192) }
 
     /// A letter as a log of the mailbox tells of it, and its number; nil where the log is another.
     public init?(topics: [Hash32], data: Bytes, number: inout UInt64) {

@@ -26,25 +26,26 @@ package struct ShardLanes: Sendable {
     package func receive<State: StateReader>(
         _ encoded: [Bytes], from chain: UInt64, first: UInt64, header: Bytes, council: Bytes, witness: [Bytes],
         _ call: inout SystemCall<State>
-    ) throws(NativeFailure<State.Failure>) -> (messages: [Letter], rootHeight: Height) {
+    ) throws(NativeFailure<State.Failure>) -> (batch: ReceivedBatch, root: Header) {
         try call.inside(Mailbox.self) { (call) throws(NativeFailure<State.Failure>) in
-            var rootHeight: Height = 0
-            let messages: [Letter] = try mailbox.receive(encoded, from: chain, first: first, witness, &call) {
+            var root: Header?
+            let batch: ReceivedBatch = try mailbox.receive(encoded, from: chain, first: first, witness, &call) {
                 (known, call) throws(NativeFailure<State.Failure>) in
                 let (top, bottom) = try mailbox.headers(in: header, down: [chain], council, known, &call)
-                rootHeight = top.number
+                root = top
                 return bottom.stateRoot
             }
-            return (messages, rootHeight)
+            guard let root else { preconditionFailure("the mailbox has asked for the proven root") }
+            return (batch, root)
         }
     }
 
-    /// The height of a sealed header of the root.
-    package func height<State: StateReader>(
-        ofRootHeader header: Bytes, council: Bytes, _ call: inout SystemCall<State>
-    ) throws(NativeFailure<State.Failure>) -> Height {
+    /// Checks a sealed header of the root.
+    package func rootHeader<State: StateReader>(
+        _ header: Bytes, council: Bytes, _ call: inout SystemCall<State>
+    ) throws(NativeFailure<State.Failure>) -> Header {
         try call.inside(Mailbox.self) { (call) throws(NativeFailure<State.Failure>) in
-            try mailbox.top(&call).check(header, by: council, &call).header.number
+            try mailbox.top(&call).check(header, by: council, &call).header
         }
     }
 
@@ -73,31 +74,8 @@ extension ShardIdentity {
     ) throws(NativeFailure<State.Failure>) -> Bytes? {
         for account in activity.balancesRead where !activity.created.contains(account) {
             guard case let home = try entry(of: account, &call).home, home != number else { continue }
-            return RevertReason.message(
-                "Shard: the balance of \(account) is on shard \(home). Pass it as an argument, or move the account "
-                    + "to shard \(number) with `firetower shards move`"
-            ).output
+            return RevertReason.message(refusal(ofBalanceOf: account, on: home)).output
         }
         return nil
-    }
-}
-
-extension Mailbox {
-    /// Runs a letter's call. On a shard, it fails if it has read the balance of an account that lives elsewhere.
-    func run<State: StateReader>(
-        _ target: Address, value: UInt256, _ input: Bytes, gas: Gas, on machine: Machine,
-        _ call: inout SystemCall<State>
-    ) throws(NativeFailure<State.Failure>) -> (succeeded: Bool, output: Bytes) {
-        guard shards != nil, let shard = rules.shard else {
-            return try call.run(target, value: value, input, gas: gas, on: machine)
-        }
-        let checkpoint: Checkpoint = try call.amend { $0.checkpoint() }
-        let result = try call.run(target, value: value, input, gas: gas, on: machine)
-        return try call.unmetered { (call) throws(NativeFailure<State.Failure>) in
-            let activity: AccountActivity = try call.amend { $0.activity(since: checkpoint) }
-            guard let reason = try shard.objection(to: activity, &call) else { return result }
-            try call.amend { $0.revert(to: checkpoint) }
-            return (false, reason)
-        }
     }
 }

@@ -31,6 +31,8 @@ package struct AccountPlacement: Sendable {
     private let rules: ShardRules
     private var stays: [Address: [Stay]] = [:]
     private var owners: [Address: Address] = [:]
+    /// For each contract, the blocks in which it existed while its creation was not listed yet.
+    private var hidden: [Address: Range<Height>] = [:]
 
     private static let movesMax: Int = 200
 
@@ -48,6 +50,8 @@ package struct AccountPlacement: Sendable {
     /// it is read at its arrival. Nil until then.
     package func state(of account: Address, at height: Height) -> (shard: UInt8, block: Height)? {
         let stays: [Stay] = stays[account] ?? []
+        // Until every shard knows a contract, a transaction to it may be a plain payment.
+        let height: Height = hidden[account].flatMap { $0.contains(height) ? $0.lowerBound - 1 : nil } ?? height
         guard let index = stays.lastIndex(where: { $0.since <= height }) else {
             return (rules.defaultHome(of: account), height)
         }
@@ -55,10 +59,14 @@ package struct AccountPlacement: Sendable {
         return index + 1 < stays.count ? (stays[index + 1].shard, stays[index + 1].since) : nil
     }
 
+    mutating func reveal(_ contract: Address, at height: Height) {
+        hidden[contract] = hidden[contract].map { $0.lowerBound..<height }
+    }
+
     mutating func apply(_ change: Change, on shard: UInt8, at height: Height) {
         switch change {
         case .created(let contract, let owner):
-            owners[contract] = owner
+            (owners[contract], hidden[contract]) = (owner, height..<Height.max)
             stays[contract, default: []].append(Stay(shard: shard, since: height))
         case .departed(let accounts, let target):
             // A bare address may have been moved while a contract was created at it elsewhere.

@@ -75,7 +75,7 @@ struct Attestor: Sendable {
         if scanned.height > head { scanned = (last, 0) }
         for height in stride(from: head, to: max(last, scanned.height), by: -1) {
             let transactions: [Transaction] = try await shard.sealedBlock(at: height).block.transactions
-            guard transactions.contains(where: { ShardABI.noteRootHeader.arguments(ofCall: $0.data) == nil }) else {
+            guard transactions.contains(where: { !$0.isRootUpdate }) else {
                 continue
             }
             scanned.busy = height

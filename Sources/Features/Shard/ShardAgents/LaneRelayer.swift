@@ -24,10 +24,8 @@ struct LaneRelayer: Sendable {
 
     /// Blocks of the root without progress, after which the next ranger takes a lane over.
     static let takeoverBlocks: Height = 3
-    /// For the headers and their seals.
-    static let baseGas: Gas = 1_000_000
-    /// With the witness, they stay below the limits of a shard's transaction.
-    private static let (bytesMax, gasMax): (Int, Gas) = (72 << 10, 12_000_000)
+    /// Block hashes of the root that one delivery proves.
+    private static let hashesMax: Int = 6
 
     init(from source: UInt8, to target: ShardIdentity, duty: Relayer.Duty) {
         (self.source, self.target, self.duty) = (source, target, duty)
@@ -67,17 +65,11 @@ struct LaneRelayer: Sendable {
         from first: UInt64, of view: some ChainView, at final: Height, on chains: ChainLineage<some ChainView>,
         rootHeight: Height
     ) async throws(ChainError) -> RelayAction? {
-        var (messages, bytes, gas): ([Bytes], Int, Gas) = ([], 0, 0)
-        for letter in try await view.messages(
+        let waiting: [Letter] = try await view.messages(
             to: chains.child.chainID, from: first, countMax: MailboxCall.lettersMax, through: final)
-        {
-            let encoded: Bytes = letter.rlp
-            // The ABI adds an offset, a length and padding.
-            let (size, cost) = (encoded.count + 96, letter.gas + ShardMessage.frameGas + 40 * Gas(encoded.count + 96))
-            guard messages.isEmpty || (bytes + size <= Self.bytesMax && gas + cost <= Self.gasMax) else { break }
-            (bytes, gas) = (bytes + size, gas + cost)
-            messages.append(encoded)
-        }
+        let (messages, gas): ([Letter], Gas) = try await BatchLimits(
+            of: chains.child, isIsolated: target.hasIsolatedMessages
+        ).batch(of: waiting, frameGas: ShardMessage.frameGas, on: chains.child)
         guard !messages.isEmpty else { return nil }
         let header: Header = try await view.sealedBlock(at: final).block.header
         let (top, council) = try await chains.root.certifiedHeader(at: rootHeight)
@@ -85,11 +77,12 @@ struct LaneRelayer: Sendable {
         let witness: [Bytes] =
             try await chains.root.checkpointWitness(for: header.hash, of: view.chainID, at: rootHeight)
             + view.witness(of: SystemAddress.mailbox, [slot], at: final)
+            + (target.hasIsolatedMessages ? chains.missingRootHashes(below: rootHeight, countMax: Self.hashesMax) : [])
         let line: Bytes = HeaderLine(top: top, below: [header]).rlp
         let call = ContractCall(
-            ShardABI.deliver, (source, first, line, council.rlp, witness, messages), to: SystemAddress.shards)
-        gas += Self.baseGas + 40 * Gas(call.data.count - min(bytes, call.data.count))
-        return RelayAction(duty: duty, position: first, call: call, gasLimit: gas, logLine: nil)
+            ShardABI.deliver, (source, first, line, council.rlp, witness, messages.map(\.rlp)), to: SystemAddress.shards
+        )
+        return RelayAction(duty: duty, position: first, call: call, gasLimit: gas + BatchLimits.proofGas, logLine: nil)
     }
 }
 
@@ -106,5 +99,23 @@ extension ChainView {
             guard error.rejection == .reverted else { throw error }
             return (0, .zero)
         }
+    }
+}
+
+extension ChainLineage {
+    /// Proves the newest block hashes that the shard lacks, and that the root's header at `height` does not show.
+    func missingRootHashes(below height: Height, countMax: Int) async throws(ChainError) -> [Bytes] {
+        let stored: [Height] = try await child.storage(
+            of: SystemAddress.shards, [RootSlots.firstMissingHash, DirectoryEntry.rootHeightSlot], at: .latest
+        ).map(\.truncatedToUInt64)
+        let first: Height = max(stored[0], height - min(height, RootSlots.hashesMax))
+        guard first + 1 < height else { return [] }
+        let old: [Height] = (first..<height - 1).filter { $0 <= stored[1] }
+        let hashes: [UInt256] =
+            old.isEmpty ? [] : try await child.storage(of: SystemAddress.shards, old.map(RootSlots.hash), at: .latest)
+        let missing: [Height] =
+            zip(old, hashes).filter { $1.isZero }.map(\.0) + (first..<height - 1).dropFirst(old.count)
+        return try await root.witness(
+            of: SystemAddress.history, missing.suffix(countMax).map(Predeploys.historySlot), at: height)
     }
 }

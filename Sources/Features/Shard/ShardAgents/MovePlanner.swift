@@ -10,6 +10,9 @@ struct MovePlanner<View: ChainView> {
     let shard: View
     let slots: (Address) throws(ChainError) -> [UInt256]
 
+    /// More than it costs to name, clear and send a slot.
+    private static var slotGas: Gas { 8_000 }
+
     func plan(_ duty: Relayer.Duty) async throws(ChainError) -> RelayAction? {
         guard let owner = try await shard.read(ShardABI.moves, (), of: SystemAddress.shards).first else { return nil }
         func step(_ member: Address, _ slots: [UInt256], position: UInt64, _ line: String?) -> RelayAction {
@@ -24,7 +27,8 @@ struct MovePlanner<View: ChainView> {
         for contract in try await shard.read(ShardABI.group, owner, of: SystemAddress.shards).1 {
             let left: [UInt256] = try slots(contract)
             guard !left.isEmpty else { continue }
-            return step(contract, Array(left.prefix(ShardABI.exportedSlotsMax)), position: UInt64(left.count), nil)
+            let count: Int = try await shard.head().capacity(gasEach: Self.slotGas, countMax: ShardABI.exportedSlotsMax)
+            return step(contract, Array(left.prefix(count)), position: UInt64(left.count), nil)
         }
         return step(owner, [], position: .max, "moved the group of \(owner) to another shard")
     }

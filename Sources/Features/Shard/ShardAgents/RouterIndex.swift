@@ -4,6 +4,7 @@ package import ChainAccess
 import ChildChainContracts
 package import Primitives
 import ShardContracts
+import Validation
 
 /// A block of a shard that has become final.
 package struct FinalShardBlock: Sendable {
@@ -19,28 +20,16 @@ package struct FinalShardBlock: Sendable {
     }
 }
 
-/// A transaction with everything that it has caused on any shard.
-package struct RoutedTransaction: Sendable {
-    package let hash: Hash32
-    /// The sender's shard, which has the transaction.
-    package let shard: UInt8
-    package let gasUsed: Gas
-    package fileprivate(set) var succeeded: Bool
-    /// The revert data, if it has failed on another shard.
-    package fileprivate(set) var reason: Bytes = []
-    package fileprivate(set) var logs: [Log] = []
-    fileprivate var messagesInFlight: Int = 0
-    /// A relayer's transaction is listed only if contracts have logged something in it.
-    fileprivate let isRelayed: Bool
-}
-
-/// The router's block with the number of a root block: the transactions whose last effect became final there.
+/// The router's block with the number of a root block. `ExecutionOrder` decides what it contains.
 package struct RouterBlock: Sendable {
     package let summary: BlockSummary
     /// The last final block of each shard.
     package let heights: [Height]
     package fileprivate(set) var transactions: [RoutedTransaction]
-    package let hasLogs: Bool
+    /// In the order of execution.
+    package fileprivate(set) var logs: [RoutedLog]
+
+    package var hasLogs: Bool { !logs.isEmpty }
 }
 
 /// The one chain that clients of the router see. It depends only on the root and the shards' final blocks.
@@ -53,7 +42,9 @@ package struct RouterIndex: Sendable {
     package private(set) var firstRetained: Height = 0
     private var places: [Hash32: (block: Int32, index: Int32)] = [:]
     private var numbers: [Hash32: Height] = [:]
-    private var unfinished: [Hash32: RoutedTransaction] = [:]
+    private var order: ExecutionOrder = ExecutionOrder()
+    /// The owners of the groups whose contracts have run together with those of another group.
+    package private(set) var linkedGroups: Set<Address> = []
 
     /// About 200 bytes each, without their logs.
     package static let transactionsMax: Int = 1_000_000
@@ -73,7 +64,7 @@ package struct RouterIndex: Sendable {
 
     /// The sender's shard, if the transaction is final there.
     package func shard(ofFinal transaction: Hash32) -> UInt8? {
-        unfinished[transaction]?.shard ?? place(of: transaction).map { $0.block.transactions[$0.index].shard }
+        order.unlisted[transaction]?.shard ?? place(of: transaction).map { $0.block.transactions[$0.index].shard }
     }
 
     /// Adds the next block of the root.
@@ -85,20 +76,18 @@ package struct RouterIndex: Sendable {
         _ summary: BlockSummary, final: [[FinalShardBlock]], sender: (Transaction) -> Address?
     ) {
         precondition(summary.height == blocks.count, "blocks are indexed in order")
-        var (heights, finished): ([Height], [RoutedTransaction]) = (blocks.last?.heights ?? final.map { _ in 0 }, [])
+        var heights: [Height] = blocks.last?.heights ?? final.map { _ in 0 }
         statistics.begin(block: summary.height)
         for (shard, shardBlocks) in zip(rules.numbers, final) {
             for block in shardBlocks {
                 var gasBefore: Gas = 0
                 for (transaction, receipt) in zip(block.transactions, block.receipts) {
-                    let isRelayed: Bool =
-                        transaction.chainID == rules.chainID(ofShard: shard)
-                        && transaction.to.map(SystemAddress.nativeRange.contains) == true
+                    let isRelayed: Bool = ShardIdentity(rules: rules, number: shard).isRelayed(transaction)
                     let own = RoutedTransaction(
-                        hash: transaction.hash, shard: shard, gasUsed: receipt.cumulativeGasUsed - gasBefore,
-                        succeeded: receipt.succeeded, isRelayed: isRelayed)
+                        hash: transaction.hash, shard: shard, recipient: transaction.to,
+                        gasUsed: receipt.cumulativeGasUsed - gasBefore, succeeded: receipt.succeeded)
                     gasBefore = receipt.cumulativeGasUsed
-                    read(receipt.logs, of: own, at: summary.height, finished: &finished)
+                    read(receipt.logs, of: own, isRelayed: isRelayed, at: summary.height)
                     guard !isRelayed, let from = sender(transaction) else { continue }
                     statistics.count(from, on: shard)
                     guard let to = transaction.to, let owner = placement.owner(ofContract: to) else { continue }
@@ -108,92 +97,77 @@ package struct RouterIndex: Sendable {
             }
             if !shardBlocks.isEmpty { statistics.noteProgress(of: shard, at: summary) }
         }
-        for (index, entry) in finished.enumerated() { places[entry.hash] = (Int32(summary.height), Int32(index)) }
+        let (finished, logs): ([RoutedTransaction], [RoutedLog]) = order.takeReady(for: summary.height)
+        for (index, entry) in finished.enumerated() {
+            places[entry.hash] = (Int32(summary.height), Int32(index))
+            for contract in entry.created { placement.reveal(contract, at: summary.height) }
+        }
         numbers[summary.hash] = summary.height
         blocks.append(
             RouterBlock(
                 summary: summary, heights: heights, transactions: finished,
-                hasLogs: finished.contains { !$0.logs.isEmpty }))
+                logs: logs))
         while places.count > Self.transactionsMax {
             for entry in blocks[Int(firstRetained)].transactions { places[entry.hash] = nil }
-            blocks[Int(firstRetained)].transactions = []
+            (blocks[Int(firstRetained)].transactions, blocks[Int(firstRetained)].logs) = ([], [])
             firstRetained += 1
         }
     }
 
+    /// What a transaction, or one message of a delivery, has done on a shard.
+    private struct Part {
+        var logs: [Log] = []
+        var accessed: [Address] = []
+        var created: [Address] = []
+        var sent: Int = 0
+        var isForwarded: Bool = false
+    }
+
     /// In a delivery, each `Received` ends the logs that belong to the transaction which it names.
-    private mutating func read(
-        _ logs: [Log], of transaction: RoutedTransaction, at height: Height, finished: inout [RoutedTransaction]
-    ) {
-        var (visible, sent): ([Log], Int) = ([], 0)
-        func finish(_ entry: RoutedTransaction) {
-            var entry: RoutedTransaction = entry
-            entry.logs += visible
-            entry.messagesInFlight += sent
-            if entry.messagesInFlight > 0 {
-                unfinished[entry.hash] = entry
-            } else if !entry.isRelayed || !entry.logs.isEmpty {
-                finished.append(entry)
-            }
-        }
+    ///
+    /// - Parameter isRelayed: A relayer's transaction is listed only if contracts have logged or sent something in it.
+    private mutating func read(_ logs: [Log], of transaction: RoutedTransaction, isRelayed: Bool, at height: Height) {
+        var part: Part = Part()
         for log in logs {
             switch ShardEvent(log, under: rules) {
-            case nil: visible.append(log)
+            case nil: part.logs.append(log)
             case .hidden: continue
-            case .sent(let target, let cause):
+            case .accessed(let accounts): part.accessed += accounts
+            case .sent(let target, let message):
                 statistics.countMessage(from: transaction.shard, to: target)
-                if cause != .zero { sent += 1 }
-            case .received(let cause, let failure):
+                if message.transaction != .zero { part.sent += 1 }
+                if message.kind == .transaction { part.isForwarded = true }
+            case .received(let cause, let kind, let failure):
                 statistics.countDelivery(on: transaction.shard, at: height)
-                if var entry = unfinished.removeValue(forKey: cause) {
-                    entry.messagesInFlight -= 1
-                    if let failure { (entry.succeeded, entry.reason) = (false, failure) }
-                    finish(entry)
+                order.unlisted[cause]?.messagesInFlight -= 1
+                if kind == .transaction, let failure {
+                    order.unlisted[cause]?.succeeded = false
+                    order.unlisted[cause]?.reason = failure
                 }
-                (visible, sent) = ([], 0)
-            case .placed(let change): placement.apply(change, on: transaction.shard, at: height)
+                add(part, to: cause, on: transaction.shard, callsRecipient: kind == .transaction)
+                part = Part()
+            case .placed(let change):
+                placement.apply(change, on: transaction.shard, at: height)
+                if case .created(let contract, _) = change { part.created.append(contract) }
             }
         }
-        finish(transaction)
+        guard !isRelayed || !part.logs.isEmpty || part.sent > 0 else { return }
+        order.unlisted[transaction.hash] = transaction
+        add(part, to: transaction.hash, on: transaction.shard, callsRecipient: !part.isForwarded)
     }
-}
 
-/// A log by which the shards keep their books. Clients of the router do not see it.
-private enum ShardEvent {
-    case sent(to: UInt8, cause: Hash32)
-    /// With the revert data if it was the second half of a transaction, and has failed.
-    case received(cause: Hash32, failure: Bytes?)
-    case placed(AccountPlacement.Change)
-    case hidden
-
-    init?(_ log: Log, under rules: ShardRules) {
-        var number: UInt64 = 0
-        if log.address == SystemAddress.mailbox {
-            guard log.topics.first == MailboxCall.sentTopic else {
-                self = .hidden
-                return
-            }
-            // A withdrawal to the root is the user's own business.
-            guard let target = UInt256(log.topics[1]).asUInt64.flatMap(rules.number),
-                let message = Letter(topics: log.topics, data: log.data, number: &number)
-                    .flatMap({ try? ShardMessage($0) })
-            else { return nil }
-            self = .sent(to: target, cause: message.transaction)
-        } else if log.address != SystemAddress.shards {
-            return nil
-        } else if let (cause, kind, succeeded, output) = try? ShardABI.received.decode(
-            topics: log.topics, data: log.data)
-        {
-            let hasFailed: Bool = kind == ShardMessage.Kind.transaction.rawValue && !succeeded
-            self = .received(cause: cause, failure: hasFailed ? output : nil)
-        } else if let (contract, owner) = try? ShardABI.created.decode(topics: log.topics, data: log.data) {
-            self = .placed(.created(contract, owner: owner))
-        } else if let (target, accounts) = try? ShardABI.departed.decode(topics: log.topics, data: log.data) {
-            self = .placed(.departed(accounts, to: target))
-        } else if let accounts = try? ShardABI.arrived.decode(topics: log.topics, data: log.data) {
-            self = .placed(.arrived(accounts))
-        } else {
-            return nil
+    private mutating func add(_ part: Part, to hash: Hash32, on shard: UInt8, callsRecipient: Bool) {
+        order.unlisted[hash]?.messagesInFlight += part.sent
+        order.unlisted[hash]?.created += part.created
+        guard let entry = order.unlisted[hash], callsRecipient || !part.logs.isEmpty || !part.accessed.isEmpty else {
+            return
         }
+        var accounts: [Address] = part.accessed + part.created + part.logs.map(\.address)
+        if callsRecipient, entry.succeeded, let recipient = entry.recipient { accounts.append(recipient) }
+        // A contract of another shard has not run here, even if this shard has yet to learn of it.
+        accounts.removeAll { ShardRules.isOnEveryShard($0) || placement.home(of: $0).shard != shard }
+        let owners: Set<Address> = Set(accounts.compactMap(placement.owner(ofContract:)))
+        if owners.count > 1 { linkedGroups.formUnion(owners) }
+        order.addStep(of: hash, using: accounts, logs: part.logs)
     }
 }

@@ -52,6 +52,8 @@ package struct ShardAgent: Sendable {
     private static let relayerInterval: Duration = .milliseconds(900)
     /// For all rangers but the first. They would only repeat its transactions.
     private static let standbyRelayerInterval: Duration = .seconds(4)
+    /// Block hashes of the root that one transaction proves.
+    private static let hashesMax: Int = 48
     private static let rangersLifetime: Duration = .seconds(10)
 
     /// - Precondition: The child of `genesis` is a shard.
@@ -124,8 +126,8 @@ package struct ShardAgent: Sendable {
             try await MovePlanner(shard: own, slots: world.slots).plan(Self.advanceMove)
         }
         guard isNewRootBlock else { return attestor.isInEraOfRegistry }
-        await relayer.perform(Self.noteRootHeader, on: chains, at: now) { () throws(ChainError) in
-            try await Self.rootHeader(at: rootHeight, on: chains, rank: position.index)
+        await relayer.perform(Self.noteRootHeader, on: chains, at: now) { [shard] () throws(ChainError) in
+            try await Self.rootHeader(at: rootHeight, for: shard, on: chains, rank: position.index)
         }
         let isStalled: Bool = isStalled(at: now, rootHeight: rootHeight)
         await relayer.perform(Self.callReserve, on: chains, at: now) { () throws(ChainError) in
@@ -169,15 +171,21 @@ package struct ShardAgent: Sendable {
 
     /// Keeps `block.number` current on a shard that receives no messages.
     private static func rootHeader(
-        at height: Height, on chains: ChainLineage<some ChainView>, rank: Int
+        at height: Height, for shard: ShardIdentity, on chains: ChainLineage<some ChainView>, rank: Int
     ) async throws(ChainError) -> RelayAction? {
         let known: Height = try await chains.child.storage(
             of: SystemAddress.shards, [DirectoryEntry.rootHeightSlot], at: .latest)[0].truncatedToUInt64
         guard height >= known + LaneRelayer.takeoverBlocks * Height(rank + 1) else { return nil }
         let (header, council) = try await chains.root.certifiedHeader(at: height)
-        let call = ContractCall(ShardABI.noteRootHeader, (header.rlp, council.rlp), to: SystemAddress.shards)
+        var call: ContractCall = ContractCall(
+            ShardABI.noteRootHeader, (header.rlp, council.rlp), to: SystemAddress.shards)
+        if shard.hasIsolatedMessages {
+            call.data = ShardABI.noteRootHashes.data(
+                (header.rlp, council.rlp, try await chains.missingRootHashes(below: height, countMax: hashesMax)))
+        }
         return RelayAction(
-            duty: noteRootHeader, position: known, call: call, gasLimit: LaneRelayer.baseGas, logLine: nil)
+            duty: noteRootHeader, position: known, call: call,
+            gasLimit: BatchLimits.proofGas + 40 * Gas(call.data.count), logLine: nil)
     }
 }
 

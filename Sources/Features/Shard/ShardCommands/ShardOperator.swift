@@ -55,7 +55,7 @@ struct ShardOperator: Sendable {
                     // The first one may have been balanced before a restart.
                     let isNew: Bool = epoch != nil
                     epoch = last.number
-                    if isNew, try network.isBalancing() { try await balance(last.groups, moving: last.moving) }
+                    if isNew, try network.isBalancing() { try await balance(last.groups, except: last.fixed) }
                 }
                 router.report(operatorProblem: nil)
             } catch {
@@ -117,8 +117,8 @@ struct ShardOperator: Sendable {
         }
     }
 
-    private func balance(_ groups: [Balancer.Group], moving: Set<Address>) async throws {
-        var (fixed, cleared): (Set<Address>, Set<Address>) = (moving, [])
+    private func balance(_ groups: [Balancer.Group], except staying: Set<Address>) async throws {
+        var (fixed, cleared): (Set<Address>, Set<Address>) = (staying, [])
         while true {
             let moves: [Balancer.Move] = Balancer.plan(groups, shards: network.rules.count, fixed: fixed)
             guard let move = moves.first(where: { !cleared.contains($0.owner) }) else {

@@ -1,4 +1,5 @@
 public import ABI
+import Chain
 public import Primitives
 
 /// The contract at `SystemAddress.shards` on a shard.
@@ -16,6 +17,8 @@ public enum ShardABI {
         "deliver", "shard", "first", "header", "council", "witness", "messages")
     public static let noteRootHeader = ABIMethod<(Bytes, Bytes), Void>.nonpayable("noteRootHeader", "header", "council")
 
+    public static let noteRootHashes: ABIMethod<(Bytes, Bytes, [Bytes]), Void> = .nonpayable(
+        "noteRootHashes", "header", "council", "witness")
     static let beginMove = ABIMethod<(Address, UInt8), Void>.nonpayable("beginMove", "owner", "to")
     public static let advanceMove = ABIMethod<(Address, Address, [UInt256]), Void>.nonpayable(
         "advanceMove", "owner", "member", "slots")
@@ -47,4 +50,13 @@ public enum ShardOrdersABI {
     public static let isPinned = ABIMethod<Address, Bool>.view("isPinned", "owner", returns: "isPinned")
     public static let ordered = ContractEvent<Address, UInt8, UInt8>(
         "MoveOrdered", .indexed("owner"), .plain("from"), .plain("to"))
+}
+
+extension Transaction {
+    /// Whether it only tells a shard of the root's blocks, as rangers also do on an idle shard.
+    package var isRootUpdate: Bool {
+        to == SystemAddress.shards
+            && (ShardABI.noteRootHeader.arguments(ofCall: data) != nil
+                || ShardABI.noteRootHashes.arguments(ofCall: data) != nil)
+    }
 }

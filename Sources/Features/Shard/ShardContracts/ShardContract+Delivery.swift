@@ -4,49 +4,32 @@ import ChildChainContracts
 import EVM
 import NativeCalls
 import Primitives
+import Validation
 
 // Messages from other shards. No message can make a delivery fail, because that would block its lane for ever.
 extension ShardContract {
-    private typealias Result = (succeeded: Bool, output: Bytes)
+    private typealias Result = MessageRunner.Result
 
     /// Of the reason for a failure, this much is kept.
     private static let reasonBytesMax: Int = 512
 
-    func deliveryFunctions<State: StateReader>() -> [SystemFunction<State>] {
-        [
-            SystemFunction(ShardABI.deliver, body: deliver),
-            SystemFunction(ShardABI.noteRootHeader) {
-                (call: inout SystemCall<State>, header: Bytes, council: Bytes) throws(NativeFailure<State.Failure>) in
-                _ = try raiseRootHeight(to: lanes.height(ofRootHeader: header, council: council, &call), &call)
-            },
-        ]
-    }
-
-    /// - Returns: The newest known height.
-    private func raiseRootHeight<State: StateReader>(
-        to height: Height, _ call: inout SystemCall<State>
-    ) throws(NativeFailure<State.Failure>) -> Height {
-        let newest: Height = max(height, try call.storage(DirectoryEntry.rootHeightSlot).truncatedToUInt64)
-        try call.setStorage(DirectoryEntry.rootHeightSlot, to: UInt256(newest))
-        return newest
-    }
-
-    private func deliver<State: StateReader>(
+    func deliver<State: StateReader>(
         _ call: inout SystemCall<State>, _ source: UInt8, _ first: UInt64, _ header: Bytes, _ council: Bytes,
         _ witness: [Bytes], _ encoded: [Bytes]
     ) throws(NativeFailure<State.Failure>) {
         try call.require(call.caller == call.origin, "a contract cannot deliver messages")
         try call.require(shard.rules.numbers.contains(source), "there is no shard \(source)")
-        let (letters, proven) = try lanes.receive(
+        let (batch, proven) = try lanes.receive(
             encoded, from: shard.rules.chainID(ofShard: source), first: first, header: header, council: council,
             witness: witness, &call)
-        let (rootHeight, machine) = (try raiseRootHeight(to: proven, &call), Machine())
-        for letter in letters {
+        let root: RootInstant = try follow(proven, witness, &call)
+        try batch.open(under: ReadRules(shard), &call) {
+            (letter, _, runner, call) throws(NativeFailure<State.Failure>) in
             guard let message = try? ShardMessage(letter) else { throw call.reverted("this is no message of a shard") }
             // Charged in full, so that a relayer with too little gas cannot make a message fail.
-            try call.charge(ShardMessage.frameGas + min(message.gas, call.block.gasLimit / 2))
+            try call.charge(ShardMessage.frameGas + letter.gas(inBlocksOf: call.block.gasLimit))
             try call.unmetered { (call) throws(NativeFailure<State.Failure>) in
-                let result: Result? = try open(message, rootHeight: rootHeight, on: machine, &call)
+                let result: Result? = try open(message, root: root, on: runner, &call)
                 if result == nil { try route(message, &call) }
                 try call.emit(
                     ShardABI.received, message.transaction, result == nil ? 0 : message.kind.rawValue,
@@ -57,7 +40,7 @@ extension ShardContract {
 
     /// - Returns: Nil if the recipient has left or is leaving, so that the message must follow it.
     private func open<State: StateReader>(
-        _ message: ShardMessage, rootHeight: Height, on machine: Machine, _ call: inout SystemCall<State>
+        _ message: ShardMessage, root: RootInstant, on runner: MessageRunner, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) -> Result? {
         switch message.kind {
         case .placement, .code, .storage, .arrival:
@@ -67,18 +50,18 @@ extension ShardContract {
             try call.mint(message.value, to: message.to)
         case .transaction, .call:
             guard try entry(of: message.to, &call).isActive(on: shard.number) else { return nil }
-            return try execute(message, rootHeight: rootHeight, on: machine, &call)
+            return try execute(message, root: root, on: runner, &call)
         case .success, .failure:
             guard try entry(of: message.to, &call).isActive(on: shard.number) else { return nil }
-            try answer(with: message, rootHeight: rootHeight, on: machine, &call)
+            try answer(with: message, root: root, on: runner, &call)
         }
         return (true, [])
     }
 
     private func execute<State: StateReader>(
-        _ message: ShardMessage, rootHeight: Height, on machine: Machine, _ call: inout SystemCall<State>
+        _ message: ShardMessage, root: RootInstant, on runner: MessageRunner, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) -> Result {
-        var (succeeded, output) = try run(message, rootHeight: rootHeight, on: machine, &call)
+        var (succeeded, output) = try run(message, root: root, on: runner, &call)
         output = Bytes(output.prefix(succeeded ? ShardMessage.payloadMax : Self.reasonBytesMax))
         if message.kind == .call, !succeeded || message.answerGas > 0 {
             let answer = ShardMessage(
@@ -95,7 +78,7 @@ extension ShardContract {
 
     /// The caller gets its refund whether or not it has `onAnswer`.
     private func answer<State: StateReader>(
-        with result: ShardMessage, rootHeight: Height, on machine: Machine, _ call: inout SystemCall<State>
+        with result: ShardMessage, root: RootInstant, on runner: MessageRunner, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) {
         try call.mint(result.value, to: result.to)
         if result.kind == .failure {
@@ -105,36 +88,43 @@ extension ShardContract {
         let callback = ShardMessage(
             kind: .call, transaction: result.transaction, from: Self.address, to: result.to, gas: result.gas,
             payload: ShardABI.onAnswer.data((result.id, result.kind == .success, result.payload)))
-        _ = try run(callback, rootHeight: rootHeight, on: machine, &call)
+        _ = try run(callback, root: root, on: runner, &call)
     }
 
     /// Calls `message.to` in the name of `message.from`. After a failure the state is as before, and the value was not
     /// minted.
     private func run<State: StateReader>(
-        _ message: ShardMessage, rootHeight: Height, on machine: Machine, _ call: inout SystemCall<State>
+        _ message: ShardMessage, root: RootInstant, on runner: MessageRunner, _ call: inout SystemCall<State>
     ) throws(NativeFailure<State.Failure>) -> Result {
         guard try call.hasCode(message.to) else {
             try call.mint(message.value, to: message.to)
             return (true, [])
         }
-        guard message.gas <= call.block.gasLimit / 2 else {
+        // A wallet's gas limit is only an upper bound, but a contract may count on the gas that it has named.
+        let isSigned: Bool = shard.hasIsolatedMessages && message.kind == .transaction
+        guard isSigned || message.gas <= call.block.gasLimit / 2 else {
             return (false, RevertReason.message("Shard: \(message.gas) gas is more than half a block has").output)
         }
-        let checkpoint: Checkpoint = try call.amend { (journal) throws(State.Failure) in
+        let (checkpoint, nonce): (Checkpoint, UInt64?) = try call.amend { (journal) throws(State.Failure) in
             journal.clearTransientStorage()
             let checkpoint: Checkpoint = journal.checkpoint()
             try journal.credit(message.from, message.value)
-            return checkpoint
+            // The sender of a transaction exists, which EXTCODEHASH shows.
+            return (checkpoint, isSigned ? try journal.replaceNonce(of: message.from, with: 1) : nil)
         }
         let invocation = CallMessage(
             caller: message.from, target: .call(message.to), value: message.value, input: message.payload,
-            gas: message.gas)
-        var result: Result = try call.run(invocation, on: machine) { environment in
+            gas: min(message.gas, call.block.gasLimit / 2))
+        var result: Result = try runner.run(invocation, &call) { environment in
             // Only the signer of a transaction is its origin, so `msg.sender == tx.origin` still excludes contracts.
             environment.origin = message.kind == .transaction ? message.from : SystemAddress.caller
-            (environment.shardTransaction, environment.block.number) = (message.transaction, rootHeight)
+            environment.shardTransaction = message.transaction
+            (environment.block.number, environment.block.timestamp) = root
         }
-        let activity: AccountActivity = try call.amend { $0.activity(since: checkpoint) }
+        let activity: AccountActivity = try call.amend { (journal) throws(State.Failure) in
+            if let nonce { _ = try journal.replaceNonce(of: message.from, with: nonce) }
+            return journal.activity(since: checkpoint, isComplete: shard.hasIsolatedMessages)
+        }
         if result.succeeded, let reason = try shard.objection(to: activity, &call) { result = (false, reason) }
         if result.succeeded {
             try settle(activity, causedBy: message.transaction, &call)
@@ -142,5 +132,16 @@ extension ShardContract {
             try call.amend { $0.revert(to: checkpoint) }
         }
         return result
+    }
+}
+
+extension Journal {
+    /// Returns the nonce that the account had.
+    fileprivate mutating func replaceNonce(of address: Address, with nonce: UInt64) throws(State.Failure) -> UInt64 {
+        var account: Account = try account(address) ?? Account()
+        let before: UInt64 = account.nonce
+        account.nonce = nonce
+        try setAccount(address, to: account)
+        return before
     }
 }

@@ -46,8 +46,10 @@ extension ShardContract {
         try call.require(
             try entry(of: owner, &call).home == shard.number, "\(owner) is not on shard \(shard.number)")
         try call.require(try call.storage(Self.moveSlot(of: owner)).isZero, "\(owner) is moving already")
+        let isContract: Bool = shard.hasIsolatedMessages ? try entry(of: owner, &call).isContract : false
         try call.require(
-            try !call.hasCode(owner) && !ShardRules.isOnEveryShard(owner), "a contract moves only with its creator")
+            try !call.hasCode(owner) && !ShardRules.isOnEveryShard(owner) && !isContract,
+            "a contract moves only with its creator")
         guard try !contracts(of: owner, &call).isEmpty else {
             try call.emit(ShardABI.departed, destination, [owner])
             return try call.unmetered { (call) throws(NativeFailure<State.Failure>) in
@@ -72,15 +74,19 @@ extension ShardContract {
         let contracts: [Address] = try contracts(of: owner, &call)
         guard contracts.count <= ShardABI.groupContractsMax else { return try endMove(of: owner, &call) }
         guard !frozenAt.isZero else {
-            try call.setStorage(Self.moveSlot(of: owner), to: state | UInt256(call.block.timestamp) << 8)
-            return try freeze([owner] + contracts, for: destination, &call)
+            try call.setStorage(Self.moveSlot(of: owner), to: state | ownTime(&call) << 8)
+            guard shard.hasIsolatedMessages else { return try freeze([owner] + contracts, for: destination, &call) }
+            // The code of a large group costs more gas than a small block has. Only the operator can cause this work.
+            return try call.unmetered { (call) throws(NativeFailure<State.Failure>) in
+                try freeze([owner] + contracts, for: destination, &call)
+            }
         }
         guard slots.isEmpty else {
             try call.require(contracts.contains(member), "\(member) is not in the group of \(owner)")
             return try export(slots, of: member, to: destination, &call)
         }
         // `hasStorage` is about the parent block, in which the group must have been frozen already.
-        try call.require(UInt256(call.block.timestamp) > frozenAt, "the group was frozen just now")
+        try call.require(try ownTime(&call) > frozenAt, "the group was frozen just now")
         for contract in contracts {
             let hasStorage: Bool = try call.amend { (journal) throws(State.Failure) in
                 try journal.state.hasStorage(contract)
@@ -90,6 +96,13 @@ extension ShardContract {
         try AddressList.group(of: owner).replace(with: [], &call)
         try endMove(of: owner, &call)
         try depart([owner] + contracts, to: destination, &call)
+    }
+
+    /// The time of this shard's block. Unlike the time that contracts see, it cannot change within the block.
+    private func ownTime<State: StateReader>(_ call: inout SystemCall<State>) throws(NativeFailure<State.Failure>)
+        -> UInt256
+    {
+        try UInt256(call.block.timestamp) &- (shard.hasIsolatedMessages ? call.storage(RootSlots.clockOffset) : 0)
     }
 
     private func endMove<State: StateReader>(
@@ -109,7 +122,8 @@ extension ShardContract {
             try call.setStorage(DirectoryEntry.slot(of: account), to: entry.word)
             guard entry.isContract else { continue }
             let code: Bytes = try call.code(of: account)
-            for start in stride(from: 0, to: code.count, by: ShardMessage.payloadMax) {
+            // A contract without code can have storage, which needs an account to arrive in.
+            for start in stride(from: 0, to: max(1, code.count), by: ShardMessage.payloadMax) {
                 let piece = Bytes(code[start...].prefix(ShardMessage.payloadMax))
                 let message = ShardMessage(
                     kind: .code, transaction: .zero, to: account, gas: 200 * Gas(piece.count), payload: piece)

@@ -23,6 +23,8 @@ struct ShardContract: SystemContract {
     let shard: ShardIdentity
     let lanes: ShardLanes
 
+    var amendedEvents: [ABIEvent] { shard.hasIsolatedMessages ? [ShardHooks.accessed.declaration] : [] }
+
     func functions<State: StateReader>() -> [SystemFunction<State>] {
         [
             SystemFunction(ShardABI.send, body: send),
@@ -38,7 +40,8 @@ struct ShardContract: SystemContract {
             },
             SystemFunction(ShardHooks.forward, body: forward),
             SystemFunction(ShardHooks.settle, body: settleTransaction),
-        ] + deliveryFunctions() + moveFunctions()
+            SystemFunction(ShardABI.deliver, body: deliver),
+        ] + rootFunctions() + moveFunctions()
     }
 
     // MARK: The directory

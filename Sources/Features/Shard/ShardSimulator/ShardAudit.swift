@@ -89,7 +89,7 @@ struct ShardAudit: Sendable {
             var recipient = transaction.to
         else { return }
         if let (to, _, _, _) = ShardABI.send.arguments(ofCall: transaction.data) {
-            guard !receipt.logs.contains(where: { $0.topics.first == ShardABI.refunded.topic }) else { return }
+            guard !receipt.logs.contains(where: { $0.log.topics.first == ShardABI.refunded.topic }) else { return }
             recipient = to
         }
         // Receipts can come out of order, so a sum may be negative for a while.

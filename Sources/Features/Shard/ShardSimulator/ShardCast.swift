@@ -1,6 +1,6 @@
 package import Chain
 import ChainAccess
-import Crypto
+package import Crypto
 import NativeCalls
 package import Primitives
 import ShardContracts
@@ -11,10 +11,10 @@ package struct ShardCast: Sendable {
     package let rules: ShardRules
     package let root: Genesis
 
-    static let operatorKey: AccountKey = SimulatedNetwork.rangerAccount(140)
-    static let wallets: [AccountKey] = (150..<158).map(SimulatedNetwork.rangerAccount)
+    package static let operatorKey: AccountKey = SimulatedNetwork.rangerAccount(140)
+    package static let wallets: [AccountKey] = (150..<158).map(SimulatedNetwork.rangerAccount)
     /// By machine, from the first ranger on. Each shard has its own.
-    static let rangerKeys: [[AccountKey]] = (0..<4).map { shard in
+    package static let rangerKeys: [[AccountKey]] = (0..<4).map { shard in
         (0..<3).map { SimulatedNetwork.rangerAccount(160 + 3 * shard + $0) }
     }
     package static let (validators, rangers): (Range<Int>, Range<Int>) = (0..<4, 4..<7)

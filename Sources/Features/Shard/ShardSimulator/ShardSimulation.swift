@@ -164,7 +164,7 @@ package struct ShardSimulation: Sendable, CustomStringConvertible {
             let world: World = worlds[Int(number)]
             let open = world.oracle.sealedBlocks.dropFirst(Int(final))
             let isBusy: Bool = open.contains {
-                $0.block.transactions.contains { ShardABI.noteRootHeader.arguments(ofCall: $0.data) == nil }
+                $0.block.transactions.contains { !$0.isRootUpdate }
             }
             let isStalled: Bool =
                 !world.machines[ShardCast.validators].contains(where: \.isOn) && world.oracle.eras.latest == nil

@@ -8,17 +8,20 @@ package struct DevelopmentAccounts: Sendable {
     /// In the order of the configuration, as eth_accounts lists them.
     let addresses: [Address]
     private let keys: [Address: AccountKey]
-    private let rewardKey: @Sendable (Address) -> AccountKey?
+    private let rewardKey, serviceKey: @Sendable (Address) -> AccountKey?
     package let turn = SendingTurn()
 
-    init(_ keys: [AccountKey], rewardKey: @escaping @Sendable (Address) -> AccountKey?) {
-        self.rewardKey = rewardKey
+    package init(
+        _ keys: [AccountKey], rewardKey: @escaping @Sendable (Address) -> AccountKey? = { _ in nil },
+        serviceKey: @escaping @Sendable (Address) -> AccountKey? = { _ in nil }
+    ) {
+        (self.rewardKey, self.serviceKey) = (rewardKey, serviceKey)
         addresses = keys.map(\.address)
         self.keys = Dictionary(keys.map { ($0.address, $0) }, uniquingKeysWith: { first, _ in first })
     }
 
-    func key(of address: Address) throws(RPCError) -> AccountKey {
-        guard let key = keys[address] else { throw .server("unknown account") }
+    package func key(of address: Address) throws(RPCError) -> AccountKey {
+        guard let key = keys[address] ?? serviceKey(address) else { throw .server("unknown account") }
         return key
     }
 

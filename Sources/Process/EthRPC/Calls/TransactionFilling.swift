@@ -12,16 +12,7 @@ extension RPCContext {
     /// The next nonce, fees that a few full blocks do not outbid, the gas that it needs where all has run that waits;
     /// as geth does it.
     package func filled(_ argument: CallArgument) async throws(RPCError) -> Transaction.Content {
-        let request = argument.request
-        if argument.isKlaytns {
-            throw .server(
-                "transaction type not supported: Klaytn transaction types and the fields feePayer, feeRatio and key "
-                    + "require typeInt, a klay_ method, and a chain that was created with Klaytn transactions enabled")
-        }
-        if argument.isAmbiguous {
-            throw .server(
-                "both \"data\" and \"input\" are set and not equal. Please use \"input\" to pass transaction call data")
-        }
+        let request: CallRequest = try argument.requestToSend()
         let header = try head().header
         let fees = try fees(for: request, after: header)
         // Its gas is that of a transaction which offers what this one will.
@@ -93,5 +84,21 @@ extension JSONWriter {
         members(of: filled.content, hash: filled.hash, nil)
         endObject()
         endObject()
+    }
+}
+
+extension CallArgument {
+    /// Throws if an Ethereum transaction could not say all of it.
+    package func requestToSend() throws(RPCError) -> CallRequest {
+        if isKlaytns {
+            throw .server(
+                "transaction type not supported: Klaytn transaction types and the fields feePayer, feeRatio and key "
+                    + "require typeInt, a klay_ method, and a chain that was created with Klaytn transactions enabled")
+        }
+        if isAmbiguous {
+            throw .server(
+                "both \"data\" and \"input\" are set and not equal. Please use \"input\" to pass transaction call data")
+        }
+        return request
     }
 }

@@ -5,12 +5,14 @@ package import EthereumChain
 package import Primitives
 package import RPCServer
 import Synchronization
+import Validation
 
 /// A block with what every question about it needs again: who signed, what came of it.
 package final class LoadedBlock: Sendable {
     package let block: EthereumBlock
     /// What a blob gas costs in it (EIP-4844).
     let blobBaseFee: UInt256
+    let waivesTips: Bool
     private let chain: any ChainReader
     private let loaded = Mutex<(senders: [Address]?, receipts: [Receipt]?)>((nil, nil))
     private let loadedOverrides: Mutex<[Override]?> = Mutex(nil)
@@ -20,6 +22,7 @@ package final class LoadedBlock: Sendable {
     package init(_ block: EthereumBlock, chain: any ChainReader, profile: ChainProfile, senders: [Address]? = nil) {
         (self.block, self.chain) = (block, chain)
         blobBaseFee = profile.blobBaseFee(of: block.header)
+        waivesTips = profile.policy(of: block.header).waivesTips
         loaded.withLock { $0.senders = senders }
     }
 

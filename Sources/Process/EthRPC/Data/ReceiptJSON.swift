@@ -72,7 +72,10 @@ extension JSONWriter {
         name("cumulativeGasUsed")
         quantity(receipt.cumulativeGasUsed)
         name("effectiveGasPrice")
-        quantity(transaction.effectiveGasPrice(baseFee: inclusion.baseFee) ?? transaction.maxFeePerGas)
+        quantity(
+            inclusion.waivesTips
+                ? inclusion.baseFee
+                : transaction.effectiveGasPrice(baseFee: inclusion.baseFee) ?? transaction.maxFeePerGas)
         name("gasUsed")
         quantity(receipt.cumulativeGasUsed - gasBefore)
         name("logs")

@@ -13,9 +13,11 @@ package struct Inclusion {
     let baseFee: UInt256
     /// What a blob gas costs there (EIP-4844).
     let blobBaseFee: UInt256
+    private(set) var waivesTips: Bool = false
 
     package init(_ block: LoadedBlock) {
         self.init(block.header, hash: block.hash, blobBaseFee: block.blobBaseFee)
+        waivesTips = block.waivesTips
     }
 
     package init(_ header: EthereumHeader, hash: Hash32, blobBaseFee: UInt256) {

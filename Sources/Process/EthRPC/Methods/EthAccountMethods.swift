@@ -5,10 +5,10 @@ package import JSON
 package import Primitives
 package import RPCServer
 
-/// eth_* that sign, for the development accounts of a test network and nobody else.
-package func ethAccountMethods(_ context: RPCContext) -> [RPCMethod] {
+/// eth_* that sign messages, for the development accounts of a test network and nobody else.
+package func ethSigningMethods(_ accounts: DevelopmentAccounts) -> [RPCMethod] {
     let typedData = RPCMethod.Body.reading { arguments, writer throws(RPCError) in
-        let key = try context.accounts.key(of: arguments.address(0))
+        let key = try accounts.key(of: arguments.address(0))
         let digest = try arguments.read(1) { data throws(ArgumentError) in try TypedData(data).digest() }
         writer.hex(key.signWhole(digest))
     }
@@ -18,12 +18,12 @@ package func ethAccountMethods(_ context: RPCContext) -> [RPCMethod] {
             "eth_accounts",
             "Returns the development accounts that this node can sign for. Empty outside test networks.",
             result: "array of addresses",
-            .immediate { _, writer in writer.addresses(context.accounts.addresses) }),
+            .immediate { _, writer in writer.addresses(accounts.addresses) }),
         RPCMethod(
             "eth_sign", "Signs a message with a development account (EIP-191).",
             [.required("address", .address), .required("message", .data)], result: "65 bytes",
             .reading { arguments, writer throws(RPCError) in
-                let key = try context.accounts.key(of: arguments.address(0))
+                let key = try accounts.key(of: arguments.address(0))
                 writer.hex(key.signPersonal(try arguments.data(1)))
             }),
         RPCMethod(
@@ -32,7 +32,7 @@ package func ethAccountMethods(_ context: RPCContext) -> [RPCMethod] {
             [.required("message", .data), .required("address", .address), .optional("password", .text)],
             result: "65 bytes",
             .reading { arguments, writer throws(RPCError) in
-                let key = try context.accounts.key(of: arguments.address(1))
+                let key = try accounts.key(of: arguments.address(1))
                 writer.hex(key.signPersonal(try arguments.data(0)))
             }),
         RPCMethod(
@@ -41,6 +41,12 @@ package func ethAccountMethods(_ context: RPCContext) -> [RPCMethod] {
         RPCMethod(
             "eth_signTypedData", "Alias of eth_signTypedData_v4.", typedParameters,
             result: "65 bytes", typedData),
+    ]
+}
+
+/// The same, and those that sign transactions.
+package func ethAccountMethods(_ context: RPCContext) -> [RPCMethod] {
+    ethSigningMethods(context.accounts) + [
         RPCMethod(
             "eth_signTransaction", "Signs a transaction with a development account, without sending it.",
             [.required("transaction", .call)], result: "signed transaction",

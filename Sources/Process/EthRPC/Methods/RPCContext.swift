@@ -52,7 +52,10 @@ package final class RPCContext: Sendable {
         tips = base?.tips ?? TipOracle(usualTip: configuration.limits.usualTip)
         filters = base?.filters ?? Filters(limits: configuration.limits, events: events) { chain.rollbacks }
         accounts =
-            base?.accounts ?? DevelopmentAccounts(configuration.developmentAccounts, rewardKey: configuration.rewardKey)
+            base?.accounts
+            ?? DevelopmentAccounts(
+                configuration.developmentAccounts, rewardKey: configuration.rewardKey,
+                serviceKey: configuration.serviceKey)
         checksOthers = configuration.checksOthers
         (identity, network, rhythm) = (configuration.identity, configuration.network, configuration.rhythm)
         eras = configuration.eras

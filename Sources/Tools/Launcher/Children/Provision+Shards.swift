@@ -33,6 +33,7 @@ extension Provision {
     private static let shardOperatorAccount: UInt32 = 2002
     /// For the shards' stakes, and for the gas of their rangers.
     private static let shardOperatorKLAY: UInt64 = 100_000
+    private static let shardGasLimitMin: Gas = 4_000_000
     private static let shardBlockTimeMin: Duration = .milliseconds(100)
 
     package static func shardOperator(of wallet: HDWallet) throws(TestnetError) -> AccountKey {
@@ -50,6 +51,7 @@ extension Provision {
                 manifest.effectiveIdlePeriod > max(manifest.blockTime, .seconds(1)),
                 "shards need empty blocks, so leave out idlePeriod"
             ),
+            (manifest.gasLimit < shardGasLimitMin, "shards need a gasLimit of at least \(shardGasLimitMin.grouped)"),
             (manifest.accountBalance >> 224 != 0, "accountBalance is too large for the shards' escrow"),
         ]
         if let reason = obstacles.first(where: \.applies)?.reason {

@@ -30,7 +30,7 @@ extension ShardRouter {
         guard case .object(var members) = try await ask(root, request) else { return .null }
         members["gasUsed"] = .quantity(block.transactions.reduce(0) { $0 + $1.gasUsed })
         members["gasLimit"] = .quantity(block.summary.gasLimit * UInt64(rules.count))
-        members["logsBloom"] = .string(LogsBloom(block.transactions.flatMap(\.logs)).bytes.hex)
+        members["logsBloom"] = .string(LogsBloom(block.logs.map(\.log)).bytes.hex)
         members["baseFeePerGas"] = "0x0"
         members["transactions"] = inFull == false ? .array(block.transactions.map { .string($0.hash.hex) }) : nil
         if inFull == true {
@@ -60,18 +60,21 @@ extension ShardRouter {
     }
 
     func receipts(_ indices: Range<Int>, of block: RouterBlock) async throws(RPCError) -> [JSONTree] {
-        let before = block.transactions[..<indices.lowerBound]
-        var (gas, logIndex): (Gas, Int) = (
-            before.reduce(0) { $0 + $1.gasUsed }, before.reduce(0) { $0 + $1.logs.count }
-        )
+        var gas: Gas = block.transactions[..<indices.lowerBound].reduce(0) { $0 + $1.gasUsed }
+        // The first logs of a transaction that uses `send` can be in earlier blocks.
+        let heights: Set<Height> = Set(block.transactions[indices].lazy.flatMap(\.logs).map(\.height))
+        let earlier: [RouterBlock] = try await indexed { index in
+            heights.filter { $0 < min(block.summary.height, index.head + 1) }.map { index.blocks[Int($0)] }
+        }
         return zip(indices, try await fetch("eth_getTransactionReceipt", indices, of: block)).map { index, receipt in
             let entry: RoutedTransaction = block.transactions[index]
             gas += entry.gasUsed
-            defer { logIndex += entry.logs.count }
+
             var changes: [String: JSONTree] = block.inclusion(of: index)
             (changes["status"], changes["cumulativeGasUsed"]) = (entry.succeeded ? "0x1" : "0x0", .quantity(gas))
-            changes["logs"] = .array(zip(entry.logs, logIndex...).map { block.json(of: $0, in: index, number: $1) })
-            changes["logsBloom"] = .string(LogsBloom(entry.logs).bytes.hex)
+            changes["logs"] = .array(
+                entry.logs.map { log in (earlier.first { $0.summary.height == log.height } ?? block).json(of: log) })
+            changes["logsBloom"] = .string(LogsBloom(entry.logs.map(\.log)).bytes.hex)
             if !entry.reason.isEmpty { changes["revertReason"] = .string(entry.reason.hex) }
             return receipt.setting(changes)
         }
@@ -82,16 +85,22 @@ extension ShardRouter {
         return try await receipts(index..<index + 1, of: block)[0]
     }
 
-    func transaction(_ hash: Hash32) async throws(RPCError) -> JSONTree {
+    func writeTransaction(_ hash: Hash32, to writer: inout JSONWriter) async throws(RPCError) {
         // Read first, because a transaction leaves the pool after it has entered the index.
-        let sender: Address? = pool.entry(hash)?.sender
-        let (place, home) = try await indexed { index in
-            (index.place(of: hash), index.shard(ofFinal: hash) ?? sender.map { index.placement.home(of: $0).shard })
+        let pooled: RouterPool.Entry? = pool.entry(hash)
+        let (place, home) = try await indexed { ($0.place(of: hash), $0.shard(ofFinal: hash)) }
+        if let (block, index) = place {
+            writer.value(JSONValue(try await transactions(index..<index + 1, of: block)[0]))
+        } else if let pooled {
+            writer.transaction(pooled.transaction, sender: pooled.sender, in: nil, at: nil)
+        } else if let home {
+            let found: JSONTree = try await ask(shard(home), RPCRequest.transaction(hash))
+            guard found != .null else { throw .server("a ranger of shard \(home) is behind: try again") }
+            writer.value(
+                JSONValue(found.setting(["blockHash": .null, "blockNumber": .null, "transactionIndex": .null])))
+        } else {
+            writer.null()
         }
-        if let (block, index) = place { return try await transactions(index..<index + 1, of: block)[0] }
-        guard let home else { return .null }
-        let pending: JSONTree = try await ask(shard(home), RPCRequest.transaction(hash))
-        return pending.setting(["blockHash": .null, "blockNumber": .null, "transactionIndex": .null])
     }
 
     func logs(matching filter: LogFilter) async throws(RPCError) -> JSONTree {
@@ -133,22 +142,15 @@ extension RouterBlock {
         ]
     }
 
-    fileprivate func json(of log: Log, in index: Int, number: Int) -> JSONTree {
-        JSONTree.object(inclusion(of: index)).setting([
-            "address": .string(log.address.hex), "topics": .array(log.topics.map { .string($0.hex) }),
-            "data": .string(log.data.hex), "transactionHash": .string(transactions[index].hash.hex),
-            "logIndex": .quantity(UInt64(number)), "removed": false,
+    fileprivate func json(of entry: RoutedLog) -> JSONTree {
+        let index: Int =
+            transactions.dropFirst(entry.position).firstIndex { $0.hash == entry.transaction } ?? entry.position
+        return JSONTree.object(inclusion(of: index)).setting([
+            "address": .string(entry.log.address.hex), "topics": .array(entry.log.topics.map { .string($0.hex) }),
+            "data": .string(entry.log.data.hex), "transactionHash": .string(entry.transaction.hex),
+            "logIndex": .quantity(UInt64(entry.index)), "removed": false,
         ])
     }
 
-    func logs(where isWanted: (Log) -> Bool) -> [JSONTree] {
-        var (found, number): ([JSONTree], Int) = ([], 0)
-        for (index, transaction) in transactions.enumerated() {
-            for log in transaction.logs {
-                if isWanted(log) { found.append(json(of: log, in: index, number: number)) }
-                number += 1
-            }
-        }
-        return found
-    }
+    func logs(where isWanted: (Log) -> Bool) -> [JSONTree] { logs.filter { isWanted($0.log) }.map(json) }
 }

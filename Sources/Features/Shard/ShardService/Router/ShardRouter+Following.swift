@@ -40,6 +40,10 @@ extension ShardRouter {
     }
 
     private func catchUp(_ rebuild: inout Rebuild?) async throws {
+        if state.withLock(\.hasIsolatedMessages) == nil {
+            let isAmended: Bool = try await root.genesis().rules.hasIsolatedMessages
+            state.withLock { $0.hasIsolatedMessages = isAmended }
+        }
         let recovery: RecoveryRecord? = try await root.latestRecovery()
         let (era, head) = (recovery?.era ?? 0, try await root.height())
         let (indexedEra, hasIndex) = state.withLock { state in
@@ -69,6 +73,7 @@ extension ShardRouter {
                 rebuild?.index.append(summary, final: final, sender: sender)
             } else {
                 let block: RouterBlock? = state.withLock { state in
+                    state.noteClock(of: summary)
                     state.index?.append(summary, final: final, sender: sender)
                     return state.index?.blocks.last
                 }
@@ -80,7 +85,7 @@ extension ShardRouter {
         let kept: Int = zip(done.earlier, done.index.blocks).prefix { $0.summary.hash == $1.summary.hash }.count
         let new: [RouterBlock] = done.earlier.isEmpty ? [] : Array(done.index.blocks[kept...])
         feed.retract(done.earlier[kept...])
-        state.withLock { ($0.index, $0.era) = (done.index, era) }
+        state.withLock { ($0.index, $0.era, $0.clockJump.shards) = (done.index, era, []) }
         for block in new { await announce(block) }
         log("indexed \(Height(done.index.blocks.count).counted("block")) of era \(era)")
     }

@@ -21,9 +21,10 @@ extension ShardRouter {
     private static let feeHistoryBlocksMax: Height = 1_024
 
     var methods: [RPCMethod] {
-        chainMethods + stateMethods + blockMethods + sendingMethods + eventMethods + rollbackMethods + shardMethods + [
-            .position { await self.follower.report(on: $0) }
-        ]
+        chainMethods + stateMethods + blockMethods + sendingMethods + eventMethods + rollbackMethods + shardMethods
+            + ethSigningMethods(accounts) + [
+                .position { await self.follower.report(on: $0) }
+            ]
     }
 
     /// - Parameter parameters: Their names. One that ends in a question mark is optional.
@@ -43,10 +44,6 @@ extension ShardRouter {
             ("net_listening", "true", true), ("eth_syncing", "false", false),
             ("web3_clientVersion", "the router's name", "Firetower/router"),
             ("eth_gasPrice", "0: shards have no fees", "0x0"), ("eth_maxPriorityFeePerGas", "0", "0x0"),
-            (
-                "eth_accounts", "the accounts that the router signs for",
-                .array(settings.keys.map { .string($0.address.hex) })
-            ),
         ]
         return constants.map { name, summary, result in method(name, "Returns \(summary).") { _ in result } } + [
             method("eth_blockNumber", "Returns the number of the root's latest indexed block.") { _ throws(RPCError) in
@@ -124,9 +121,12 @@ extension ShardRouter {
             aboutBlock("eth_getBlockReceipts") { block, _ throws(RPCError) in
                 .array(try await self.receipts(block.transactions.indices, of: block))
             },
-            method("eth_getTransactionByHash", "Returns a transaction.", "hash") { arguments throws(RPCError) in
-                try await self.transaction(arguments.hash(0))
-            },
+            RPCMethod(
+                "eth_getTransactionByHash", "Returns a transaction.", [.required("hash", Self.argument)],
+                result: "as from a node",
+                .asking { arguments, writer throws(RPCError) in
+                    try await self.writeTransaction(arguments.hash(0), to: &writer)
+                }),
             method(
                 "eth_getTransactionReceipt", "Returns a receipt, once all that the transaction has caused is final.",
                 "hash"

@@ -1,9 +1,11 @@
 import ABI
+import Calls
 import Chain
 import ChainAccess
 import ChainClient
 import Crypto
 import EVM
+import EthRPC
 import JSON
 import OffChain
 import Primitives
@@ -22,11 +24,12 @@ extension ShardRouter {
     private static let resentMax: Int = 5_000
 
     func submit(_ envelopes: [Result<Bytes, RPCError>]) async -> [Result<Hash32, RPCError>] {
-        let decoded: [Result<RouterPool.Entry, RPCError>] = envelopes.map { $0.flatMap(decode) }
+        let decoded: [Result<RouterPool.Entry, RPCError>] = envelopes.map { $0.flatMap(decode).flatMap(checkCrossing) }
         let entries: [RouterPool.Entry] = decoded.compactMap { try? $0.get() }
         var refusals: [Hash32: RPCError] = [:]
         do {
             _ = try await indexed { $0.head }
+            await awaitClocks()
             var added: [RouterPool.Entry] = []
             for (entry, admission) in zip(entries, try pool.add(entries)) {
                 switch admission {
@@ -93,7 +96,7 @@ extension ShardRouter {
                     accepted.append(entry.transaction.hash)
                     continue
                 }
-                if rejection.kind != .stopped, rejection.kind != .syncing { refused.append((entry, rejection)) }
+                if ![.stopped, .syncing, .otherShard].contains(rejection.kind) { refused.append((entry, rejection)) }
             }
             pool.noteOffer(of: accepted, acceptedBy: number, at: head)
             return try await confirmed(refused, by: number)
@@ -198,27 +201,15 @@ extension ShardRouter {
 
     /// Fills in, signs and sends a transaction of a development account.
     func send(_ request: JSONValue) async throws(RPCError) -> Hash32 {
-        func field<Value>(_ name: String, _ read: (JSONValue) throws(ArgumentError) -> Value) throws(RPCError) -> Value?
-        {
-            do { return try member(objectArgument(request), name, read) } catch {
-                throw .invalidArgument(0, error.reason)
-            }
+        let call: CallRequest = try Arguments(values: [request]).read(0, CallArgument.init).requestToSend()
+        let (key, nonce): (AccountKey, UInt64?) = (try accounts.key(of: call.from), call.nonce)
+        var content: Transaction.Content = call.content
+        (content.kind, content.chainID) = (call.kind(unpriced: .dynamicFee), content.chainID ?? rules.chainID)
+        guard content.kind != .setCode, content.kind != .blob else {
+            throw .server("transaction type not supported: shards have neither EIP-7702 nor blobs")
         }
-        let from: Address? = try field("from", addressArgument)
-        guard let key = settings.keys.first(where: { $0.address == from }) else { throw .server("unknown account") }
-        var gas: Gas? = try field("gas", quantityArgument)
-        if gas == nil { gas = try await execute("eth_estimateGas", [request]).unsigned }
-        let (input, data): (Bytes?, Bytes?) = (try field("input", dataArgument), try field("data", dataArgument))
-        let price: UInt256? = try field("gasPrice", wideQuantityArgument)
-        let tip: UInt256 = try field("maxPriorityFeePerGas", wideQuantityArgument) ?? price ?? 0
-        var content = Transaction.Content(
-            kind: price == nil ? .dynamicFee : .legacy,
-            chainID: try field("chainId", quantityArgument) ?? rules.chainID,
-            nonce: 0, maxPriorityFeePerGas: tip, maxFeePerGas: try field("maxFeePerGas", wideQuantityArgument) ?? tip,
-            gasLimit: gas ?? 0, to: try field("to", addressArgument),
-            value: try field("value", wideQuantityArgument) ?? 0,
-            data: input ?? data ?? [])
-        let nonce: UInt64? = try field("nonce", quantityArgument)
+        content.maxFeePerGas = call.maxFeePerGas ?? content.maxPriorityFeePerGas
+        if call.gas == nil { content.gasLimit = try await execute("eth_estimateGas", [request]).unsigned ?? 0 }
         // Two requests must not get the same nonce.
         guard await signings.wait(until: { pool.beginSigning(for: key.address) }) else { throw .timeout }
         defer {

@@ -1,3 +1,4 @@
+import Calls
 import Chain
 import ChainAccess
 import ChainClient
@@ -56,12 +57,14 @@ extension ShardRouter {
         }
         let (sender, reference) = (from ?? .zero, try arguments.blockOrHash(1))
         let host: Address = to.flatMap { ShardRules.isOnEveryShard($0) ? nil : $0 } ?? sender
+        await awaitClocks()
         let (number, block) = try await place(of: host, at: reference)
         guard case .object(var call) = JSONTree(values[0]) else { throw .invalidArgument(0, "expected an object") }
         var overrides: JSONTree = arguments[2].map(JSONTree.init) ?? [:]
         // A shard would compare the chain id with its own.
         call["chainId"] = nil
-        if try await indexed({ $0.placement.home(of: sender) }).shard != number {
+        let isCrossing: Bool = try await indexed({ $0.placement.home(of: sender) }).shard != number
+        if isCrossing {
             // The sender's KLAY and its fees are on another shard.
             for name in ["gasPrice", "maxFeePerGas", "maxPriorityFeePerGas"] { call[name] = nil }
             let isOverridden: Bool =
@@ -73,7 +76,10 @@ extension ShardRouter {
             }
         }
         let parameters: [JSONTree] = [.object(call), block] + (overrides == [:] ? [] : [overrides])
-        return try await askFinal(number, RPCRequest(method, parameters: parameters))
+        let result: JSONTree = try await askFinal(number, RPCRequest(method, parameters: parameters))
+        guard isCrossing, method == "eth_estimateGas", let gas = result.unsigned else { return result }
+        return .quantity(
+            try await crossingGas(for: arguments.read(0, CallRequest.init).content, estimated: gas, on: number))
     }
 
     /// After a failover, a ranger may not have a final block yet.

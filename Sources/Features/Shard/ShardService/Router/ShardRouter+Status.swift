@@ -17,13 +17,14 @@ extension ShardRouter {
     private static let lagMax: Height = 5
     private static let (groupsListedMax, movesListedMax): (Int, Int) = (10, 40)
 
-    /// The groups that had load in the last epoch, and the owners of those in transit. Nil while the index is behind.
-    package func lastEpoch() -> (number: UInt64, groups: [Balancer.Group], moving: Set<Address>)? {
+    /// The groups that had load in the last epoch, and the owners of those that must stay: they are in transit, or
+    /// call another group. Nil while the index is behind.
+    package func lastEpoch() -> (number: UInt64, groups: [Balancer.Group], fixed: Set<Address>)? {
         let rootHead: Height = state.withLock { $0.rootHead }
         return peek { index in
             guard index.head + Self.lagMax >= rootHead else { return nil }
             let moving = index.placement.moves.filter { $0.arrivedAt == nil }.map(\.owner)
-            return (index.head / ShardStatistics.epochBlocks, index.groups, Set(moving))
+            return (index.head / ShardStatistics.epochBlocks, index.groups, index.linkedGroups.union(moving))
         }
     }
 

@@ -41,6 +41,10 @@ package final class ShardRouter: Sendable {
         /// By shard: the ranger that was last seen to have rolled back, and with which era of the root.
         var followed: [UInt8: (ranger: RPCAddress, era: UInt64)] = [:]
         var rootHead: Height = 0
+        /// Whether the shards have the `isolatedMessages` amendment. Nil until the root's genesis was read.
+        var hasIsolatedMessages: Bool?
+        /// The root's time after its latest jump, and the shards that may not have followed yet.
+        var clockJump: (time: UInt64, shards: Set<UInt8>) = (0, [])
         /// Why the index does not advance, and why the operator's work fails.
         var problems: (index: String?, operator: String?) = (nil, nil)
     }
@@ -49,6 +53,7 @@ package final class ShardRouter: Sendable {
     let root: ChainClient
     let pool: RouterPool
     let feed: RouterFeed
+    let accounts: DevelopmentAccounts
     let state = Mutex(State())
     let follower: ChainFollower = ChainFollower(spacing: .milliseconds(25))
     /// Signals each change of the index, and the end of each signing.
@@ -71,6 +76,7 @@ package final class ShardRouter: Sendable {
     ) throws {
         (self.settings, self.log, self.root) = (settings, log, Self.client(root, rootID))
         (pool, feed) = (try RouterPool(path: settings.poolPath), RouterFeed())
+        accounts = DevelopmentAccounts(settings.keys)
         shards = Mutex(
             zip(rangers, settings.rules.numbers).map { Self.client($0, settings.rules.chainID(ofShard: $1)) })
     }
