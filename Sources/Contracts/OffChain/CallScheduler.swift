@@ -23,6 +23,8 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
         var failures = 0
         /// Of the latest transaction that failed, until it is reported.
         var unreportedFailure: String?
+        /// Why it keeps failing.
+        var problem: String?
         /// What its transaction sends to the creator of the CREATE2 proxy, for that one's gas.
         var proxyFunding: UInt256 = 0
     }
@@ -34,6 +36,18 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
         attempts.values.contains { !$0.transactions.isEmpty || $0.failures < Self.failuresUntilWarning }
     }
 
+    /// Why the account cannot pay for gas. Nil if it can.
+    package private(set) var shortage: String?
+    /// Why the node cannot perform its duties.
+    package var problems: [String] {
+        if let shortage { return [shortage] }
+        return Array(
+            Set(attempts.values.compactMap(\.problem) + [sender.obstacle].compactMap(\.self)).sorted().prefix(
+                Self.problemsMax))
+    }
+
+    private static var problemsMax: Int { 4 }
+    private var balance: UInt256 = 0
     private var costs = TransactionCosts()
 
     private let proxy: DeploymentProxy
@@ -44,7 +58,7 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
     private static var failuresUntilWarning: Int { 4 }
 
     package init(key: AccountKey, proxy: DeploymentProxy) {
-        (sender, self.proxy) = (TransactionSender(key: key), proxy)
+        (sender, self.proxy) = (TransactionSender(key: key, ownsAccount: true, hasDeadlines: true), proxy)
     }
 
     /// Collects results. Call it before reading the chain, so that what is read is not older than they are.
@@ -57,10 +71,27 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
                 attempts[purpose]?.notBefore = receipt.height
                 costs.note(receipt, prepaying: attempts[purpose]?.proxyFunding ?? 0)
             }
-            guard let failure = result.failure else { continue }
+            guard let failure = result.failure else {
+                attempts[purpose]?.problem = nil
+                continue
+            }
             attempts[purpose]?.failures += 1
             attempts[purpose]?.unreportedFailure = failure
         }
+    }
+
+    /// Reads the account's balance. Call it in every step, because a cheat code changes that without a block.
+    package mutating func readBalance(after head: BlockSummary, on chain: some ChainView) async throws(ChainError)
+        -> UInt256
+    {
+        let found: UInt256 = try await chain.balance(of: sender.account, at: .height(head.height))
+        for (purpose, attempt) in attempts where found > balance && attempt.problem != nil {
+            attempts[purpose]?.notBefore = 0
+        }
+        (balance, shortage) = (
+            found, TransactionSender.shortage(of: sender.account, balance: found, baseFee: head.baseFee)
+        )
+        return found
     }
 
     package mutating func noteRollback() {
@@ -85,6 +116,7 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
             attempt.proxyFunding = 0
             if attempt.failures >= Self.failuresUntilWarning, let failure = attempt.unreportedFailure.take() {
                 warnings.append((call.purpose, failure))
+                attempt.problem = failure
             }
             do throws(ChainError) {
                 if call.call.to == proxy.own, try await chain.code(of: proxy.own, at: .latest).isEmpty {
@@ -97,6 +129,10 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
                 guard !error.isUnavailable else { throw error }
                 attempt.failures += 1
                 if attempt.failures >= Self.failuresUntilWarning { warnings.append((call.purpose, error.description)) }
+                // Without KLAY there may be no further block, and so no further attempt.
+                if attempt.failures >= Self.failuresUntilWarning || error.rejection == .insufficientFunds {
+                    attempt.problem = error.description
+                }
             }
             if attempt.transactions.isEmpty { attempt.notBefore = height + 1 }
         }

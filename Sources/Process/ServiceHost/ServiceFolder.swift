@@ -63,12 +63,14 @@ package struct ServiceFolder: Sendable {
     /// Whether the feature's `down` has stopped it. It is then neither started with the network nor missed.
     package var isDisabled: Bool { has("disabled") }
 
-    package func setDisabled(_ isDisabled: Bool) throws {
-        guard isDisabled != self.isDisabled else { return }
-        if isDisabled {
-            try SettingsFile.write([], to: path("disabled"))
+    package func setDisabled(_ isDisabled: Bool) throws { try setMarker("disabled", isDisabled) }
+
+    private func setMarker(_ file: String, _ isSet: Bool) throws {
+        guard isSet != has(file) else { return }
+        if isSet {
+            try SettingsFile.write([], to: path(file))
         } else {
-            try FileManager.default.removeItem(atPath: path("disabled"))
+            try FileManager.default.removeItem(atPath: path(file))
         }
     }
 
@@ -76,8 +78,7 @@ package struct ServiceFolder: Sendable {
     ///
     /// - Parameter configuration: It must have the fields `role` and `account`.
     package func create(_ configuration: JSONTree, key: AccountKey, records: String, marker: String) throws {
-        try FileManager.default.createDirectory(
-            atPath: path(""), withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+        try createDirectory()
         try NodeKeyFile.write(key, to: path("key"))
         try RecordFile.create(at: path(records))
         try SettingsFile.write([], to: path(marker))
@@ -89,6 +90,30 @@ package struct ServiceFolder: Sendable {
     }
 
     package func account() throws -> Address { try document()["account"].address() }
+
+    /// Those of the services of all kinds that have one.
+    package static func accounts(in network: String) throws -> [Address] {
+        try FileManager.default.contentsOfDirectory(atPath: network).compactMap { entry in
+            let kind: ServiceKind = ServiceKind(String(entry.prefix { $0 != "-" }), noun: "service")
+            guard let folder = ServiceFolder(kind, configPath: "\(network)/\(entry)/config.json"),
+                folder.has("config.json"), folder.has("key")
+            else { return nil }
+            return try folder.document()["account"].present?.address()
+        }
+    }
+
+    /// Whether the command that created it has yet to finish its work. That outlasts an interruption.
+    package var isUnfinished: Bool { has("unfinished") }
+
+    package func setUnfinished(_ isUnfinished: Bool) throws {
+        try createDirectory()
+        try setMarker("unfinished", isUnfinished)
+    }
+
+    private func createDirectory() throws {
+        try FileManager.default.createDirectory(
+            atPath: path(""), withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+    }
 
     package func key() throws -> AccountKey {
         let (key, account) = (try NodeKeyFile.readAccount(path("key")), try account())

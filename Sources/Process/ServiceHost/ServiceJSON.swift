@@ -23,3 +23,14 @@ extension JSONTree {
 
     package func strings(_ field: String) -> [String] { self[field]?.items?.compactMap(\.text) ?? [] }
 }
+
+extension ServiceKind {
+    /// The health findings for `CallScheduler.problems`.
+    package func findings(blockedBy problems: [String], account: Address) -> [JSONTree] {
+        problems.map {
+            .finding(
+                "\(name).blocked", "the node cannot send its transactions: \($0)",
+                "If it lacks KLAY, run `firetower fund \(account) AMOUNT`.")
+        }
+    }
+}

@@ -2,7 +2,7 @@ import Chain
 import ChainAccess
 import ChainClient
 import Configuration
-package import Crypto
+import Crypto
 package import JSON
 package import Launcher
 package import Primitives
@@ -64,37 +64,6 @@ extension ServiceFleet {
         return reports
     }
 
-    /// Checks the name of a new service, and finds a development account that no other service of its kind has.
-    ///
-    /// - Parameter choose: Gets the numbers of the free accounts.
-    package func key(forNew name: String, choose: ([Int]) -> Int?) throws -> AccountKey {
-        let (existing, keys) = (try nodes, try network.developmentKeys())
-        let problem = "cannot add the \(Self.kind.noun) \(name)"
-        guard PlainName.isOne(name), name == name.lowercased(), !name.hasPrefix("0x") else {
-            throw TestnetError.operation(
-                problem, reason: "expected lower-case letters, digits, dots, hyphens and underscores")
-        }
-        guard !existing.contains(where: { $0.name == name }) else {
-            throw TestnetError.operation(problem, reason: "it exists")
-        }
-        guard existing.count < ServiceFolder.countMax else {
-            throw TestnetError.operation(problem, reason: "a network has at most \(ServiceFolder.countMax)")
-        }
-        // Two services with one account would sign conflicting messages.
-        let taken = try existing.map { try $0.account() }
-        let free = keys.indices.filter { !taken.contains(keys[$0].address) }
-        guard let index = choose(free), keys.indices.contains(index) else {
-            throw TestnetError.operation(
-                problem,
-                reason: "it needs one of the network's \(keys.count) development accounts that no \(Self.kind.noun) has"
-            )
-        }
-        if let position = taken.firstIndex(of: keys[index].address) {
-            throw TestnetError.operation(problem, reason: "\(existing[position].name) has account \(index)")
-        }
-        return keys[index]
-    }
-
     /// What the chain shows does not count once it has sealed an invalid block.
     package func requireSoundChain() async throws {
         try await ChainClient.requireSoundChain(at: network.chainClient().addresses)
@@ -153,16 +122,16 @@ extension ServiceFleet {
         }
     }
 
-    /// Runs `body` while no other command creates services of this kind.
+    /// Runs `body` while no other command creates services, which could take the same account.
     package func creating(_ body: () async throws -> Void) async throws {
-        try await network.folder.exclusively("\(Self.kind.name)-create", body)
+        try await network.folder.exclusively("service-create", body)
     }
 
-    /// A forced exit from a frozen child chain pays nobody for what the feature's contracts hold.
+    /// A forced exit from a frozen child chain does not pay the users what the feature's contracts hold.
     package func requireRootChain(unless isForced: Bool) throws {
         guard !isForced, try nodes.isEmpty, try network.genesis().rules.parent != nil else { return }
         throw TestnetError.operation(
-            "if this child chain is ever frozen, the KLAY in the \(Self.kind.name) contracts cannot be withdrawn",
+            "if this child chain is ever frozen, users cannot withdraw their KLAY from the \(Self.kind.name) contracts",
             reason: "add --force to accept that")
     }
 

@@ -237,6 +237,7 @@ public struct Provision: Sendable {
             .map { GenesisAccount(address: $0.address, balance: $0.balance) }
             + manifest.alloc.filter { !$0.isEmpty || !$0.storage.isEmpty }
             + (try purses(wallet, except: named)) + shardOperatorAccounts(under: rules)
+            + (try serviceAccounts(wallet, except: named))
         let proxy = try deploymentProxy().filter { !named.contains($0.address) }
         let challengers = try challengers(keys.dropFirst(manifest.council))
         do {

@@ -126,8 +126,17 @@ extension ChannelBook {
     /// Drops what has expired, and proposes a settlement once a draining channel is at rest.
     mutating func advanceClosing(of index: Int) {
         // A withdrawal is forgotten for good, because its amount may be spent before a rollback makes it valid again.
-        if let withdrawal = channels[index].sent.withdrawal, facts.now.hasReached(withdrawal.expiration) {
+        if let withdrawal = channels[index].sent.withdrawal,
+            facts.now.hasReached(withdrawal.expiration)
+                || !withdrawal.isComplete && facts.isDiscarded(withdrawal.expiration, margin: margin)
+        {
             (channels[index].sent.withdrawal, channels[index].hasSettlement) = (nil, false)
+            store(index)
+        }
+        if let withdrawal = channels[index].received.withdrawal, !channels[index].hasSettlement,
+            facts.isDiscarded(withdrawal.expiration, margin: margin)
+        {
+            channels[index].received.withdrawal = nil
             store(index)
         }
         guard channels[index].closure != .none else { return }

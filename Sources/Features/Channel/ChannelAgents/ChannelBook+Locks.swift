@@ -230,11 +230,23 @@ extension ChannelBook {
         for position in channels[index].received.locks.indices {
             let held = channels[index].received.locks[position]
             if held.state == .open, channels[index].acceptsUpdates { decideOnLock(at: position, in: index) }
+            if isReleasable(held), channels[index].acceptsUpdates { refuse(position, in: index, .expiresTooLate) }
             guard held.state != .open, held.state != .refused, let secret = facts.claimingSecret(of: held.lock) else {
                 continue
             }
             learn(secret, at: position, in: index)
         }
+    }
+
+    /// A lock from a discarded future is given up, from the target backwards, unless its secret is known.
+    private func isReleasable(_ held: HeldLock) -> Bool {
+        guard held.state == .requested || held.state == .forwarded,
+            facts.isDiscarded(held.lock.expiration, margin: margin),
+            !held.hasSecret, facts.secrets[held.lock.secrethash] == .absent
+        else { return false }
+        guard let onward = held.counterpart.flatMap(index(of:)) else { return true }
+        return channels[onward].sent.position(of: held.lock.secrethash) == nil
+            && channels[onward].unacknowledgedCount == 0
     }
 
     /// Pays or removes the sent locks that are due. Call it after `reviewReceivedLocks` for all channels.

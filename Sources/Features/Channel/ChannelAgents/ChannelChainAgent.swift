@@ -21,6 +21,7 @@ package struct ChannelChainAgent: Sendable {
         scheduler = CallScheduler(key: settings.key, proxy: contracts.proxy)
     }
 
+    package var problems: [String] { scheduler.problems }
     package var isSending: Bool { scheduler.isSending }
 
     /// How many blocks may pass before the node must read the chain again. Nil if only a transaction can give it a deadline.
@@ -45,10 +46,13 @@ package struct ChannelChainAgent: Sendable {
             }
             try await readBlocks(from: unread.heights.lowerBound, through: unread.head, into: &new, on: chain)
             latest = unread.head
-        } else if !locks.contains(where: { facts.secrets[$0.secrethash] == nil && facts.now.hasReached($0.expiration) })
-        {
-            return facts
         }
+        if let latest { new.balance = try await scheduler.readBalance(after: latest, on: chain) }
+        new.canPayGas = scheduler.shortage == nil
+        guard
+            latest != head
+                || locks.contains(where: { facts.secrets[$0.secrethash] == nil && facts.now.hasReached($0.expiration) })
+        else { return new }
         try await readSecrets(of: locks, into: &new, on: chain)
         if let latest { try await chain.confirm(latest) }
         (facts, head) = (new, latest)
@@ -60,7 +64,7 @@ package struct ChannelChainAgent: Sendable {
     ) async throws(ChainError) {
         let block = BlockID.height(last.height)
         facts.now = ChainInstant(block: last.height, second: last.timestamp)
-        facts.balance = try await chain.balance(of: account, at: block)
+        facts.secretsPerCall = last.capacity(gasEach: Self.secretGas, countMax: ChannelLimits.locksMax)
         for contract in [contracts.registry, contracts.token, contracts.network].dropFirst(facts.deployedCount) {
             guard try await !chain.code(of: contract, at: block).isEmpty else { return }
             facts.deployedCount += 1
@@ -153,6 +157,7 @@ package struct ChannelChainAgent: Sendable {
         facts.secrets = secrets
     }
 
+    private static let secretGas: Gas = 28_000
     private static let callsPerRequestMax = 100
 
     // MARK: Sending

@@ -55,6 +55,15 @@ package struct ChainFacts: Sendable {
     /// The node's KLAY, and its wrapped KLAY outside channels.
     package var balance: UInt256 = 0
     package var wrapped: UInt256 = 0
+    var canPayGas: Bool = true
+    /// How many one transaction can register.
+    var secretsPerCall: Int = ChannelLimits.locksMax
+
+    /// Nodes sign nothing that outlasts the settlement timeout, so a deadline beyond twice that is from a future that a
+    /// rollback has discarded. Waiting for it could take years.
+    func isDiscarded(_ deadline: ChainInstant, margin: UInt64) -> Bool {
+        !now.advanced(by: 2 * ChannelContracts.marginsPerTimeout * margin).hasReached(deadline)
+    }
 
     /// The secret, if it was registered before the lock expired.
     func claimingSecret(of lock: HashLock) -> Hash32? {
@@ -72,7 +81,9 @@ package struct ChainFacts: Sendable {
     /// - Parameter isOverdue: Whether the lock would normally have been paid by now. One clock is then reason enough.
     func needsRegistration(_ known: KnownSecret, margin: UInt64, isOverdue: Bool) -> Bool {
         let soon = now.advanced(by: margin)
-        guard soon.hasReached(known.expiration) || ((isOverdue || mayJump) && soon.hasPartlyReached(known.expiration))
+        guard
+            soon.hasReached(known.expiration) || isDiscarded(known.expiration, margin: margin)
+                || ((isOverdue || mayJump) && soon.hasPartlyReached(known.expiration))
         else {
             return false
         }

@@ -64,6 +64,7 @@ package struct ChannelNode: Sendable {
                 book.retryAgreements(in: index)
             }
             payer.retry(&book)
+            if !book.facts.canPayGas { watchtower.revokeConfirmations(&book) }
         }
         review()
         watchtowerClient.update(&book)
@@ -101,7 +102,7 @@ package struct ChannelNode: Sendable {
         let (contracts, facts) = (book.settings.contracts, book.facts)
         var calls: [DueCall] = watchtower.dueCalls(book) + book.dueCalls()
         let secrets = Array(
-            (book.secretsToRegister + watchtower.secretsToRegister(book)).prefix(ChannelLimits.locksMax))
+            (book.secretsToRegister + watchtower.secretsToRegister(book)).prefix(facts.secretsPerCall))
         if !secrets.isEmpty {
             let call = ContractCall(ChannelABI.registerSecrets, secrets, to: contracts.registry)
             calls.insert(DueCall(purpose: .register, call: call), at: 0)
@@ -257,11 +258,15 @@ extension ChannelNode {
     }
 
     /// The result is reported as an event, unless the returned payment has already succeeded.
-    package mutating func pay(_ target: Address, amount: UInt256, id: UInt64, isForInvoice: Bool = false)
+    package mutating func pay(
+        _ target: Address, amount: UInt256, id: UInt64, isForInvoice: Bool = false, via hub: Address? = nil
+    )
         throws(ChannelRefusal) -> ChannelPayment
     {
         try check(target, amount: amount)
-        return try payer.pay(ChannelPayment(id: id, target: target, amount: amount, isForInvoice: isForInvoice), &book)
+        return try payer.pay(
+            ChannelPayment(id: id, target: target, amount: amount, isForInvoice: isForInvoice, preferredHop: hub), &book
+        )
     }
 
     package mutating func payment(_ id: UInt64) -> ChannelPayment? { payer.payment(id, &book) }

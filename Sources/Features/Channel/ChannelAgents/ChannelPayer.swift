@@ -96,7 +96,8 @@ struct ChannelPayer: Sendable {
         while let progress = active[id], case let payment = progress.payment {
             guard progress.attempts < ChannelLimits.attemptsMax, payment.failures.count < ChannelLimits.failuresMax,
                 let route = finder.route(
-                    from: book.account, to: payment.target, amount: payment.amount, avoiding: payment.failures,
+                    from: book.account, to: payment.target, amount: payment.amount,
+                    avoiding: payment.failures + excludedHops(progress, book),
                     // A node that is not connected may be a hub, and is then the reason to report.
                     fee: { book.links[$0].map(\.fee) ?? ForwardingFee(flat: 0, rate: 0) })
             else { return giveUp(id, &book) }
@@ -104,6 +105,13 @@ struct ChannelPayer: Sendable {
                 return attempt(route, for: id, &book)
             }
             active[id]?.payment.failures.append(failure)
+        }
+    }
+
+    private func excludedHops(_ progress: Progress, _ book: ChannelBook) -> [HopFailure] {
+        guard let preferred = progress.payment.preferredHop, progress.attempts == 0 else { return [] }
+        return book.channels.filter { $0.partner != preferred }.map {
+            HopFailure(hop: book.account, reason: .channelNotOpen, neighbor: $0.partner)
         }
     }
 
@@ -253,6 +261,13 @@ struct ChannelPayer: Sendable {
         guard
             let payment = active.values.first(where: { $0.payment.commitment?.lock?.secrethash == secrethash })?.payment
         else { return true }
+        if payment.commitment?.isRevealed == true, let lock = payment.commitment?.lock, payment.route.contains(hop),
+            book.facts.isDiscarded(lock.expiration, margin: book.margin)
+        {
+            // The target has given the lock up before the secret came.
+            finish(payment.id, failure: HopFailure(hop: hop, reason: .lockExpired, neighbor: nil), isPaid: false, &book)
+            return true
+        }
         abandon(payment.id, at: hop, reason, &book)
         return payment.commitment?.isRevealed == false
     }

@@ -23,6 +23,8 @@ package struct ChannelPayment: Hashable, Sendable {
     package let amount: UInt256
     /// An invoice is paid under a lock even to a neighbor, so that its issuer can refuse a second payment.
     var isForInvoice = false
+    /// The neighbor through which the first attempt must go. Not stored.
+    var preferredHop: Address?
     package var status = Status.pending
     /// Of the latest attempt: the hubs and then the target.
     package var route: [Address] = []

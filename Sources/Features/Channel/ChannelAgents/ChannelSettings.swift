@@ -109,7 +109,8 @@ package struct ChannelContracts: Sendable {
     /// The time that a node is given for one transaction, in blocks and in seconds. Expirations fall by it at each hub.
     ///
     /// A lock over the longest route lasts seven margins, and must not outlast the settlement timeout.
-    package var margin: UInt64 { timeout / UInt64(ChannelLimits.hubsMax + 4) }
+    package var margin: UInt64 { timeout / Self.marginsPerTimeout }
+    static let marginsPerTimeout: UInt64 = UInt64(ChannelLimits.hubsMax + 4)
 }
 
 package struct ChannelSettings: Sendable {

@@ -46,7 +46,15 @@ struct Watchtower: Sendable {
             watches.append(watch)
         }
         book.journal.write(watch, at: watch.key)
+        guard book.facts.canPayGas else { return }
         book.send(.watchConfirmation(channel, nonce: request.version.0, secretCount: request.version.1), to: client)
+    }
+
+    /// Tells the clients that it protects nothing. They repeat their requests until it confirms them again.
+    func revokeConfirmations(_ book: inout ChannelBook) {
+        for watch in watches where book.facts.channels[watch.channel] != nil {
+            book.send(.watchConfirmation(watch.channel, nonce: 0, secretCount: 0), to: watch.client)
+        }
     }
 
     /// Reports the closings that have been answered since `old`.
@@ -142,7 +150,7 @@ struct WatchtowerClient: Sendable {
     }
 
     mutating func noteConfirmation(of channel: ChannelID, version: (UInt64, UInt64)) {
-        guard let delivery = deliveries[channel], version > delivery.confirmed else { return }
+        guard let delivery = deliveries[channel], version > delivery.confirmed || version == (0, 0) else { return }
         deliveries[channel]?.confirmed = version
     }
 

@@ -75,13 +75,15 @@ struct ChannelUpCommand: AsyncParsableCommand {
             throw ValidationError("--timeout: the existing channel nodes have \(existing), which cannot be changed")
         }
         let chosen: UInt64 = existing ?? timeout ?? ChannelContracts.defaultTimeout
-        if existing == nil, !empty {
+        if existing == nil || fleet.defaultTower.isUnfinished, !empty {
             try await fleet.startDefaultTopology(timeout: chosen)
         } else {
             try await fleet.deployContracts(timeout: chosen)
             if existing == nil {
-                try fleet.create("tower", role: .watchtower, fee: ForwardingFee(flat: 0, rate: 0), timeout: chosen)
+                try await fleet.create(
+                    "tower", role: .watchtower, fee: ForwardingFee(flat: 0, rate: 0), timeout: chosen)
             }
+            if fleet.defaultTower.isUnfinished { try fleet.defaultTower.setUnfinished(false) }
             try await fleet.start(fleet.nodes)
         }
     }
@@ -105,7 +107,7 @@ struct ChannelAddCommand: AsyncParsableCommand {
     var name: String
     @Option(help: "What the node does.")
     var role = ChannelRole.user
-    @Option(help: ArgumentHelp("Its development account (default: one that no channel node has).", valueName: "number"))
+    @Option(help: ArgumentHelp("A development account to use (default: an account of its own).", valueName: "number"))
     var account: Int?
     @Option(help: ArgumentHelp("What a hub keeps of each payment that it forwards.", valueName: "KLAY"))
     var flatFee = KLAYArgument(0)
@@ -122,7 +124,7 @@ struct ChannelAddCommand: AsyncParsableCommand {
                 "there are no channel nodes", reason: "run \(fleet.network.command("channel up"))")
         }
         try await fleet.creating {
-            try fleet.create(
+            try await fleet.create(
                 name, role: role, fee: ForwardingFee(flat: flatFee.peb, rate: feeRate), account: account,
                 timeout: timeout)
         }

@@ -147,7 +147,7 @@ struct ChannelFaultRun {
     @discardableResult
     private mutating func pay(_ receiver: String) async throws -> JSONTree {
         let payment = try await fleet.client(payer).request(
-            "/v1/payments", ["target": .string(receiver), "amount": .peb(Self.amount)])
+            "/v1/payments", ["target": .string(receiver), "amount": .peb(Self.amount), "via": .string(hub)])
         guard payment["status"] == "succeeded" else {
             guard fault == .disappear else {
                 if fault == .withholdSecret { _ = try await arm(hub, ["fault": "none"]) }

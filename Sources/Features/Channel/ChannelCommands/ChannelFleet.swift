@@ -21,17 +21,20 @@ struct ChannelFleet: ServiceFleet {
     /// The settlement timeout of demos and scenarios. Its margin of four seconds suffices on a busy machine.
     static let shortTimeout: UInt64 = 32
     static let defaultDeposit: UInt256 = UInt64(100).klay
-    /// Lower development accounts are the defaults of other commands, and are taken last.
-    private static let firstAccount = 5
 
     /// The settlement timeout of the existing nodes. Nil if there are none.
     func settlementTimeout() throws -> UInt64? { try nodes.first?.channelConfiguration().timeout }
 
+    /// It is marked as unfinished until the default topology is complete.
+    var defaultTower: ServiceFolder { ServiceFolder(.channel, "tower", in: network.folder.path) }
+
     // MARK: Processes
 
-    /// - Parameter account: A development account. Nil for the next one that no channel node has.
-    func create(_ name: String, role: ChannelRole, fee: ForwardingFee, account: Int? = nil, timeout: UInt64) throws {
-        let key = try key(forNew: name) { free in account ?? free.first { $0 >= Self.firstAccount } ?? free.last }
+    /// - Parameter account: A development account. Nil for an account of its own.
+    func create(_ name: String, role: ChannelRole, fee: ForwardingFee, account: Int? = nil, timeout: UInt64)
+        async throws
+    {
+        let key: AccountKey = try await key(forNew: name, account: account)
         var configuration = ChannelNodeConfiguration(
             name: name, role: role, account: key.address, timeout: timeout, fee: fee)
         if role != .watchtower {
@@ -58,8 +61,9 @@ struct ChannelFleet: ServiceFleet {
             ("hub2", .hub, 5_000),
         ]
         try await deployContracts(timeout: timeout)
+        try defaultTower.setUnfinished(true)
         for (name, role, rate) in cast where try !nodes.contains(where: { $0.name == name }) {
-            try create(name, role: role, fee: ForwardingFee(flat: 0, rate: rate), timeout: timeout)
+            try await create(name, role: role, fee: ForwardingFee(flat: 0, rate: rate), timeout: timeout)
         }
         try await start(nodes)
         let pairs = [("alice", "hub1"), ("alice", "hub2"), ("bob", "hub1"), ("bob", "hub2")]
@@ -73,6 +77,7 @@ struct ChannelFleet: ServiceFleet {
             try await client(hub).request("/v1/channels/\(user)/deposit", ["amount": deposit])
         }
         for (user, hub) in pairs { try await waitUntilFunded(hub, user) }
+        try defaultTower.setUnfinished(false)
     }
 
     // MARK: Waiting

@@ -187,7 +187,7 @@ struct ChannelPayCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let (client, id) = (try options.fleet().client(node), id ?? .random(in: InvoiceCode.identifiers))
+        let (client, id) = (try options.fleet().client(node), id ?? InvoiceCode.randomIdentifier)
         let request: JSONTree =
             isInvoice
             ? ["invoice": .string(target)]

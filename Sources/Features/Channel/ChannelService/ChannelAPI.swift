@@ -15,6 +15,7 @@ struct ChannelAPI {
     }
 
     var gasSpent: UInt256 = 0
+    var problems: [String] = []
     var watchtowers: Set<Address> = []
     private let allowsFaults: Bool
     private var reports: ChannelReports
@@ -133,7 +134,7 @@ struct ChannelAPI {
         let missing = Refusal(
             status: .notFound, code: "notFound", message: "this node has no \(operation) with that id")
         switch operation {
-        case .status: return reports.status(of: node, gasSpent: gasSpent)
+        case .status: return reports.status(of: node, gasSpent: gasSpent, problems: problems)
         case .payment:
             guard let payment = UInt64(parameter).flatMap({ node.payment($0) }) else { throw missing }
             return reports.payment(payment)
@@ -142,7 +143,7 @@ struct ChannelAPI {
             return reports.invoice(invoice, of: node)
         case .createInvoice:
             let invoice = try node.createInvoice(
-                .random(in: InvoiceCode.identifiers), amount: body["amount"].amount(),
+                .random(in: InvoiceCode.invoiceIdentifiers), amount: body["amount"].amount(),
                 memo: body["memo"].present?.string() ?? "")
             return reports.invoice(invoice, of: node)
         case .fault: return try inject(body, &node)
@@ -180,10 +181,12 @@ struct ChannelAPI {
         } else {
             terms = InvoiceCode(
                 target: try party(body["target"].string()), amount: try body["amount"].amount(),
-                id: try body["id"].present?.unsigned(InvoiceCode.identifiers) ?? .random(in: InvoiceCode.identifiers))
+                id: try body["id"].present?.unsigned(InvoiceCode.identifiers) ?? InvoiceCode.randomIdentifier)
         }
         let payment = try node.pay(
-            terms.target, amount: terms.amount, id: terms.id, isForInvoice: body["invoice"].present != nil)
+            terms.target, amount: terms.amount, id: terms.id,
+            isForInvoice: body["invoice"].present != nil || InvoiceCode.invoiceIdentifiers.contains(terms.id),
+            via: body["via"].present.map { try party($0.string()) })
         guard payment.status == .pending else { return responses.append((responder, .ok, reports.payment(payment))) }
         waits[payment.id, default: []].append((responder, .now))
     }

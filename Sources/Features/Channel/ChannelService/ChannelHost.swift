@@ -162,6 +162,7 @@ package actor ChannelHost {
                 for (purpose, reason) in try await agent.submit(calls, on: chain) {
                     await warn("a transaction keeps failing (\(purpose.name)): \(reason)")
                 }
+                await report(agent.problems)
             } catch {
                 if !Task.isCancelled { await warn("cannot use the chain: \(error)") }
                 return StepOutcome(error, retryAfter: Self.tickInterval)
@@ -177,6 +178,7 @@ package actor ChannelHost {
     private var heldLocks: [HashLock] { node.heldLocks }
     private var awaitsBalance: Bool { api.awaitsBalance }
 
+    private func report(_ problems: [String]) { api.problems = problems }
     private func warn(_ text: String) { api.warn(text) }
 
     private func observe(_ facts: ChainFacts, readSince began: ContinuousClock.Instant, gasSpent: UInt256) -> [DueCall]

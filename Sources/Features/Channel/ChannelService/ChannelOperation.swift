@@ -67,7 +67,7 @@ enum ChannelOperation: String, CaseIterable {
         case .pay:
             [
                 optional("invoice", Self.text), optional("target", Self.party), optional("amount", Self.amount),
-                optional("id", Self.identifier),
+                optional("id", Self.identifier), optional("via", Self.party),
             ]
         case .createInvoice: [amount, optional("memo", Self.text)]
         case .fault:

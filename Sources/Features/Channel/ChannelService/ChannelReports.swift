@@ -143,7 +143,7 @@ struct ChannelReports {
         ]
     }
 
-    func status(of node: ChannelNode, gasSpent: UInt256) -> JSONTree {
+    func status(of node: ChannelNode, gasSpent: UInt256, problems: [String]) -> JSONTree {
         let (book, settings) = (node.book, node.book.settings)
         let payments = latest.reversed().lazy.filter { $0.event.kind == .paymentSucceeded }.prefix(Self.paymentsShown)
         return [
@@ -156,7 +156,9 @@ struct ChannelReports {
             "counts": .object(Dictionary(uniqueKeysWithValues: counts.map { ($0.key.rawValue, .count($0.value)) })),
             "channels": .array(book.channels.indices.map { channel($0, of: node) }),
             "events": .array(notable.map(json)),
-            "payments": .array(payments.reversed().map(json)), "findings": .array(findings(of: book)),
+            "payments": .array(payments.reversed().map(json)),
+            "findings": .array(
+                findings(of: book) + ServiceKind.channel.findings(blockedBy: problems, account: settings.account)),
         ]
     }
 

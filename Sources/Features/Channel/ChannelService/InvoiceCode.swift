@@ -10,6 +10,11 @@ package struct InvoiceCode: CustomStringConvertible {
     /// Of invoices and payments. JavaScript reads no larger integer exactly.
     package static let identifiers: ClosedRange<UInt64> = 1...(1 << 53 - 1)
 
+    /// New invoices have these, so that a payer recognizes one by its id alone, and pays it under a lock.
+    static let invoiceIdentifiers: ClosedRange<UInt64> = (1 << 53 - 1 << 44)...identifiers.upperBound
+    /// For a payment whose user has named none.
+    package static var randomIdentifier: UInt64 { .random(in: 1..<invoiceIdentifiers.lowerBound) }
+
     package var description: String { "\(Self.scheme)\(target.hex)?amount=\(amount)&id=\(id)" }
 }
 

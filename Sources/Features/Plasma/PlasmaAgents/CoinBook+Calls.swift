@@ -106,6 +106,8 @@ extension CoinBook {
             if parts.last.map({
                 $0.count == PlasmaLimits.entriesPerCallMax
                     || $0.bytes.count + entry.count > PlasmaLimits.historyBytesPerCallMax
+                    || Self.gasLimit(entries: $0.count + 1, bytes: $0.bytes.count + entry.count) > ledger.head?.gasLimit
+                        ?? .max
             }) ?? true {
                 guard parts.count < Self.proofCallsMax else { break }
                 parts.append((block, 0, []))

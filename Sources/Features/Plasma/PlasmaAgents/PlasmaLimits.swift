@@ -1,3 +1,5 @@
+import Primitives
+
 package enum PlasmaLimits {
     /// Transfers that wait for a block, and so also those in one block.
     package static let transfersMax = 32_768
@@ -9,6 +11,9 @@ package enum PlasmaLimits {
     package static let coinsPerDepositMax = 128
     static let rootsPerCallMax = 256
     static let entriesPerCallMax = 300
-    /// It leaves room in a transaction of 128 KiB.
-    static let historyBytesPerCallMax = 130_000
+    /// It leaves room in a child chain's transaction of 96 KiB.
+    static let historyBytesPerCallMax: Int = 97_000
+
+    /// More than each root of a call takes, and each coin of a deposit.
+    static let (rootGas, coinGas): (Gas, Gas) = (28_000, 75_000)
 }

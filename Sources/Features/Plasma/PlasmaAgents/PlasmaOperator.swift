@@ -63,6 +63,7 @@ package struct PlasmaOperator: Sendable {
     }
 
     package var hasReadChain: Bool { head != nil }
+    package var problems: [String] { scheduler.problems }
     package var isSending: Bool { scheduler.isSending }
     package var coinCount: Int { deposits.count }
     package var queuedCount: Int { queue.count }
@@ -116,13 +117,15 @@ package struct PlasmaOperator: Sendable {
     package mutating func step(on chain: some ChainView) async throws -> [String] {
         try await scheduler.update(on: chain)
         let height: Height = try await follow(chain)
+        if let head { _ = try await scheduler.readBalance(after: head, on: chain) }
         // One block at a time, so that the transfers of one block of the chain share a root.
         if !queue.isEmpty, submittedCount == blockCount, !hasLostStore { try sealBlock() }
         var calls: [ScheduledCall<Bool>] = []
         if !isDeployed {
             calls = [ScheduledCall(purpose: false, call: contract.proxy.call(deploying: contract.creationCode))]
         } else if submittedCount < blockCount, !hasLostStore {
-            let roots: [Hash32] = try (submittedCount + 1...blockCount).prefix(PlasmaLimits.rootsPerCallMax).map {
+            let count: Int = head?.capacity(gasEach: PlasmaLimits.rootGas, countMax: PlasmaLimits.rootsPerCallMax) ?? 1
+            let roots: [Hash32] = try (submittedCount + 1...blockCount).prefix(count).map {
                 guard let root = try store.root(of: $0) else {
                     throw RecordFailure("the root of block \($0) is missing")
                 }

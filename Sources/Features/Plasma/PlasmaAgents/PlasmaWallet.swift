@@ -40,6 +40,7 @@ package struct PlasmaWallet: Sendable {
 
     package var hasReadChain: Bool { book.ledger.head != nil }
 
+    package var problems: [String] { scheduler.problems }
     package var isSending: Bool { scheduler.isSending }
 
     /// Whether it waits for the operator or another wallet, of which no block tells.
@@ -81,11 +82,13 @@ package struct PlasmaWallet: Sendable {
             throw WalletRefusal.insufficientFunds(available)
         }
         isRetryDue = true
+        let size: Int =
+            book.ledger.head?.capacity(gasEach: PlasmaLimits.coinGas, countMax: PlasmaLimits.coinsPerDepositMax) ?? 1
         return try book.store(
-            stride(from: 0, to: count, by: PlasmaLimits.coinsPerDepositMax).map {
+            stride(from: 0, to: count, by: size).map {
                 WalletDeposit(
                     amount: total / UInt256(UInt64(count)), salt: salt &+ UInt64($0), start: book.ledger.blockCount,
-                    count: UInt64(min(count - $0, PlasmaLimits.coinsPerDepositMax)))
+                    count: UInt64(min(count - $0, size)))
             })
     }
 
@@ -198,6 +201,7 @@ package struct PlasmaWallet: Sendable {
         steps += 1
         try await scheduler.update(on: chain)
         let isNew: Bool = try await follow(chain)
+        if let head = book.ledger.head { book.ledger.balance = try await scheduler.readBalance(after: head, on: chain) }
         let isRetry: Bool = isRetryDue || steps.isMultiple(of: Self.retryPeriod)
         guard isNew || isRetry else { return [] }
         var warnings: [String] = []
@@ -220,8 +224,8 @@ package struct PlasmaWallet: Sendable {
     /// - Returns: Whether there was a new block.
     private mutating func follow(_ chain: some ChainView) async throws -> Bool {
         guard let unread = try await UnreadBlocks(after: book.ledger.head, on: chain) else { return false }
-        let (watched, account, contract) = (Set(book.coins.keys).union(book.deposits.keys), book.account, book.contract)
-        let logs = try await book.ledger.read(unread, watching: watched, of: account, contract, on: chain)
+        let (watched, contract) = (Set(book.coins.keys).union(book.deposits.keys), book.contract)
+        let logs = try await book.ledger.read(unread, watching: watched, contract, on: chain)
         if unread.isFromStart {
             scheduler.noteRollback()
             book.forgetHistories()

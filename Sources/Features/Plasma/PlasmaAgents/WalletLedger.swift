@@ -9,7 +9,7 @@ package struct WalletLedger: Sendable {
     /// Of block 1 and the following ones.
     package private(set) var roots: [Hash32] = []
     /// The account's KLAY.
-    package private(set) var balance: UInt256 = 0
+    package internal(set) var balance: UInt256 = 0
     package private(set) var isDeployed = false
     /// Coins that the chain does not have are left out.
     package private(set) var states: [CoinID: CoinState] = [:]
@@ -31,7 +31,7 @@ package struct WalletLedger: Sendable {
     ///
     /// - Returns: The events of the watched coins.
     mutating func read(
-        _ unread: UnreadBlocks, watching coins: Set<CoinID>, of account: Address, _ contract: PlasmaContract,
+        _ unread: UnreadBlocks, watching coins: Set<CoinID>, _ contract: PlasmaContract,
         on chain: some ChainView
     ) async throws(ChainError) -> [PlasmaLog] {
         let (block, isFromStart) = (BlockID.height(unread.head.height), unread.isFromStart)
@@ -53,11 +53,11 @@ package struct WalletLedger: Sendable {
         let stale: [CoinID] = coins.filter { isDeployed && (isFromStart || states[$0] == nil || touched.contains($0)) }
             .sorted()
         let fresh: [CoinState] = try await contract.states(of: stale, at: block, on: chain)
-        let balance: UInt256 = try await chain.balance(of: account, at: block)
+
         try await chain.confirm(unread.head)
 
         if isFromStart { self = WalletLedger() }
-        (head, self.isDeployed, self.balance) = (unread.head, isDeployed, balance)
+        (head, self.isDeployed) = (unread.head, isDeployed)
         now = ChainInstant(block: unread.head.height, second: unread.head.timestamp)
         roots += newRoots
         for (coin, state) in zip(stale, fresh) where !state.amount.isZero { states[coin] = state }

@@ -152,14 +152,14 @@ struct PlasmaAddCommand: AsyncParsableCommand {
 
     @Argument(help: "A name in lower case.")
     var name: String
-    @Option(help: ArgumentHelp("Its development account (default: one that no Plasma node has).", valueName: "number"))
+    @Option(help: ArgumentHelp("A development account to use (default: an account of its own).", valueName: "number"))
     var account: Int?
     @OptionGroup var options: ServiceOptions
 
     func run() async throws {
         let fleet = try options.plasma()
         _ = try fleet.node(PlasmaFleet.operatorName)
-        try await fleet.creating { try fleet.create(name, account: account) }
+        try await fleet.creating { try await fleet.create(name, account: account) }
         try await fleet.start([fleet.node(name)])
         try await options.printStatus(of: fleet)
     }

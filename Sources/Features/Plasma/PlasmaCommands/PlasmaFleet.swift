@@ -21,8 +21,6 @@ struct PlasmaFleet: ServiceFleet {
     /// The challenge period of demos and scenarios.
     static let shortPeriod: UInt64 = 12
     static let operatorName = PlasmaNodeConfiguration.operatorName
-    /// Accounts 0 and 1 are the defaults of other commands, and channel nodes begin at 5.
-    private static let firstAccount = 2
 
     func isReady(_ node: ServiceFolder, status: JSONTree) -> Bool {
         status["ready"] == true || status["findings"]?.items?.first?["code"] == "plasma.storeLost"
@@ -36,8 +34,8 @@ struct PlasmaFleet: ServiceFleet {
     }
 
     /// - Parameter period: Only for the operator, which must be the first node.
-    func create(_ name: String, account: Int? = nil, period: UInt64 = 0) throws {
-        let key = try key(forNew: name) { free in account ?? free.first { $0 >= Self.firstAccount } ?? free.last }
+    func create(_ name: String, account: Int? = nil, period: UInt64 = 0) async throws {
+        let key: AccountKey = try await key(forNew: name, account: account)
         let existing = try configuration()
         try PlasmaNodeConfiguration(
             account: key.address, operator: existing?.operatorAccount ?? key.address,
@@ -52,7 +50,7 @@ struct PlasmaFleet: ServiceFleet {
         try await requireSoundChain()
         try await creating {
             for name in [Self.operatorName, "alice", "bob"] where try !nodes.contains(where: { $0.name == name }) {
-                try create(name, period: period)
+                try await create(name, period: period)
             }
         }
         let (contract, key) = (try contract(), try node(Self.operatorName).key())

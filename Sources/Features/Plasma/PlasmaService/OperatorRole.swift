@@ -69,7 +69,9 @@ struct OperatorRole: PlasmaRole {
     }
 
     var findings: [JSONTree] {
-        guard agent.hasLostStore else { return [] }
+        guard agent.hasLostStore else {
+            return ServiceKind.plasma.findings(blockedBy: agent.problems, account: agent.contract.operatorAccount)
+        }
         return [
             .finding(
                 "plasma.storeLost", "the chain has blocks that the operator lacks, so it accepts no transfers",

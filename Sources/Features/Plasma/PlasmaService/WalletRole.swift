@@ -39,7 +39,10 @@ struct WalletRole: PlasmaRole {
     var isReady: Bool { wallet.hasReadChain && !wallet.hasLostStore }
     var work: PlasmaWork { (wallet.isSending, wallet.awaitsPeers, wallet.blocksAllowed) }
     var status: [String: JSONTree] { reports.status(of: wallet) }
-    var findings: [JSONTree] { reports.findings(of: wallet) }
+    var findings: [JSONTree] {
+        reports.findings(of: wallet)
+            + ServiceKind.plasma.findings(blockedBy: wallet.problems, account: wallet.book.account)
+    }
 
     mutating func step(on chain: ChainClient) async throws -> [String] {
         var warnings: [String] = []
