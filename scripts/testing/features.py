@@ -5,9 +5,12 @@
 FEATURES = {
     "basics": ["PrimitivesTests", "CryptoTests", "TrieTests", "CurvesTests", "ChainTests", "TidyTests"],
     "bridge": ["bridge-contracts", "bridge-transfers", "bridge-deployment", "bridge-rollbacks"],
-    "channels": ["ChannelTests", "ProcessTests.Processes/ChannelFaultTests", "channel-nodes", "channel-contracts"],
+    "channels": [
+        "ChannelTests", "ProcessTests.Processes/ChannelFaultTests", "channel-nodes", "channel-contracts",
+        "off-chain-recovery",
+    ],
     "child-chains": [
-        "ChildChainTests", "ProcessTests.Processes/`A chain below another one`", "child-chain-clients",
+        "ChildChainTests", "ProcessTests.Processes/`A chain below another one`", "child-chain-clients", "differential",
     ],
     "cheat-codes": ["anvil", "overrides"],
     "chain-trees": ["ProcessTests.Processes/`A chain tree`"],
@@ -49,9 +52,9 @@ FEATURES = {
         "ProcessTests.Processes/`The program node`", "tour",
     ],
     "network": ["NetworkTests", "ProcessTests.Processes/`Transfers sent to different nodes`"],
-    "plasma": ["PlasmaTests", "plasma-nodes", "plasma-contract", "plasma-demo"],
+    "plasma": ["PlasmaTests", "plasma-nodes", "plasma-contract", "plasma-demo", "off-chain-recovery"],
     "reserve": ["reserve-clients"],
-    "shards": ["ShardTests", "shard-basics", "shard-clients", "shard-demo"],
+    "shards": ["ShardTests", "shard-basics", "shard-router", "shard-clients", "shard-demo", "differential"],
     "rpc": [
         "RPCTests", "ProcessTests.Processes/`A node over WebSocket`", "rpc-conversations", "klaytn-rpc",
         "web3-basics",
@@ -80,7 +83,7 @@ GROUPS = {
 SECOND_TIER: list[str] = [
     *GROUPS["packages"], "container-image", "container-manifests", *GROUPS["demos"],
     # Third-party frameworks and contracts.
-    *GROUPS["frameworks"], "klaytn-tools", "channel-contracts",
+    *GROUPS["frameworks"], "klaytn-tools", "channel-contracts", "differential",
     # Long runs with a browser.
     "dashboard-incidents", "web3-clients", "court-tasks", "shard-clients",
     # Searches, load and long scenarios. Each of these features has other tests on real processes in the first tier.
