@@ -5,6 +5,7 @@ import ChildChainAgents
 import ChildChainContracts
 import Crypto
 import EVM
+import Governance
 import Primitives
 import ShardAgents
 import ShardContracts
@@ -155,5 +156,19 @@ struct MessageTests {
                 MailboxABI.beneficiary, product(of: factory.address, $0), of: SystemAddress.mailbox)
         }
         #expect(payees == [far.address, near.address])
+    }
+}
+
+extension MessageTests {
+    @Test(arguments: [2, nil]) func `a council can vote neither for minting nor for fees on a shard`(shards: UInt8?)
+        async throws
+    {
+        let view = try #require(try await SmallTree(shards: shards).worlds[1].view())
+        let accepted = [ChainParameter.gasLimit, .blockReward, .baseFeeMin].map {
+            let call = ContractCall(
+                to: SystemAddress.council, data: CouncilDecision.set($0, [10_000_000], from: 0).vote(agrees: true))
+            return (try? view.estimateGas(of: call, from: TreeAccounts.voters[0].address)) != nil
+        }
+        #expect(accepted == [true, false, shards == nil])
     }
 }

@@ -203,3 +203,15 @@ public struct RewardTerms: Hashable, Sendable {
         }
     }
 }
+
+extension ChainParameter {
+    /// Why no council of such a chain may set it above zero. Its contract enforces that only with `isolatedMessages`.
+    package func objection(under rules: ChainRules) -> String? {
+        switch self {
+        case .blockReward where rules.parent != nil:
+            "a child chain cannot mint KLAY, because its parent holds none for that"
+        case .baseFeeMin where rules.shard != nil: "a shard has no fees, and its rangers could not pay them"
+        default: nil
+        }
+    }
+}

@@ -41,6 +41,9 @@ extension CouncilVotes {
         guard let word = parameter.word(of: values) else {
             throw call.reverted("\(parameter.name) is \(parameter.revertText)")
         }
+        if rules.hasIsolatedMessages, !word.isZero, let reason = parameter.objection(under: rules) {
+            throw call.reverted(reason)
+        }
         let next = call.block.number &+ 1
         try call.require(height == 0 || height >= next, "height \(height) has passed: this is block \(next - 1)")
         // Where later heights have something else, the vote may be meant against that.

@@ -34,6 +34,11 @@ struct Ballot: Sendable {
     ///
     /// - Parameter deadline: How long no new block and no new vote may come.
     func decide(_ decision: CouncilDecision, within deadline: Duration) async throws(TestnetError) {
+        if case .set(let parameter, let values, _) = decision, values != [0],
+            let reason = try parameter.objection(under: network.genesis().rules)
+        {
+            throw .operation(decision.complaint, reason: reason)
+        }
         let keys = try keys()
         var (patience, notice) = (Patience(deadline, from: .now), WaitNotice(chain))
         var voters: [TransactionSender] = []
@@ -97,7 +102,9 @@ struct Ballot: Sendable {
         let (level, balances) = try await onChain { () throws(ChainError) in
             (try await chain.fees(), try await chain.balances(of: keys.map(\.address)))
         }
-        let cost = Self.fees.offer(at: level, balance: .max).cap * UInt256(Self.gas)
+        // KLAY for a voter that lives on another shard would never reach this one.
+        let fees: FeePolicy = try network.isShard() ? .minimal : Self.fees
+        let cost = fees.offer(at: level, balance: .max).cap * UInt256(Self.gas)
         let able = zip(keys, balances).filter { $1 >= cost }.map(\.0)
         let poor = zip(keys, balances).filter { $1 < cost }.map(\.0)
         if !poor.isEmpty, try isUnpaid() {
@@ -121,7 +128,7 @@ struct Ballot: Sendable {
         {
             throw .operation(decision.complaint, reason: objection)
         }
-        var voters = accepted.map { TransactionSender(key: $0, fees: Self.fees) }
+        var voters = accepted.map { TransactionSender(key: $0, fees: fees) }
         try await onChain { () throws(ChainError) in
             for index in voters.indices { try await voters[index].submit(call, gasLimit: Self.gas, on: chain) }
         }
