@@ -204,12 +204,18 @@ extension ShardRouter {
         let call: CallRequest = try Arguments(values: [request]).read(0, CallArgument.init).requestToSend()
         let (key, nonce): (AccountKey, UInt64?) = (try accounts.key(of: call.from), call.nonce)
         var content: Transaction.Content = call.content
-        (content.kind, content.chainID) = (call.kind(unpriced: .dynamicFee), content.chainID ?? rules.chainID)
-        guard content.kind != .setCode, content.kind != .blob else {
+        let type: UInt64? = JSONTree(request)["type"]?.unsigned
+        let unpriced: Transaction.Kind =
+            type == 1 ? .accessList : type == 0 && content.accessList.isEmpty ? .legacy : .dynamicFee
+        (content.kind, content.chainID) = (call.kind(unpriced: unpriced), content.chainID ?? rules.chainID)
+        guard content.kind != .setCode, content.kind != .blob, type ?? 0 <= 2 else {
             throw .server("transaction type not supported: shards have neither EIP-7702 nor blobs")
         }
         content.maxFeePerGas = call.maxFeePerGas ?? content.maxPriorityFeePerGas
-        if call.gas == nil { content.gasLimit = try await execute("eth_estimateGas", [request]).unsigned ?? 0 }
+        if call.gas == nil {
+            let estimate: JSONTree = try await execute("eth_estimateGas", [request])
+            content.gasLimit = try await relaying { () throws(ChainError) in try estimate.uint64() }
+        }
         // Two requests must not get the same nonce.
         guard await signings.wait(until: { pool.beginSigning(for: key.address) }) else { throw .timeout }
         defer {

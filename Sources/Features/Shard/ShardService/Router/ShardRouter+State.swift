@@ -75,7 +75,12 @@ extension ShardRouter {
                 overrides = overrides.setting([sender.hex: ["balance": balance]])
             }
         }
-        let parameters: [JSONTree] = [.object(call), block] + (overrides == [:] ? [] : [overrides])
+        var parameters: [JSONTree] = [.object(call), block, overrides]
+        if method == "eth_estimateGas", reference == .latest || reference == .pending {
+            // Contracts such as Uniswap's pools do more in their first call of each second.
+            let head: BlockSummary = try await relaying { () throws(ChainError) in try await shard(number).head() }
+            parameters.append(["time": .quantity(head.timestamp + 1)])
+        }
         let result: JSONTree = try await askFinal(number, RPCRequest(method, parameters: parameters))
         guard isCrossing, method == "eth_estimateGas", let gas = result.unsigned else { return result }
         return .quantity(
