@@ -172,3 +172,19 @@ public struct WaitNotice: Sendable {
         if let reason { chain.options.reportWait("waiting for a block on chain \(chain.chainID): \(reason)") }
     }
 }
+
+extension ChainClient {
+    /// Returns when blocks have included what these accounts have in the pool now.
+    package func waitForPendingTransactions(of accounts: [Address]) async throws(ChainError) {
+        for account in accounts {
+            let goal: UInt64 = try await nonce(of: account, at: .pending)
+            let isDone: Bool = try await wait(atMost: Self.inclusionTimeout) { () throws(ChainError) in
+                try await nonce(of: account, at: .latest) >= goal
+            }
+            guard isDone else {
+                throw .failed(
+                    "\(account) has pending transactions on chain \(chainID)", reason: "no block has included them")
+            }
+        }
+    }
+}

@@ -156,7 +156,10 @@ public struct Up: Sendable {
         let network = try isThere ? LocalNetwork(folder).changed(to: wishes, report) : create(wishes, report)
         try network.requireOwnProcesses(to: "start the nodes")
         let stopped = network.record.nodes.filter { network.process($0).state == .stopped }
-        if stopped.isEmpty { return (network, .alreadyRunning) }
+        // A launcher that was killed leaves this file, and nodes that run but may not be ready.
+        let marker: String = "\(folder.directory(of: network.record.nodes[0].name))/starting"
+        let starting: [NodeRecord] = System.exists(marker) ? network.record.nodes : stopped
+        if starting.isEmpty { return (network, .alreadyRunning) }
         let isWhole = stopped.count == network.record.nodes.count
         if isThere {
             let claims = try PortClaim.all(of: stopped, in: folder)
@@ -164,12 +167,14 @@ public struct Up: Sendable {
         }
         if isWhole {
             try folder.removeTransientState()
-        } else {
+        } else if !stopped.isEmpty {
             report("starting the stopped nodes: \(stopped.map(\.name).joined(separator: ", "))")
         }
+        try configured { () throws(ConfigurationError) in try SettingsFile.write([], to: marker) }
+        defer { System.removeFile(marker) }
         do throws(TestnetError) {
             let outcome = try await Plight.telling(of: network, report) { () throws(TestnetError) in
-                try await start(stopped, of: network, resumed: isThere, report)
+                try await start(starting, of: network, resumed: isThere, report)
             }
             return (network, outcome)
         } catch {

@@ -39,6 +39,8 @@ extension LocalNetwork {
         guard try await parent.withAncestors().firstFrozenChain() == nil,
             try await parent.registration(of: id)?.isFrozen != true
         else { return false }
+        // An interrupted run may have sent some of these transfers already.
+        if !isNew { try await parent.waitForPendingTransactions(of: withoutDeposit(keys, on: parent).map(\.address)) }
         try await RelayerAccounts(of: self, parent: parent, owner: first).enroll()
         let funded = try await together(withoutDeposit(keys, on: parent)) { key throws(TestnetError) in
             try await onChain { () throws(ChainError) in
