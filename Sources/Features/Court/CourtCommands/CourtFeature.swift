@@ -14,7 +14,9 @@ extension Feature {
             node: { node in
                 var result = RangerChallenger.nodeExtension(for: node)
                 let health = try TaskHealth(in: node)
-                result.healthChecks = { await health.checks($0) }
+                result.healthChecks = { [challenger = result.healthChecks] in
+                    await health.checks($0) + (challenger?($0) ?? [])
+                }
                 return result
             },
             commands: [
