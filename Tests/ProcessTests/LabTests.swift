@@ -73,7 +73,7 @@ extension Processes {
                     {"height": 2, "do": "send", "to": "\(Self.recipient)", "value": "9000 KLAY"},
                     {"do": "revert", "to": 1, "expect": \(progress)},
                     {"do": "send", "to": "\(Self.recipient)", "value": "9000 KLAY"},
-                    {"height": 20, "do": "inject", "expect": [
+                    {"do": "inject", "expect": [
                         {"see": "notice", "notice": "stopped-following", "within": "30s"}]},
                     {"do": "recover", "expect": \(progress)},
                     {"do": "send", "to": "\(Self.recipient)", "value": "9000 KLAY"}]}
