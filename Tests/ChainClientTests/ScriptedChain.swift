@@ -18,6 +18,7 @@ final class ScriptedChain: ChainView {
         var failures: [ChainError] = []
         /// What every transaction needs, whatever the estimate says.
         var gasNeeded: Gas = 21_000
+        var gasLimit: Gas = 60_000_000
         var reverts = false
         var submissions = 0
         var rebroadcasts: [Transaction] = []
@@ -37,7 +38,9 @@ final class ScriptedChain: ChainView {
     func mine(_ blocks: Height = 1) {
         state.withLock { state in
             state.head += blocks
-            while let next = state.pool[state.nonce], next.maxFeePerGas >= state.baseFee {
+            while let next = state.pool[state.nonce], next.maxFeePerGas >= state.baseFee,
+                next.gasLimit <= state.gasLimit
+            {
                 state.pool[next.nonce] = nil
                 state.included.append(next)
             }
@@ -52,7 +55,10 @@ final class ScriptedChain: ChainView {
             guard transaction.nonce >= state.nonce else {
                 throw Self.rejection(.nonceTooLow(expected: state.nonce, found: transaction.nonce))
             }
-            if let old = state.pool[transaction.nonce] {
+            guard transaction.gasLimit <= state.gasLimit else {
+                throw Self.rejection(.exceedsBlockGasLimit(limit: state.gasLimit))
+            }
+            if let old = state.pool[transaction.nonce], old.gasLimit <= state.gasLimit {
                 guard old != transaction else { throw Self.rejection(.alreadyKnown) }
                 guard transaction.maxFeePerGas * 10 >= old.maxFeePerGas * 11,
                     transaction.maxPriorityFeePerGas * 10 >= old.maxPriorityFeePerGas * 11
@@ -85,9 +91,14 @@ final class ScriptedChain: ChainView {
     func balance(of account: Address, at block: BlockID) -> UInt256 { state.withLock(\.balance) }
     func estimateGas(of call: ContractCall, from sender: Address) -> Gas { 21_000 }
 
+    func summary(of block: BlockID) -> BlockSummary? {
+        state.withLock {
+            BlockSummary(height: $0.head, hash: .zero, timestamp: 0, gasLimit: $0.gasLimit, baseFee: $0.baseFee)
+        }
+    }
+
     // A sender needs none of the rest.
     private var unused: ChainError { .failed("the scripted chain", reason: "a sender must not ask this") }
-    func summary(of block: BlockID) throws(ChainError) -> BlockSummary? { throw unused }
     func summary(ofBlockWithHash hash: Hash32) throws(ChainError) -> BlockSummary? { throw unused }
     func sealedBlock(at height: Height) throws(ChainError) -> CertifiedBlock { throw unused }
     func genesis() throws(ChainError) -> Genesis { throw unused }

@@ -205,3 +205,34 @@ struct TransactionSenderTests {
         #expect(FeePolicy.prompt.offer(at: level, balance: 1).tip == FeePolicy.tip)
     }
 }
+
+extension TransactionSenderTests {
+    private func mine(_ blocks: Int, updating sender: inout TransactionSender) async throws {
+        for _ in 0..<blocks {
+            chain.mine()
+            _ = try await sender.update(on: chain)
+        }
+    }
+
+    @Test func `transactions fit a gas limit that is lowered before or after they are sent`() async throws {
+        var sender = TransactionSender(key: key)
+        try await sender.submit(call, gasLimit: 9_000_000, on: chain)
+        chain.state.withLock { $0.gasLimit = 5_000_000 }
+        try await sender.submit(call, gasLimit: 9_000_000, on: chain)
+        try await mine(5, updating: &sender)
+        #expect(chain.state.withLock { $0.included.map(\.gasLimit) } == [5_000_000, 5_000_000])
+    }
+
+    @Test func `a transaction that blocks pass over is an obstacle until it is included`() async throws {
+        var sender = TransactionSender(key: key)
+        try chain.submit(foreign(nonce: 0, cap: 1))
+        try await sender.submit(call, on: chain)
+        try await mine(2, updating: &sender)
+        #expect(sender.obstacle == nil)
+        try await mine(12, updating: &sender)
+        #expect(sender.obstacle != nil)
+        chain.state.withLock { $0.baseFee = 1 }
+        try await mine(1, updating: &sender)
+        #expect(sender.obstacle == nil)
+    }
+}

@@ -129,8 +129,10 @@ package struct CallScheduler<Purpose: Hashable & Sendable>: Sendable {
                 guard !error.isUnavailable else { throw error }
                 attempt.failures += 1
                 if attempt.failures >= Self.failuresUntilWarning { warnings.append((call.purpose, error.description)) }
-                // Without KLAY there may be no further block, and so no further attempt.
-                if attempt.failures >= Self.failuresUntilWarning || error.rejection == .insufficientFunds {
+                // With automine there may be no further block, and so no further attempt.
+                if attempt.failures >= Self.failuresUntilWarning
+                    || ![.reverted, .poolFull, .syncing].contains(error.rejection)
+                {
                     attempt.problem = error.description
                 }
             }

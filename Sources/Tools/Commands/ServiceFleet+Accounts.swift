@@ -7,10 +7,10 @@ import Primitives
 import ServiceHost
 
 extension ServiceFleet {
-    /// Checks the name of a new service, and finds and funds an account that nobody else uses. Call it in `creating`.
+    /// Checks the name of a new service, and finds an account that nobody else uses. Call it in `creating`.
     ///
     /// - Parameter account: A development account to take instead.
-    package func key(forNew name: String, account: Int?) async throws -> AccountKey {
+    package func key(forNew name: String, account: Int?) throws -> AccountKey {
         let (existing, keys): ([ServiceFolder], [AccountKey]) = (try nodes, try network.developmentKeys())
         func refusal(_ reason: String) -> TestnetError {
             .operation("cannot add the \(Self.kind.noun) \(name)", reason: reason)
@@ -23,7 +23,7 @@ extension ServiceFleet {
             throw refusal("a network has at most \(ServiceFolder.countMax)")
         }
         guard let account else {
-            guard let key = try await fundedServiceKey() else { throw refusal("all accounts for services are taken") }
+            guard let key = try freeServiceKey() else { throw refusal("all accounts for services are taken") }
             return key
         }
         guard keys.indices.contains(account) else {
@@ -36,25 +36,35 @@ extension ServiceFleet {
         return keys[account]
     }
 
-    private func fundedServiceKey() async throws -> AccountKey? {
+    private func freeServiceKey() throws -> AccountKey? {
         let taken: [Address] = try ServiceFolder.accounts(in: network.folder.path)
-        let (wallet, chain): (HDWallet, ChainClient) = (
-            HDWallet(mnemonic: network.record.mnemonic), network.chainClient()
-        )
+        let wallet: HDWallet = HDWallet(mnemonic: network.record.mnemonic)
         for index in DevelopmentWallet.serviceAccounts {
-            let key: AccountKey = try Provision.account(index, of: wallet)
-            guard !taken.contains(key.address) else { continue }
-            guard !network.runningNodes.isEmpty else { throw network.isDown }
-            guard try await chain.balance(of: key.address, at: .pending).isZero else { return key }
-            // Half of what the richest development account has leaves enough for the next service.
-            let balances: [UInt256] = try await chain.balances(of: network.record.accounts.map(\.address))
-            guard let richest = balances.max(), !richest.isZero else {
+            if case let key = try Provision.account(index, of: wallet), !taken.contains(key.address) { return key }
+        }
+        return nil
+    }
+
+    /// Funds the services whose accounts the chain does not have: the genesis lacks them, or a rollback has removed them.
+    package func fundMissingAccounts() async throws {
+        let (chain, donors): (ChainClient, [Address]) = (network.chainClient(), network.record.accounts.map(\.address))
+        for account in try nodes.map({ try $0.account() }) where !donors.contains(account) {
+            guard try await chain.balance(of: account, at: .pending).isZero,
+                try await chain.nonce(of: account, at: .latest) == 0
+            else { continue }
+            // The deposits of a new child chain may be in transit.
+            var richest: UInt256 = 0
+            let hasFunds: Bool = try await chain.wait(atMost: network.parentNode == nil ? .zero : Self.timeout) {
+                () throws(ChainError) in
+                richest = try await chain.balances(of: donors).max() ?? 0
+                return !richest.isZero
+            }
+            guard hasFunds else {
                 throw TestnetError.operation(
                     "no development account has KLAY for a \(Self.kind.noun)", reason: network.wayToMoney)
             }
-            _ = try await network.fund(key.address, with: richest / 2)
-            return key
+            // Half leaves enough for the next service.
+            _ = try await network.fund(account, with: richest / 2)
         }
-        return nil
     }
 }

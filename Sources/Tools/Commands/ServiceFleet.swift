@@ -122,13 +122,22 @@ extension ServiceFleet {
         }
     }
 
-    /// Runs `body` while no other command creates services, which could take the same account.
+    /// Runs `body` while no other command creates services, which could take the same account, and funds the new ones.
     package func creating(_ body: () async throws -> Void) async throws {
-        try await network.folder.exclusively("service-create", body)
+        try await network.folder.exclusively("service-create") {
+            try await body()
+            guard !network.runningNodes.isEmpty else { throw network.isDown }
+            try await fundMissingAccounts()
+        }
     }
 
     /// A forced exit from a frozen child chain does not pay the users what the feature's contracts hold.
     package func requireRootChain(unless isForced: Bool) throws {
+        guard try !network.isShard() || !nodes.isEmpty else {
+            throw TestnetError.operation(
+                "\(Self.kind.noun)s cannot run on a shard",
+                reason: "their accounts live on different shards. Leave out --child")
+        }
         guard !isForced, try nodes.isEmpty, try network.genesis().rules.parent != nil else { return }
         throw TestnetError.operation(
             "if this child chain is ever frozen, users cannot withdraw their KLAY from the \(Self.kind.name) contracts",

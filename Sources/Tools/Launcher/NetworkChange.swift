@@ -245,8 +245,10 @@ struct Demand {
         let purses = genesis.rules.economy.map { [Provision.purse.klay, (Provision.purse + $0.rangerBond).klay] } ?? []
         // A challenger's address is lost when its ranger is removed, so these accounts are recognized by their balance.
         let allocated = Set(((try? TestnetManifest(document: .object(last), file: ""))?.alloc ?? []).map(\.address))
+        let services: [Address] = (try? Provision.fundedServices(of: HDWallet(mnemonic: record.mnemonic))) ?? []
         return genesis.accounts.allSatisfy { account in
-            wanted[account.address] != nil || own.contains(account.address) || purses.contains(account.balance)
+            wanted[account.address] != nil || services.contains(account.address) || own.contains(account.address)
+                || purses.contains(account.balance)
                 || (account.balance == RangerChallenger.startingBalance && !allocated.contains(account.address))
         }
             && manifest.alloc.allSatisfy { account in

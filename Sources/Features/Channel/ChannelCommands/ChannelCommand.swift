@@ -80,7 +80,7 @@ struct ChannelUpCommand: AsyncParsableCommand {
         } else {
             try await fleet.deployContracts(timeout: chosen)
             if existing == nil {
-                try await fleet.create(
+                try fleet.create(
                     "tower", role: .watchtower, fee: ForwardingFee(flat: 0, rate: 0), timeout: chosen)
             }
             if fleet.defaultTower.isUnfinished { try fleet.defaultTower.setUnfinished(false) }
@@ -124,7 +124,7 @@ struct ChannelAddCommand: AsyncParsableCommand {
                 "there are no channel nodes", reason: "run \(fleet.network.command("channel up"))")
         }
         try await fleet.creating {
-            try await fleet.create(
+            try fleet.create(
                 name, role: role, fee: ForwardingFee(flat: flatFee.peb, rate: feeRate), account: account,
                 timeout: timeout)
         }

@@ -31,10 +31,8 @@ struct ChannelFleet: ServiceFleet {
     // MARK: Processes
 
     /// - Parameter account: A development account. Nil for an account of its own.
-    func create(_ name: String, role: ChannelRole, fee: ForwardingFee, account: Int? = nil, timeout: UInt64)
-        async throws
-    {
-        let key: AccountKey = try await key(forNew: name, account: account)
+    func create(_ name: String, role: ChannelRole, fee: ForwardingFee, account: Int? = nil, timeout: UInt64) throws {
+        let key: AccountKey = try key(forNew: name, account: account)
         var configuration = ChannelNodeConfiguration(
             name: name, role: role, account: key.address, timeout: timeout, fee: fee)
         if role != .watchtower {
@@ -63,8 +61,9 @@ struct ChannelFleet: ServiceFleet {
         try await deployContracts(timeout: timeout)
         try defaultTower.setUnfinished(true)
         for (name, role, rate) in cast where try !nodes.contains(where: { $0.name == name }) {
-            try await create(name, role: role, fee: ForwardingFee(flat: 0, rate: rate), timeout: timeout)
+            try create(name, role: role, fee: ForwardingFee(flat: 0, rate: rate), timeout: timeout)
         }
+        try await fundMissingAccounts()
         try await start(nodes)
         let pairs = [("alice", "hub1"), ("alice", "hub2"), ("bob", "hub1"), ("bob", "hub2")]
         let deposit = JSONTree.peb(Self.defaultDeposit)

@@ -159,7 +159,7 @@ struct PlasmaAddCommand: AsyncParsableCommand {
     func run() async throws {
         let fleet = try options.plasma()
         _ = try fleet.node(PlasmaFleet.operatorName)
-        try await fleet.creating { try await fleet.create(name, account: account) }
+        try await fleet.creating { try fleet.create(name, account: account) }
         try await fleet.start([fleet.node(name)])
         try await options.printStatus(of: fleet)
     }

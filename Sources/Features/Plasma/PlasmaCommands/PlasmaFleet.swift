@@ -34,8 +34,8 @@ struct PlasmaFleet: ServiceFleet {
     }
 
     /// - Parameter period: Only for the operator, which must be the first node.
-    func create(_ name: String, account: Int? = nil, period: UInt64 = 0) async throws {
-        let key: AccountKey = try await key(forNew: name, account: account)
+    func create(_ name: String, account: Int? = nil, period: UInt64 = 0) throws {
+        let key: AccountKey = try key(forNew: name, account: account)
         let existing = try configuration()
         try PlasmaNodeConfiguration(
             account: key.address, operator: existing?.operatorAccount ?? key.address,
@@ -50,7 +50,7 @@ struct PlasmaFleet: ServiceFleet {
         try await requireSoundChain()
         try await creating {
             for name in [Self.operatorName, "alice", "bob"] where try !nodes.contains(where: { $0.name == name }) {
-                try await create(name, period: period)
+                try create(name, period: period)
             }
         }
         let (contract, key) = (try contract(), try node(Self.operatorName).key())
