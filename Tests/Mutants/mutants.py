@@ -31,7 +31,7 @@ let plantedBug: Int = unsafe getenv("{VARIABLE}").flatMap {{ unsafe Int(String(c
 """
 SIMULATED = {
     "seeds": [], "conspiracies": ["--conspiracy"], "combined": ["--combined"], "channels": ["--channels"],
-    "plasma": ["--plasma"], "coordination": ["--coordination"], "mutations": ["--mutate"],
+    "plasma": ["--plasma"], "coordination": ["--coordination"], "mutations": ["--mutate"], "shards": ["--shards"],
 }
 # Nothing that ends takes so long.
 PATIENCE = 1_200
