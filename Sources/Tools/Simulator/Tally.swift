@@ -109,8 +109,9 @@ extension SimulationTally: CustomStringConvertible {
             "faults recorded \(faults.grouped), honest validators accused \(honestAccused.grouped)",
         ]
         lines += Reach.allCases.filter { reached[$0.rawValue] > 0 }.map { "  \($0) \(reached[$0.rawValue].grouped)" }
-        if !figures.isEmpty { return (lines + figures.map { "\($0) \($1.grouped)" }).joined(separator: "\n") }
-        if let pairs { return (lines + pairs.lines).joined(separator: "\n") }
+        let counts: [String] = figures.map { "\($0) \($1.grouped)" }
+        if let pairs { return (lines + counts.sorted() + pairs.lines).joined(separator: "\n") }
+        if !counts.isEmpty { return (lines + counts).joined(separator: "\n") }
         if !unreached.isEmpty { lines.append("not covered: " + unreached.map { "\($0)" }.joined(separator: ", ")) }
         guard forks > 0 else { return (lines + ["forks 0"]).joined(separator: "\n") }
         lines.append(
