@@ -33,6 +33,8 @@ extension Oracle {
         case moneyMade(wallet: Int, peb: UInt256)
         /// He has less, though everything has come that was sent.
         case moneyLost(wallet: Int, peb: UInt256)
+        /// A user's bridged tokens, on both chains and in transit, are not what it had.
+        case wrongTokens(wallet: Int, expected: UInt256, found: UInt256)
         /// Letters between two chains have not come.
         case lettersWait(down: UInt64, up: UInt64)
         /// The balances of a chain do not add up to what was allocated, minted, burned and deposited.
@@ -111,6 +113,8 @@ extension Oracle {
                 "trust: \(machine) accepted an unauthorized rollback to block \(height)"
             case .moneyMade(let wallet, let peb): "balances: wallet \(wallet) gained \(peb.formattedKLAY)"
             case .moneyLost(let wallet, let peb): "balances: wallet \(wallet) lost \(peb.formattedKLAY)"
+            case .wrongTokens(let wallet, let expected, let found):
+                "tokens: wallet \(wallet) has \(found), expected \(expected)"
             case .lettersWait(let down, let up):
                 "cross-chain messages: \(down.grouped) undelivered to the child chain, \(up.grouped) to the parent chain"
             case .wrongSupply(let chain, let expected, let found):

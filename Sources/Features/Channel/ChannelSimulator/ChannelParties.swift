@@ -2,6 +2,7 @@ package import Chain
 import ChainAccess
 package import ChannelAgents
 import Crypto
+import OffChain
 package import Primitives
 package import Simulator
 
@@ -73,6 +74,17 @@ package struct ChannelParties: Sendable {
         }
         thief = plan.cheater.map { TransactionSender(key: Self.keys[$0]) }
         self.generator = generator
+    }
+
+    package var agents: [SimulatedAgentStatus] {
+        network.members.filter { $0.node != nil }.map {
+            SimulatedAgentStatus(.channel, $0.account, problem: $0.agent.problems.first)
+        }
+    }
+
+    /// Whether a running node has a lock that expires after this Unix time.
+    package func hasLock(beyond second: UInt64) -> Bool {
+        network.members.contains { $0.node?.heldLocks.contains { $0.expiration.second > second } == true }
     }
 
     /// Ends every node, as `down` does. They start again by themselves.

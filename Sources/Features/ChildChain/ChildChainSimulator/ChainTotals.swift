@@ -2,6 +2,7 @@ import ABI
 import Chain
 import ChildChainContracts
 import CourtContracts
+import EVM
 import EconomyContracts
 import Primitives
 import ShardSimulator
@@ -18,12 +19,16 @@ struct ChainTotals: Sendable {
         /// The numbers of the neighbor's messages that failed here, and of this chain's that were refunded.
         var failed: [UInt64] = []
         var refunded: [UInt64] = []
+        /// What forced exits from the neighbor have paid, by payee.
+        var exits: [Address: UInt256] = [:]
     }
 
     /// The base fees, which a chain without an economy burns.
     private(set) var baseFees: UInt256 = 0
     /// The burned part of children's slashed stakes, and of deposits lost in the court.
     private(set) var burnedStakes: UInt256 = 0
+    /// What cheat codes have added to the balances, and removed from them.
+    private(set) var overridden: (added: UInt256, removed: UInt256) = (0, 0)
     /// By user.
     private(set) var fees = [UInt256](repeating: 0, count: SimulatedNetwork.walletCount)
     /// With the height of the offence, or 0 if the block names none.
@@ -35,6 +40,10 @@ struct ChainTotals: Sendable {
     private var childStakes: [UInt64: UInt256] = [:]
     private let chainID: UInt64
     private let shards: ShardRules?
+
+    private static let frozen: ContractEvent<UInt64, UInt64> = .init("Frozen", .indexed("child"), .plain("height"))
+    private static let left: ContractEvent<UInt64, Address, UInt256> = .init(
+        "Left", .indexed("chain"), .indexed("account"), .plain("value"))
 
     init(_ rules: ChainRules) { (chainID, shards) = (rules.chainID, rules.shards) }
 
@@ -53,6 +62,8 @@ struct ChainTotals: Sendable {
                 fees[user] = fees[user] + price * UInt256(receipt.cumulativeGasUsed - gasBefore)
             }
             gasBefore = receipt.cumulativeGasUsed
+            // These refunds are not messages of the frozen chain. The audit of the balances covers them.
+            guard MailboxABI.takeBack.arguments(ofCall: transaction.data) == nil else { continue }
             for log in receipt.logs { add(log) }
         }
         // A conviction also names validators that have nothing left to lose for it.
@@ -63,6 +74,17 @@ struct ChainTotals: Sendable {
                 return guilty.contains(validator) ? height : nil
             }
             slashings.append((validator, heights.first ?? 0))
+        }
+    }
+
+    fileprivate mutating func addOverrides(of block: Block, in world: World) {
+        var balances: [Address: UInt256] = [:]
+        for case .balance(let account, let new) in block.extension.cheats.overrides.map(\.change) {
+            let stored: UInt256 = readingWholeLedger { () throws(StateGap) in
+                try world.oracle.ledger(after: block.header.parentHash)?.account(account)?.balance ?? 0
+            }
+            let old: UInt256 = balances.updateValue(new, forKey: account) ?? stored
+            if new > old { overridden.added += new - old } else { overridden.removed += old - new }
         }
     }
 
@@ -79,6 +101,10 @@ struct ChainTotals: Sendable {
                 shards?.number(ofChain: child) == nil ? guilty + others : UInt64(ShardCast.validators.count)
             let lost = stake * UInt256(guilty) / UInt256(seats)
             (childStakes[child], burnedStakes) = (stake - lost, burnedStakes + lost - verdict.toFinder)
+        }
+        if log.address == SystemAddress.chainRegistry, log.topics.first == Self.frozen.topic {
+            let stake: UInt256 = childStakes[UInt256(log.topics[1]).truncatedToUInt64] ?? TreeAccounts.childStake
+            burnedStakes += stake - stake / 2
         }
         if log.address == SystemAddress.court,
             let verdict = try? CourtABI.verdictEvent.decode(topics: log.topics, data: log.data)
@@ -108,6 +134,8 @@ struct ChainTotals: Sendable {
             require(!self[chain].refunded.contains(number), "refunded message \(number) twice")
             lanes[chain, default: Lane()].opened += 1
             lanes[chain]?.refunded.append(number)
+        } else if let (chain, payee, value) = try? Self.left.decode(topics: log.topics, data: log.data) {
+            lanes[chain, default: Lane()].exits[payee, default: 0] += value
         }
     }
 
@@ -129,6 +157,7 @@ struct TotalsCache: Sendable {
         for sealed in blocks.dropFirst(known.map { $0 + 1 } ?? 0) {
             let (block, receipts) = (sealed.block, world.receipts[sealed.block.hash] ?? [])
             sum.add(block, receipts, users: users, slashed: world.validatorsSlashed(by: block))
+            sum.addOverrides(of: block, in: world)
             totals[sealed.block.hash] = sum
         }
         return sum

@@ -23,7 +23,7 @@ struct CombinedPlan: Sendable {
     /// The chains' own scenarios have failures and Byzantine nodes until then.
     private(set) var unreliablePhase = Duration.zero
 
-    private static let operationCounts: ClosedRange<UInt64> = 3...7
+    private static let operationCounts: ClosedRange<UInt64> = 3...8
 
     func has(_ feature: SimulatedFeature) -> Bool { features.contains(feature) }
 
@@ -41,6 +41,8 @@ struct CombinedPlan: Sendable {
         if later.chance(15) { features.append(.channels) }
         if later.chance(15) { features.append(.plasma) }
         if later.chance(9) { features.append(.shards) }
+        if later.chance(25), has(.child) { features.append(.tokens) }
+        if later.chance(50) { features.append(.cheatCodes) }
         if has(.grandchild) || has(.shards) { busyPhase = .seconds(20) }
         (corruption, hasCarelessRelayer) = (generator.oneOf([0, 0, 20]), generator.chance(50))
         for level in 0..<1 + [.child, .grandchild].count(where: has) {
@@ -55,6 +57,7 @@ struct CombinedPlan: Sendable {
             operations.append((generator.oneOf(possible), time))
         }
         operations.sort { $0.time < $1.time }
+        prepareOperations(&later)
         if let restore = operations.first(where: { $0.kind == .restoreSnapshot }) {
             snapshotTime = .milliseconds(generator.pick(500...UInt64(restore.time.milliseconds) - 500))
         }
@@ -75,6 +78,25 @@ struct CombinedPlan: Sendable {
         for _ in 0..<generator.pick(0...2) { operations.append((.rollbackKeepingTransactions, drawTime(&generator))) }
         if chains[1].deceivers.isEmpty, chains[1].injections.isEmpty, generator.chance(60) {
             operations.append((.childForgery, drawTime(&generator)))
+        }
+        operations.sort { $0.time < $1.time }
+    }
+
+    /// Makes situations likely that need more than one operation at a random time.
+    private mutating func prepareOperations(_ generator: inout SeededGenerator) {
+        if has(.cheatCodes), generator.chance(40) { operations.append((.drain, drawTime(&generator))) }
+        if has(.cheatCodes), generator.chance(has(.channels) || has(.plasma) ? 60 : 10) {
+            // By then the channels are open.
+            let time: Duration = busyPhase - .milliseconds(generator.pick(1_000...3_000))
+            operations += [(.timeJump, time), (.revert, time + .milliseconds(generator.pick(1_500...4_000)))]
+            busyPhase += .seconds(4)
+            for level in chains.indices { chains[level].safetyPhase = busyPhase }
+        }
+        if has(.shards) { operations.append((generator.oneOf([.feeVote, .gasLimitVote]), drawTime(&generator))) }
+        for index in operations.indices where operations[index].kind == .freeze {
+            // A chain that is frozen early has nothing to withdraw.
+            operations[index].time = max(operations[index].time, busyPhase - operations[index].time)
+            if generator.chance(50) { chains[chains.count - 1].council = 1 }
         }
         operations.sort { $0.time < $1.time }
     }

@@ -1,7 +1,9 @@
 import ABI
 import Chain
 import ChainAccess
+import ChildChainAgents
 import Crypto
+import EVM
 import EconomyAgents
 import EconomyContracts
 import FaultProofs
@@ -34,6 +36,15 @@ struct OperationState: Sendable {
     var recoveryTime: Duration?
     /// The levels for which `up` is running.
     var registering: [Int]
+    /// Whether the last chain is frozen, and until when its owner tries to close it.
+    var isFrozen: Bool = false
+    var closingUntil: Duration = .zero
+    var exitSender: TransactionSender = TransactionSender(key: TreeAccounts.exitPayer)
+    var nextExit: Duration = .zero
+    /// The agents that were drained at any time, and when the operator responds to their reports.
+    var drained: Set<Address> = []
+    var fundingTime: Duration?
+    var hasVotedOnFreeChain: Bool = false
 
     init(_ plan: CombinedPlan) { (planned, registering) = (plan.operations, Array(plan.chains.indices.dropFirst())) }
 }
@@ -42,11 +53,34 @@ extension CombinedSimulation {
     private static let rollbackBlocksMax: Height = 12
     private static let outageMilliseconds: ClosedRange<UInt64> = 200...2_000
     /// Blocks within which a vote or a large transaction is included, unless it was lost.
-    private static let inclusionBlocks: Height = 8
+    static let inclusionBlocks: Height = 8
     /// Blocks within which a drill is announced and sent, and after which it is no longer protected.
     private static let drillBlocks: Height = 36
     /// Two of these make a block whose proof must be staged.
     private static let largeDataBytes = 70_000
+
+    /// The chains of the tree, then the shards.
+    private subscript(chain index: Int) -> World {
+        get {
+            guard let shards, index >= worlds.count else { return worlds[index] }
+            return shards.worlds[index - worlds.count + 1]
+        }
+        set {
+            if index < worlds.count {
+                worlds[index] = newValue
+            } else {
+                shards?.worlds[index - worlds.count + 1] = newValue
+            }
+        }
+    }
+
+    /// Few runs have shards, so those mostly choose one.
+    private mutating func drawChain() -> Int {
+        guard let count = shards?.shardNames.count, generator.chance(75) else {
+            return generator.oneOf(Array(worlds.indices))
+        }
+        return worlds.count + generator.oneOf(Array(0..<count))
+    }
 
     mutating func stepOperations() async {
         followStartedOperations()
@@ -70,9 +104,13 @@ extension CombinedSimulation {
         let started = operations.started
         operations.started = []
         for operation in started {
-            let world = worlds[operation.level]
+            let world = self[chain: operation.level]
             if operation.hasTakenEffect(world) {
                 operations.done.append(operation.kind)
+                if operation.kind == .feeVote || operation.kind == .gasLimitVote { noteVote(operation) }
+            } else if (liveCount..<worlds.count).contains(operation.level) {
+                // A frozen chain may have stopped for good.
+                continue
             } else if operation.kind.isRollback {
                 // A node rolls back at once, so this one was stopped first.
                 continue
@@ -80,7 +118,9 @@ extension CombinedSimulation {
                 operations.started.append(operation)
             }
         }
-        if !started.isEmpty || worlds.contains(where: \.oracle.needsRecovery) { operations.lastDisturbance = now }
+        if !started.isEmpty || worlds.prefix(liveCount).contains(where: \.oracle.needsRecovery) {
+            operations.lastDisturbance = now
+        }
     }
 
     mutating func track(
@@ -89,8 +129,8 @@ extension CombinedSimulation {
     ) {
         operations.started.append(
             OperationState.Started(
-                kind: kind, level: level, era: worlds[level].oracle.eras.identity.genesis,
-                deadline: worlds[level].sight().height + blocks, hasTakenEffect: hasTakenEffect))
+                kind: kind, level: level, era: self[chain: level].oracle.eras.identity.genesis,
+                deadline: self[chain: level].sight().height + blocks, hasTakenEffect: hasTakenEffect))
     }
 
     /// - Returns: False if the operation is not possible now.
@@ -107,7 +147,13 @@ extension CombinedSimulation {
         case .drill: return startDrill()
         case .largeBlock: return sendLargeTransactions(on: level)
         case .councilChange: return changeCouncil(on: level)
-        case .feeVote: return voteOnFees()
+        case .feeVote:
+            let chain: Int = generator.chance(50) ? 0 : drawChain()
+            return chain == 0 ? voteOnFees() : voteOnTemporaryFee(on: chain)
+        case .gasLimitVote: return voteOnGasLimit(on: drawChain())
+        case .freeze: return startFreeze()
+        case .drain: return drain()
+        case .timeJump: return jumpInTime()
         }
     }
 
@@ -161,17 +207,18 @@ extension CombinedSimulation {
     // MARK: Faults and drills
 
     /// The council of the next block. Nil while it may be about to change, or no honest node knows it.
-    private func steadyCouncil(on level: Int) -> Council? {
+    func steadyCouncil(on level: Int) -> Council? {
         let changing: [SimulatedOperation] = [.councilChange, .sealedFault, .childForgery]
         guard !operations.started.contains(where: { $0.level == level && changing.contains($0.kind) }),
-            !worlds[level].oracle.needsRecovery, let machine = worlds[level].operatorMachine
+            case let world = self[chain: level], !world.oracle.needsRecovery, let machine = world.operatorMachine
         else { return nil }
-        return worlds[level].council(at: worlds[level].sight().height + 1, of: machine)
+        return world.council(at: world.sight().height + 1, of: machine)
     }
 
-    private mutating func injectFault(_ kind: SimulatedOperation, on level: Int) -> Bool {
+    mutating func injectFault(_ kind: SimulatedOperation, on level: Int, mayFreeze: Bool = false) -> Bool {
         // A child whose whole council is guilty is frozen.
-        guard let council = steadyCouncil(on: level), kind == .sealedFault || council.members.count >= 4 else {
+        guard let council = steadyCouncil(on: level), kind == .sealedFault || mayFreeze || council.members.count >= 4
+        else {
             return false
         }
         let rules = worlds[level].genesis.rules
@@ -277,10 +324,59 @@ extension CombinedSimulation {
         return true
     }
 
+    /// Relayers and voters have no KLAY on a chain without fees, so the same block must decide when the fee ends.
+    private mutating func voteOnTemporaryFee(on chain: Int) -> Bool {
+        guard !operations.hasVotedOnFreeChain, let council = steadyCouncil(on: chain),
+            let view = self[chain: chain].view()
+        else { return false }
+        let sight: Sight = self[chain: chain].sight()
+        let decisions: [CouncilDecision] = [
+            .set(.baseFeeMin, [1_000_000_000], from: sight.height + 4),
+            .set(.baseFeeMin, [0], from: sight.height + generator.pick(5...10)),
+        ]
+        for key in majority(of: council) {
+            for (nonce, decision) in zip(sight.account(key.address).nonce..., decisions) {
+                let call: ContractCall = ContractCall(to: SystemAddress.council, data: decision.vote(agrees: true))
+                let content: Transaction.Content = SimulatedNetwork.content(
+                    of: call, nonce: nonce, gas: 500_000, under: sight.rules)
+                do throws(ChainError) { try view.submit(.signed(content, by: key)) } catch { return false }
+            }
+        }
+        self[chain: chain].accept(view)
+        operations.hasVotedOnFreeChain = true
+        track(.feeVote, on: chain, within: Self.inclusionBlocks) { !$0.sight().block.header.baseFeePerGas.isZero }
+        return true
+    }
+
+    private mutating func voteOnGasLimit(on chain: Int) -> Bool {
+        let limit: Gas = generator.oneOf([1, 1, 2, 12]) * ChainParameter.gasLimits.lowerBound
+        guard let council = steadyCouncil(on: chain), limit != self[chain: chain].sight().block.header.gasLimit else {
+            return false
+        }
+        self[chain: chain].record("the council votes for a gas limit of \(limit.grouped)")
+        vote(.set(.gasLimit, [UInt256(limit)], from: 0), in: council, on: chain)
+        track(.gasLimitVote, on: chain, within: Self.inclusionBlocks) { $0.sight().block.header.gasLimit == limit }
+        return true
+    }
+
+    private mutating func noteVote(_ vote: OperationState.Started) {
+        note(
+            "a \(vote.kind.name) on \(vote.level == 0 ? "the root" : vote.level < worlds.count ? "a child" : "a shard")"
+        )
+        let isPending: Bool = links.contains {
+            ($0.level - 1...$0.level).contains(vote.level) && $0.relayer?.pendingCount ?? 0 > 0
+        }
+        if isPending { note("a \(vote.kind.name) while a relayer had a pending transaction") }
+    }
+
     private mutating func vote(_ decision: CouncilDecision, in council: Council, on level: Int) {
         let call = ContractCall(to: SystemAddress.council, data: decision.vote(agrees: true))
+        for key in majority(of: council) { self[chain: level].send(call, gas: 1_000_000, from: key) }
+    }
+
+    /// A vote after the majority would begin the same motion again.
+    private func majority(of council: Council) -> ArraySlice<AccountKey> {
         let voters = TreeAccounts.voters.filter { key in council.members.contains { $0.rewardAddress == key.address } }
-        // A vote after the majority would begin the same motion again.
-        for key in voters.prefix(council.members.count / 2 + 1) { worlds[level].send(call, gas: 1_000_000, from: key) }
+        return voters.prefix(council.members.count / 2 + 1)
     }
 }

@@ -13,12 +13,13 @@ import Simulator
 // The operator follows the advice of `status`. It sees only what nodes report, so a problem that no health check finds
 // is never repaired.
 extension CombinedSimulation {
-    private static let responseMilliseconds: ClosedRange<UInt64> = 0...2_500
+    static let responseMilliseconds: ClosedRange<UInt64> = 0...2_500
     /// Enough to request missing blocks.
     private static let relayerFunds = SimulatedNetwork.klay(20)
 
     mutating func repair() {
         recoverRoot()
+        fundAgents()
         for link in links where !operations.registering.contains(link.level) && !isHealthy(link) {
             if nextRegistrationStep(of: link) != nil { operations.registering.append(link.level) }
         }
@@ -58,7 +59,7 @@ extension CombinedSimulation {
             }
             return deposit(TreeAccounts.childStake, for: TreeAccounts.founder.address)
         }
-        return level > 0 && parent.account(link.endorser).balance.isZero
+        return level > 0 && !parent.isFrozen(id) && parent.account(link.endorser).balance.isZero
             ? deposit(Self.relayerFunds, for: link.endorser) : nil
     }
 

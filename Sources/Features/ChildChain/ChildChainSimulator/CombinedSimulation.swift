@@ -27,15 +27,19 @@ struct CombinedSimulation: Sendable {
     var operations: OperationState
     var generator: SeededGenerator
     private(set) var court: (owner: TaskOwner, parties: CourtParties, jobs: SimulatedJobRunner)?
-    private var channels: ChannelParties?
-    private var plasma: PlasmaParties?
+    private(set) var channels: ChannelParties?
+    private(set) var plasma: PlasmaParties?
     var shards: ShardSimulation?
     private(set) var now = Duration.zero
     /// By chain, as of the last audit.
     private(set) var totals: [ChainTotals] = []
     private var heads: [(hash: Hash32, since: Duration)] = []
     private var cache = TotalsCache()
+    private var lastAudit: TreeAudit?
     private var undelivered: Oracle.Violation?
+    /// By wallet: the contracts that it has asked a factory to create on the last chain.
+    private(set) var vaults: [[Address]] = Array(repeating: [], count: SimulatedNetwork.walletCount)
+    private(set) var situations: Set<String> = []
     private var probe: HealthProbe?
     /// When the last probe was started, and whether it has arrived.
     private var probed: (at: Duration, hasArrived: Bool) = (.zero, false)
@@ -61,6 +65,8 @@ struct CombinedSimulation: Sendable {
                 contracts.channels.proxy.genesisAccounts + ChannelParties.genesisAccounts
                 + PlasmaParties.genesisAccounts
         }
+        let bridge: SimulatedBridge? = plan.has(.tokens) ? contracts?.bridge : nil
+        extra += bridge?.genesisAccounts(onRoot: true) ?? []
         let cast: ShardCast? =
             plan.has(.shards)
             ? ShardCast(shards: 2, rootCouncil: plan.chains[0].council, features: plan.features, extra: extra) : nil
@@ -71,7 +77,8 @@ struct CombinedSimulation: Sendable {
                     ?? SimulatedNetwork.rootGenesis(
                         council: scenario.council, features: plan.features, extra: extra)
                 : SimulatedNetwork.childGenesis(
-                    council: scenario.council, below: worlds.map(\.genesis), features: plan.features)
+                    council: scenario.council, below: worlds.map(\.genesis), features: plan.features,
+                    extra: worlds.count == 1 ? bridge?.genesisAccounts(onRoot: false) ?? [] : [])
             var world = World(scenario, on: SimulatedNetwork.Origin(genesis, hasElectedCouncil: true))
             (world.keepsTrace, world.keepsNotes) = (keepsTrace, false)
             worlds.append(world)
@@ -98,7 +105,7 @@ struct CombinedSimulation: Sendable {
         }
     }
 
-    /// - Parameter contracts: For a plan with the court, channels or Plasma.
+    /// - Parameter contracts: For a plan with the court, tokens, channels or Plasma.
     static func run(
         _ plan: CombinedPlan, contracts: SimulatedContracts? = nil, keepsTrace: Bool = false
     ) async -> CombinedSimulation {
@@ -114,6 +121,15 @@ struct CombinedSimulation: Sendable {
 
     var violation: Oracle.Violation? { worlds.lazy.compactMap(\.oracle.violation).first ?? shards?.violation }
     var isBusy: Bool { now < plan.busyPhase }
+    /// The number of the tree's chains that are not frozen.
+    var liveCount: Int { worlds.count - (operations.isFrozen ? 1 : 0) }
+    var figures: [(name: String, count: UInt64)] { situations.sorted().map { ("runs with \($0)", 1) } }
+
+    /// Counts a situation for the summary.
+    mutating func note(_ situation: String) {
+        situations.insert(situation)
+        worlds[0].record("seen: \(situation)")
+    }
 
     private mutating func report(_ violation: Oracle.Violation?) {
         if let violation { worlds[0].oracle.report(violation) }
@@ -134,6 +150,7 @@ struct CombinedSimulation: Sendable {
             for wallet in 0..<SimulatedNetwork.walletCount where generator.chance(15) { sendMessage(from: wallet) }
         }
         for index in links.indices { await links[index].step(in: &worlds, at: now) }
+        if let lastAudit { await stepExits(after: lastAudit) }
         await stepCourt()
         await stepChannels()
         await shards?.step(below: &worlds[0])
@@ -144,14 +161,26 @@ struct CombinedSimulation: Sendable {
 
     // MARK: Users
 
-    /// Sends a part of the wallet's KLAY to itself on a neighboring chain, at times with a call that fails.
+    /// Sends a part of the wallet's KLAY to itself on a neighboring chain, at times with a call that fails. Or it
+    /// sends tokens, or puts KLAY into a factory's contract.
     private mutating func sendMessage(from wallet: Int) {
         let (level, key) = (generator.oneOf(Array(worlds.indices)), SimulatedNetwork.wallet(wallet))
         let (sight, neighbors) = (worlds[level].sight(), [level - 1, level + 1].filter(worlds.indices.contains))
         let account = sight.account(key.address)
         guard !account.balance.isZero else { return }
         var call = ContractCall(to: SimulatedNetwork.counter)
-        if !neighbors.isEmpty {
+        let isSponsored = sight.rules.hasKlaytnTransactions && TreeAudit.user(of: wallet) != wallet
+        if plan.has(.tokens), generator.chance(40),
+            let transfer = SimulatedBridge.transfer(of: key.address, from: sight)
+        {
+            call = transfer
+            note(level == 0 ? "a token deposit" : "a token withdrawal")
+        } else if level > 0, level == worlds.count - 1, !isSponsored, generator.chance(20) {
+            call = ContractCall(to: nil, data: Self.factoryCode, value: account.balance / 10)
+            let vault: Address = createAddress(
+                sender: createAddress(sender: key.address, nonce: account.nonce), nonce: 1)
+            if !vaults[wallet].contains(vault) { vaults[wallet].append(vault) }
+        } else if !neighbors.isEmpty {
             let (target, fails) = (worlds[generator.oneOf(neighbors)].genesis.rules.chainID, generator.chance(20))
             let value = account.balance / UInt256(generator.pick(2...20))
             call =
@@ -160,8 +189,7 @@ struct CombinedSimulation: Sendable {
                 : .transfer(value, to: key.address, on: target)
             worlds[level].record("wallet \(wallet) sends \(value.formattedKLAY) to chain \(target)")
         }
-        let content = SimulatedNetwork.content(of: call, nonce: account.nonce, gas: 300_000, under: sight.rules)
-        let isSponsored = sight.rules.hasKlaytnTransactions && TreeAudit.user(of: wallet) != wallet
+        let content = SimulatedNetwork.content(of: call, nonce: account.nonce, gas: 600_000, under: sight.rules)
         let transaction = isSponsored ? SimulatedNetwork.sponsored(content, by: key) : .signed(content, by: key)
         cache.users[transaction.hash] = TreeAudit.user(of: wallet)
         worlds[level].offerToSome(transaction)
@@ -198,27 +226,33 @@ struct CombinedSimulation: Sendable {
     // MARK: Invariants
 
     private mutating func audit() async {
-        let sights = worlds.map { $0.sight() }
+        var sights = worlds.map { $0.sight() }
         guard sights.map(\.block.hash) != heads.map(\.hash) else { return }
         let hasNewRoot = sights[0].block.hash != heads.first?.hash
         heads = sights.enumerated().map { level, sight in
             level < heads.count && heads[level].hash == sight.block.hash ? heads[level] : (sight.block.hash, now)
         }
+        if let lastGood = followFreeze() { sights[sights.count - 1] = lastGood }
+        if let lastAudit { noteDiscardedFuture(from: lastAudit.chains[0].sight, to: sights[0]) }
         totals = zip(worlds, sights).map { cache.totals(of: $0, through: $1.height) }
-        let audit = TreeAudit(chains: Array(zip(sights, totals)))
+        let audit = TreeAudit(chains: Array(zip(sights, totals)), vaults: vaults, hasTokens: plan.has(.tokens))
         report(audit.violation ?? offences.violation(in: totals[0]))
-        undelivered = audit.undelivered
+        (lastAudit, undelivered) = (audit, audit.undelivered)
         if hasNewRoot, let view = worlds[0].view() { report(await court?.parties.check(on: view)) }
     }
 
-    /// Whether `status` would report that all is well.
+    /// Whether `status` would report that all is well, except that a frozen chain is frozen.
     private var isHealthy: Bool {
-        worlds.allSatisfy { $0.machines[..<($0.ranger + 1)].allSatisfy(\.isOn) && $0.stoppedMachines.isEmpty }
-            && heads.allSatisfy { now - $0.since < Self.stallTime } && links.allSatisfy(isHealthy)
+        worlds.prefix(liveCount).allSatisfy {
+            $0.machines[..<($0.ranger + 1)].allSatisfy(\.isOn) && $0.stoppedMachines.isEmpty
+        }
+            && heads.prefix(liveCount).allSatisfy { now - $0.since < Self.stallTime } && links.allSatisfy(isHealthy)
     }
 
     func isHealthy(_ link: SimulatedLink) -> Bool {
-        link.health(in: worlds, at: now).map { HealthReport([$0]).status == .healthy } ?? false
+        guard let check = link.health(in: worlds, at: now) else { return false }
+        return link.level < liveCount
+            ? HealthReport([check]).status == .healthy : check.findings.contains { $0.code == .linkFrozen }
     }
 
     private mutating func stepProbe() {
@@ -228,7 +262,8 @@ struct CombinedSimulation: Sendable {
             guard now >= quietSince + Self.sampleDelay, isHealthy else { return }
             (probe, probed.at) = (HealthProbe(root: worlds[0].sight(), at: now), now)
         }
-        switch probe?.step(in: &worlds, totals, at: now) {
+        let live: [ChainTotals] = Array(totals.prefix(liveCount))
+        switch probe?.step(in: &worlds, live, at: now) {
         case .arrived: (probe, probed.hasArrived) = (nil, true)
         case .failed(let violation): report(violation)
         case .pending, nil: break
@@ -246,6 +281,6 @@ struct CombinedSimulation: Sendable {
             let reason = checks.lazy.compactMap { $0.findings.first(where: \.isProblem)?.message ?? $0.inconclusive }
             return .unrecovered("the network is not healthy" + (reason.first.map { ": \($0)" } ?? ""))
         }
-        return offences.unpunished(in: worlds[0]) ?? unfinishedDrill
+        return offences.unpunished(in: worlds[0]) ?? unfinishedDrill ?? unfinishedAgent
     }
 }

@@ -32,6 +32,8 @@ struct HealthProbe: Sendable {
     }
 
     /// Sends what the source chains do not have yet, and looks for what has arrived.
+    ///
+    /// - Parameter totals: Of the chains that are not frozen.
     mutating func step(in worlds: inout [World], _ totals: [ChainTotals], at now: Duration) -> Outcome {
         let isDue = now >= nextAttempt
         if isDue { nextAttempt = now + Self.retryInterval }
@@ -41,7 +43,7 @@ struct HealthProbe: Sendable {
             missing = "a transaction was not included in the root"
             if isDue { worlds[0].send(ContractCall(to: upward.address), gas: Self.gas, from: upward) }
         }
-        for (source, target) in worlds.indices.dropFirst().flatMap({ [($0 - 1, $0), ($0, $0 - 1)] }) {
+        for (source, target) in totals.indices.dropFirst().flatMap({ [($0 - 1, $0), ($0, $0 - 1)] }) {
             let (from, to) = (worlds[source].genesis.rules.chainID, worlds[target].genesis.rules.chainID)
             let position = totals[source][to].sent.firstIndex { $0.data == tag }
             guard position ?? .max >= totals[target][from].opened else { continue }

@@ -11,9 +11,11 @@ package struct SimulatedContracts: Sendable {
     package let marketCode: Bytes
     let channels: ChannelContracts
     let plasma: PlasmaContract
+    let bridge: SimulatedBridge
 
     package init(compiled: CompiledCode) throws {
         marketCode = try compiled("TaskMarket", "bytecode", "court")
+        bridge = try SimulatedBridge(compiled)
         (channels, plasma) = try (ChannelParties.contracts(compiled), PlasmaParties.contract(compiled))
     }
 }

@@ -49,6 +49,9 @@ struct SimulatedLink: Sendable {
 
     var endorser: Address { TreeAccounts.relayers[level - 1][0].address }
 
+    /// The relayer in the child's ranger.
+    var relayer: Relayer? { nodes.lazy.compactMap(\.relayer).first }
+
     /// The `parent` health check of the child's ranger. Nil while that is down.
     func health(in worlds: [World], at now: Duration) -> HealthCheck? {
         let ranger = worlds[level].ranger

@@ -10,6 +10,7 @@ extension Simulation {
     {
         let run = await CombinedSimulation.run(CombinedPlan(seed: seed), contracts: contracts, keepsTrace: keepsTrace)
         var report = run.report
+        report.figures = run.figures
         report.combination = (run.plan.features, run.operations.done)
         return report
     }

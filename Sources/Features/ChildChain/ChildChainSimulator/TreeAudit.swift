@@ -10,8 +10,11 @@ import Validation
 
 /// The invariants about money and messages, on the last valid block of every chain of a tree.
 struct TreeAudit {
-    /// From the root down.
+    /// From the root down. A frozen chain is as of its last good checkpoint.
     let chains: [(sight: Sight, totals: ChainTotals)]
+    /// The contracts that factories may have created for each wallet.
+    let vaults: [[Address]]
+    let hasTokens: Bool
 
     /// The user who owns a wallet. The last wallet may use Klaytn's transactions, whose fees the first helps to pay.
     static func user(of wallet: Int) -> Int { wallet == SimulatedNetwork.walletCount - 1 ? 0 : wallet }
@@ -24,7 +27,7 @@ struct TreeAudit {
         for level in links {
             if let found = violation(ofLinkTo: level) { return found }
         }
-        return links.allSatisfy(hasFollowedParent) ? userViolation : nil
+        return links.allSatisfy(hasFollowedParent) ? userViolation ?? tokenViolation : nil
     }
 
     /// Why messages are not all delivered or refunded. Nil if they are.
@@ -35,7 +38,14 @@ struct TreeAudit {
                 return .unrecovered("chain \(id(level)) still has messages that its parent has discarded")
             }
             if down.count + up.count > 0 { return .lettersWait(down: UInt64(down.count), up: UInt64(up.count)) }
-            for (source, target) in [(level - 1, level), (level, level - 1)]
+            let (parent, isFrozen): (Sight, Bool) = (
+                chains[level - 1].sight, chains[level - 1].sight.isFrozen(id(level))
+            )
+            if isFrozen, !parent.letters(to: id(level)).held.isZero || !SimulatedBridge.locked(on: parent).isZero {
+                return .unrecovered("the frozen chain \(id(level)) still has funds")
+            }
+            // The parent pays the refunds that a frozen chain has not received.
+            for (source, target) in [(level - 1, level)] + (isFrozen ? [] : [(level, level - 1)])
             where chains[source].totals[id(target)].refunded != chains[target].totals[id(source)].failed {
                 return .messageMishandled(chain: id(source), why: "has not refunded exactly the failed messages")
             }
@@ -55,8 +65,10 @@ struct TreeAudit {
     /// After a rollback, a child has discarded deposits for a moment. It cannot withdraw them.
     private func hasFollowedParent(_ level: Int) -> Bool { hasSent(level - 1, to: level) }
 
-    private func inTransit(from source: Int, to target: Int) -> ArraySlice<Letter> {
-        chains[source].totals[id(target)].sent.dropFirst(chains[target].totals[id(source)].opened)
+    func inTransit(from source: Int, to target: Int) -> ArraySlice<Letter> {
+        let takenBack: UInt64 = chains[source].sight.mailboxWord(Lane(to: id(target)).takenBackSlot).truncatedToUInt64
+        return chains[source].totals[id(target)].sent.dropFirst(
+            max(chains[target].totals[id(source)].opened, Int(takenBack)))
     }
 
     private func inTransit(onLinkTo level: Int) -> ArraySlice<Letter> {
@@ -66,11 +78,14 @@ struct TreeAudit {
     /// The root's balances include the escrow of everything below it.
     private var rootSupplyViolation: Oracle.Violation? {
         let (root, totals) = chains[0]
-        let burned =
-            root.rules.economy == nil
-            ? totals.baseFees + totals.burnedStakes
-            : root.read(RewardsABI.supply, (), of: SystemAddress.rewards)?.2 ?? 0
-        let expected = root.genesisSupply + root.rules.blockReward * UInt256(root.height) - burned
+        let rewards: UInt256 = root.rules.blockReward * UInt256(root.height)
+        var minted: UInt256 = rewards + totals.overridden.added
+        var burned: UInt256 = totals.baseFees + totals.burnedStakes + totals.overridden.removed
+        if root.rules.economy != nil, let counted = root.read(RewardsABI.supply, (), of: SystemAddress.rewards) {
+            // An economy offsets what cheat codes add against what the same block burns.
+            (minted, burned) = (min(max(counted.1, rewards), minted), counted.2)
+        }
+        let expected: UInt256 = root.genesisSupply + minted - burned
         return root.supply == expected ? nil : .wrongSupply(chain: id(0), expected: expected, found: root.supply)
     }
 
@@ -92,11 +107,18 @@ struct TreeAudit {
             return .messageMishandled(chain: id(level), why: "has discarded a message that its parent has delivered")
         }
         guard hasFollowedParent(level) else { return nil }
-        let found = inTransit(onLinkTo: level).reduce(child.supply + chains[level].totals.burnedStakes) {
+        let burned: UInt256 = chains[level].totals.burnedStakes + chains[level].totals.baseFees
+        let found = inTransit(onLinkTo: level).reduce(child.supply + burned) {
             $0 + $1.value
         }
-        let escrow = parent.letters(to: id(level)).held
+        let escrow = chains[level - 1].totals[id(level)].exits.values.reduce(parent.letters(to: id(level)).held, +)
         return found == escrow ? nil : .wrongSupply(chain: id(level), expected: escrow, found: found)
+    }
+
+    private var tokenViolation: Oracle.Violation? {
+        hasTokens
+            ? SimulatedBridge.violation(
+                root: chains[0].sight, child: chains[1].sight, inTransit: inTransit(onLinkTo: 1)) : nil
     }
 
     /// Users send KLAY only to themselves, so each has what it had, less its fees.
@@ -108,6 +130,10 @@ struct TreeAudit {
             let own = messages.filter { ($0.answers == 0 ? $0.from : $0.to) == address }.map(\.value)
             found[user] = (own + chains.map { $0.sight.account(address).balance }).reduce(found[user], +)
             expected[user] = expected[user] + TreeAccounts.fortune
+            guard let last = links.last else { continue }
+            for vault in vaults[wallet] { found[user] += chains[last].sight.account(vault).balance }
+            // What a forced exit has paid is also still in the frozen chain's state.
+            expected[user] += chains[last - 1].totals[id(last)].exits[address] ?? 0
         }
         guard let user = found.indices.first(where: { found[$0] != expected[$0] }) else { return nil }
         return found[user] > expected[user]

@@ -126,6 +126,12 @@ package struct CourtParties: Sendable {
 
     // MARK: Invariants
 
+    package var challengers: [SimulatedAgentStatus] {
+        parties.filter { $0.settings.solving == nil }.compactMap { party in
+            party.agent.map { SimulatedAgentStatus(.challenger, party.settings.account, problem: $0.problem) }
+        }
+    }
+
     /// Updates `tasks` and `moves`, and returns the first invariant that they violate.
     package mutating func check(on chain: SimulatedChainView) async -> Oracle.Violation? {
         do throws(ChainError) { return try await read(chain) } catch {

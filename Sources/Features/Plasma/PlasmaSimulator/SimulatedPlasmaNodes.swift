@@ -3,7 +3,7 @@ import Crypto
 import OffChain
 import PlasmaAgents
 import Primitives
-import Simulator
+package import Simulator
 import Synchronization
 
 /// A disk whose node can crash during a write, before or after that has become durable.
@@ -94,6 +94,14 @@ package struct SimulatedPlasmaNodes: Sendable {
             return try PlasmaOperator(key: operatorHost.key, contract: contract, records: operatorHost.records.disk)
         } catch {
             preconditionFailure("an operator can read what it has written: \(error)")
+        }
+    }
+
+    package var agents: [SimulatedAgentStatus] {
+        let all: [(AccountKey, [String]?)] =
+            wallets.map { ($0.key, $0.node?.problems) } + [(operatorHost.key, operatorHost.node?.problems)]
+        return all.compactMap { key, problems in
+            problems.map { SimulatedAgentStatus(.plasma, key.address, problem: $0.first) }
         }
     }
 

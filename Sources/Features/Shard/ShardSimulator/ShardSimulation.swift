@@ -96,6 +96,14 @@ package struct ShardSimulation: Sendable, CustomStringConvertible {
 
     package var shardNames: [String] { cast.rules.numbers.map { "shard\($0)" } }
 
+    package var agents: [SimulatedAgentStatus] {
+        zip(nodes, ShardCast.rangerKeys).flatMap { nodes, keys in
+            zip(nodes[ShardCast.rangers], keys).compactMap { node, key in
+                node.agent.map { SimulatedAgentStatus(.shard, key.address, problem: $0.problems.first?.description) }
+            }
+        }
+    }
+
     var figures: [(name: String, count: UInt64)] {
         let isContained: Bool = worlds[1].oracle.wrongHeight != nil && violation == nil
         let counts: [(String, Int)] = [

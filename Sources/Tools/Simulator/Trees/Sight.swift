@@ -7,7 +7,7 @@ package import Primitives
 import Validation
 
 /// The state after the last valid sealed block, as the oracle knows it. Unlike a node's view, it never lags.
-package struct Sight {
+package struct Sight: Sendable {
     fileprivate let state: SimulatedCalls.State
     fileprivate let calls: SimulatedCalls
     fileprivate let oracle: Oracle
@@ -43,13 +43,19 @@ package struct Sight {
         read(RegistryABI.child, child, of: SystemAddress.chainRegistry) != nil
     }
 
+    package func isFrozen(_ child: UInt64) -> Bool {
+        read(RegistryABI.child, child, of: SystemAddress.chainRegistry)?.5 == true
+    }
+
     /// The messages sent to and received from a neighbor, and the peb held for its users.
     package func letters(to neighbor: UInt64) -> (sent: UInt64, received: UInt64, held: UInt256) {
         read(MailboxABI.lane, neighbor, of: SystemAddress.mailbox) ?? (0, 0, 0)
     }
 
-    package func mailboxWord(_ slot: UInt256) -> UInt256 {
-        readingWholeLedger { () throws(StateGap) in try state.ledger.storage(SystemAddress.mailbox, slot) }
+    package func mailboxWord(_ slot: UInt256) -> UInt256 { word(slot, of: SystemAddress.mailbox) }
+
+    package func word(_ slot: UInt256, of contract: Address) -> UInt256 {
+        readingWholeLedger { () throws(StateGap) in try state.ledger.storage(contract, slot) }
     }
 }
 

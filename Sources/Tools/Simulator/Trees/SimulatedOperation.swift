@@ -1,8 +1,14 @@
 /// A feature that a simulated network may have.
 package enum SimulatedFeature: Int, CaseIterable, Sendable {
     case economy, court, child, grandchild, klaytnTransactions, channels, plasma, shards
+    /// An ERC-20 token, and a bridge between the root and its child.
+    case tokens
+    /// The root is a development chain.
+    case cheatCodes
 
-    package var name: String { self == .klaytnTransactions ? "Klaytn transactions" : "\(self)" }
+    package var name: String {
+        self == .klaytnTransactions ? "Klaytn transactions" : self == .cheatCodes ? "cheat codes" : "\(self)"
+    }
 }
 
 /// Something that is done to a running network.
@@ -19,6 +25,12 @@ package enum SimulatedOperation: Int, CaseIterable, Sendable {
     /// An invalid block that a quorum of a child or grandchild seals.
     case childForgery
     case drill, largeBlock, councilChange, feeVote
+    /// On any chain.
+    case gasLimitVote
+    /// The last chain of the tree is closed by its owner, or its only validator seals an invalid block.
+    case freeze
+    /// Cheat codes on the root: an agent loses all its KLAY, and the clock advances.
+    case drain, timeJump
 
     package var name: String {
         "\(self)".reduce(into: "") { $0 += $1.isUppercase ? " " + $1.lowercased() : String($1) }
@@ -27,5 +39,12 @@ package enum SimulatedOperation: Int, CaseIterable, Sendable {
     /// Whether a node of the root decides it.
     package var isRollback: Bool { self == .revert || self == .rollbackKeepingTransactions || self == .recover }
 
-    package var requiredFeature: SimulatedFeature? { self == .drill ? .economy : self == .childForgery ? .child : nil }
+    package var requiredFeature: SimulatedFeature? {
+        switch self {
+        case .drill: .economy
+        case .childForgery, .freeze: .child
+        case .drain, .timeJump: .cheatCodes
+        default: nil
+        }
+    }
 }

@@ -13,6 +13,8 @@ package enum TreeAccounts {
     /// Sends the transactions of large blocks.
     package static let bulkSender = SimulatedNetwork.rangerAccount(102)
     static let sponsor = SimulatedNetwork.rangerAccount(109)
+    /// Pays for forced exits.
+    package static let exitPayer: AccountKey = SimulatedNetwork.rangerAccount(110)
     /// For the test messages to a chain's parent and to its child.
     package static let probers = (103...104).map(SimulatedNetwork.rangerAccount)
     /// For each child: the relayer in its first ranger, and the careless one.
@@ -28,7 +30,7 @@ package enum TreeAccounts {
     package static let fortune = SimulatedNetwork.klay(1_000)
 
     static var funded: [GenesisAccount] {
-        let keys = [founder, attacker, bulkSender, sponsor] + probers + relayers.joined() + voters + agents
+        let keys = [founder, attacker, bulkSender, sponsor, exitPayer] + probers + relayers.joined() + voters + agents
         let wallets = (0..<SimulatedNetwork.walletCount).map(SimulatedNetwork.wallet)
         return keys.map { GenesisAccount(address: $0.address, balance: balance) }
             + wallets.map { GenesisAccount(address: $0.address, balance: fortune) }
@@ -65,7 +67,9 @@ extension SimulatedNetwork {
     }
 
     /// - Parameter ancestors: From the root to the parent.
-    package static func childGenesis(council count: Int, below ancestors: [Genesis], features: [SimulatedFeature] = [])
+    package static func childGenesis(
+        council count: Int, below ancestors: [Genesis], features: [SimulatedFeature] = [], extra: [GenesisAccount] = []
+    )
         -> Genesis
     {
         let root = ancestors[0]
@@ -76,17 +80,31 @@ extension SimulatedNetwork {
         rules.parent = ParentTerms(
             chainID: root.rules.chainID, identity: root.hash, council: root.council.hash,
             committeeSizeMax: UInt64(root.rules.committeeSizeMax), line: ancestors.dropFirst().map(\.rules.chainID))
-        return genesis(members: votingMembers(count), rules, [])
+        return genesis(members: votingMembers(count), rules, extra)
     }
 
     static func treeRules(chainID: UInt64, root: ChainTreeRules.Root?, features: [SimulatedFeature]) -> ChainRules {
         var rules = ChainRules(chainID: chainID, pocFund: address("poc"), kirFund: address("kir"))
         (rules.canHaveChildren, rules.hasCouncilVotes, rules.hasParameterVotes) = (true, true, true)
         rules.hasKlaytnTransactions = features.contains(.klaytnTransactions)
+        rules.isForDevelopment = root == nil && features.contains(.cheatCodes)
         let tree = ChainTreeRules(recoveryKey: World.decider, root: root).entry
-        rules.features = ChainFeature.amendments.filter { $0.name != FeatureEntry.overrides.name }
-            .map { $0.name == tree.name ? tree : FeatureEntry(name: $0.name) }
+        rules.features = ChainFeature.amendments.filter {
+            rules.isForDevelopment || $0.name != FeatureEntry.overrides.name
+        }
+        .map { $0.name == tree.name ? tree : FeatureEntry(name: $0.name) }
         return rules
+    }
+
+    /// The account that `creationCode` creates, without its storage, for a genesis that also has `others`.
+    package static func contract(at address: Address, creationCode: Bytes, beside others: [GenesisAccount] = []) throws
+        -> GenesisAccount
+    {
+        let origin: Origin = Origin(rootGenesis(council: 1, features: [], extra: others))
+        let state: SimulatedCalls.State = SimulatedCalls.State(
+            spec: origin.spec, block: origin.block, ledger: origin.ledger, isInNextBlock: false)
+        let code: Bytes = try SimulatedCalls().output(of: ContractCall(to: nil, data: creationCode), on: state).get()
+        return GenesisAccount(address: address, nonce: 1, code: code)
     }
 
     private static func votingMembers(_ count: Int) -> [CouncilMember] {

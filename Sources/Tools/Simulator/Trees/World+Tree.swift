@@ -47,6 +47,20 @@ extension World {
         currentMachines.filter(isHonest).max { machines[$0].disk.blocks.count < machines[$1].disk.blocks.count }
     }
 
+    /// Calls cheat codes at the operator's machine.
+    ///
+    /// - Returns: Whether a block has applied them. Nil if no node takes them.
+    @discardableResult
+    package mutating func cheat(_ changes: [Override.Change]) -> (@Sendable (World) -> Bool)? {
+        guard let machine = operatorMachine, let overrides = machines[machine].node?.numbered(changes) else {
+            return nil
+        }
+        deliver(.overridden(overrides), to: machine)
+        return {
+            $0.oracle.sealedBlocks.contains { $0.block.extension.cheats.overrides.contains(where: overrides.contains) }
+        }
+    }
+
     /// Orders a fault. Only `offenders` get the order, so nobody else can become guilty if the council changes first.
     package mutating func order(_ injection: Injection, to offenders: [Address]) {
         // Slashing may leave a faulty proposer alone in the council, and then it seals its own proposal.
