@@ -204,9 +204,10 @@ extension ChannelBook {
         }
         escrowedLocks += locks
         // Unlocking returns every lock whose secret is not registered yet.
-        guard locks.allSatisfy({ facts.claimingSecret(of: $0) != nil || facts.now.hasReached($0.expiration) }) else {
-            return nil
+        let open: [HashLock] = locks.filter {
+            facts.claimingSecret(of: $0) == nil && !facts.now.hasReached($0.expiration)
         }
+        guard open.allSatisfy({ !isSent && waives($0, in: index) }) else { return nil }
         let inputs = (id.number, receiver, sender, locks.flatMap(\.packed))
         return DueCall(
             purpose: .unlock(id, sender: sender),

@@ -249,6 +249,14 @@ extension ChannelBook {
             && channels[onward].unacknowledgedCount == 0
     }
 
+    /// Whether the node gives up a received lock from a discarded future, which a settled channel holds in escrow.
+    func waives(_ lock: HashLock, in index: Int) -> Bool {
+        channels[index].received.locks.contains {
+            $0.lock == lock
+                && (isReleasable($0) || $0.state == .refused && facts.isDiscarded(lock.expiration, margin: margin))
+        }
+    }
+
     /// Pays or removes the sent locks that are due. Call it after `reviewReceivedLocks` for all channels.
     mutating func reviewSentLocks(in index: Int) {
         for position in channels[index].sent.locks.indices.reversed() {
