@@ -132,6 +132,9 @@ public struct TransactionSender: Sendable {
         }
     }
 
+    /// Stops following the pending transactions. A block may still include them.
+    public mutating func abandonPending() { (pending, obstacle) = ([], nil) }
+
     private mutating func track(_ call: ContractCall, _ transaction: Transaction) -> PendingTransaction.ID {
         submitted += 1
         let entry = PendingTransaction(id: .init(number: submitted), call: call, transaction: transaction, era: era)

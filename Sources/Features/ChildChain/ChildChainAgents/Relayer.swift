@@ -101,6 +101,11 @@ package struct Relayer: Sendable {
             for duty in Duty.builtIn { self[duty].failure = error }
             return lines
         }
+        if registration.isFrozen {
+            // Nothing that the child still includes can become final.
+            childSender.abandonPending()
+            for duty in duties where !duty.isOnParent { self[duty] = DutyState() }
+        }
         for duty in Duty.builtIn where isDue(duty, at: now) {
             do throws(ChainError) {
                 try await carryOut(plan(duty, on: chains, registration, at: now), for: duty, on: chains, at: now)
