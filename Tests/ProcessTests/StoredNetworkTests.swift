@@ -134,9 +134,16 @@ extension Processes {
             }
         }
 
-        /// It has a transfer and a refund across two shards, and a token that has moved from shard 1 to shard 2.
-        @Test func `keeps its shards, their receipts and their accounts`() async throws {
-            try await Self.resume("7908b38") { expected, _, run in
+        /// Each has messages between two shards, and contracts that have moved from shard 1 to shard 2. The second has
+        /// the `isolatedMessages` amendment.
+        @Test(arguments: ["7908b38", "e809c19"])
+        func `keeps its shards, their receipts and their accounts`(commit: String) async throws {
+            try await Self.resume(commit) { expected, place, run in
+                // Nothing becomes final until one of these two has executed every stored block again.
+                for ranger in ["rn2", "rn3"] {
+                    let resync = try await NodeProgram.run(["resync", ranger, "--child", "shard1", "--dir", place.path])
+                    try #require(resync.succeeded, "\(resync.testDescription)")
+                }
                 #expect(try await run(["shards", "locate", "0"])["shard"]?.unsigned == 2)
                 #expect(try await run(["shards", "move", "0", "--to", "1"])["shard"]?.unsigned == 1)
                 let url = try #require(try await run(["shards"])["url"]?.text)
