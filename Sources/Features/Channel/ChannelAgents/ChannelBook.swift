@@ -139,6 +139,9 @@ extension ChannelBook {
         return owed.reduced(by: channels[index].sent.proof.balance.total).reduced(by: chain[account].payout)
     }
 
+    /// Whether the contract holds a lock of a settled channel that will not expire in the foreseeable future.
+    package var hasDiscardedEscrow: Bool { escrowedLocks.contains { facts.isDiscarded($0.expiration, margin: margin) } }
+
     /// Whether the node could sign a payment in this channel now, given enough balance.
     package func isUsable(_ index: Int) -> Bool {
         channels[index].closure == .none && obstacleToSigning(in: index) == nil

@@ -193,6 +193,12 @@ struct ChannelReports {
                     "channel.closeWaiting", "the channel with \(partner) is not closed while \(partner) is offline",
                     "Start \(partner), or run `firetower channel close \(name) \(partner) --force`.")
             }
+            if state == "unlocking", book.hasDiscardedEscrow {
+                return .finding(
+                    "channel.closeWaiting",
+                    "the payout of the channel with \(partner) waits for a lock from before a rollback",
+                    "Start all nodes on its route, or advance the chain's clock and height again.")
+            }
             let shortfall: UInt256 = book.shortfall(of: index)
             if !shortfall.isZero {
                 return .finding(
