@@ -50,7 +50,7 @@ extension RelayPlanner {
 
     /// The next step in telling the registry about the child's first era that it does not know. The child starts one
     /// when it follows a rollback, and the parent forgets one when it rolls back itself.
-    func resumption(after registered: UInt64) async throws(ChainError) -> RelayAction? {
+    func resumption(after registered: UInt64, isFrozen: Bool) async throws(ChainError) -> RelayAction? {
         guard genesis.parentHasTreeRules, var record = try await child.recoveryRecord(at: .pending),
             record.recovery.era > registered
         else { return nil }
@@ -60,6 +60,7 @@ extension RelayPlanner {
             record = earlier
         }
         let (last, height) = (try await parent.checkpointHeight(of: id), record.recovery.height)
+        guard !isFrozen || last > height && genesis.parentHasIsolatedMessages else { return nil }
         guard last >= height else { return try await checkpoint(after: last, through: height) }
         return RelayAction(
             duty: .checkpoint, position: last, call: .registry(RegistryABI.resume.data((id, record.rlp))),

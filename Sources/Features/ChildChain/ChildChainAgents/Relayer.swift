@@ -30,7 +30,7 @@ package struct Relayer: Sendable {
         }
 
         /// What is in the last good checkpoint of a frozen chain must still become final and be delivered.
-        var outlastsFreeze: Bool { self == .endorse || self == .deliverToParent }
+        var outlastsFreeze: Bool { self == .checkpoint || self == .endorse || self == .deliverToParent }
         /// After a failure. A refutation races against the challenge period.
         var retryDelay: Duration { self == .refute ? .milliseconds(200) : .seconds(1) }
     }
@@ -192,8 +192,11 @@ package struct Relayer: Sendable {
         case .publishBlocks: return try await planner.blockPublication(noticing: &gap, at: now)
         case .endorse: return isRanger ? try await planner.endorsement(by: parentSender.account) : nil
         case .checkpoint:
-            if let action = try await planner.resumption(after: registration.era) { return action }
-            return genesis.isShard ? nil : try await planner.checkpoint(every: checkpointInterval)
+            if let action = try await planner.resumption(after: registration.era, isFrozen: registration.isFrozen) {
+                return action
+            }
+            return genesis.isShard || registration.isFrozen
+                ? nil : try await planner.checkpoint(every: checkpointInterval)
         case .deliverToParent: return try await planner.deliveryToParent()
         case .updateCouncil: return try await planner.councilUpdate()
         // The child cannot verify the root's latest seals before it knows the new council.

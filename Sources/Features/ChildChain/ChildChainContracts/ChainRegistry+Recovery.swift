@@ -22,12 +22,18 @@ extension ChainRegistry {
     }
 
     /// Discards the checkpoints above the record's block. The era starts only if that block is a checkpoint, so that
-    /// every block of the old era stays refutable. Otherwise the caller commits the block and calls again.
+    /// every block of the old era stays refutable. Otherwise the caller commits the block and calls again. A
+    /// frozen child only loses the checkpoints.
     private func resume<State: StateReader>(
         _ call: inout SystemCall<State>, _ id: UInt64, _ encoded: Bytes
     ) throws(NativeFailure<State.Failure>) {
         var child = try ChildChain(id, &call)
-        try call.require(!child.terms.isFrozen, "chain \(id) is frozen")
+        if child.terms.isFrozen {
+            // Kept transactions can freeze a child at a block that it has discarded. No exit is paid before that is final.
+            try call.require(rules.hasIsolatedMessages, "chain \(id) is frozen")
+            let last: ChildCommitment = try child.commitment(child.terms.count - 1, &call)
+            try call.require(!child.isFinal(last, at: call.moment), "chain \(id) is frozen")
+        }
         let record = try call.recoveryRecord(encoded)
         let (next, key) = (record.recovery, try child.recoveryKey(&call))
         let genesis = ChainIdentity(chainID: id, genesis: try call.storage(child.slot(.genesis)).hash)
@@ -46,7 +52,7 @@ extension ChainRegistry {
                 &call, where: { $0.height < next.height || ($0.height == next.height && $0.block == next.block) })
         else { throw call.reverted("the last checkpoint below block \(next.height) is forgotten") }
         try dropDemand(of: &child, above: kept.commitment.height, &call)
-        guard kept.commitment.height == next.height else {
+        guard kept.commitment.height == next.height, !child.terms.isFrozen else {
             try call.require(kept.index + 1 < child.terms.count, "block \(next.height) needs a checkpoint first")
             return try child.discard(after: kept.index, under: rules, &call)
         }
