@@ -576,7 +576,11 @@ let tests: [Target] = [
         ]),
     tests(
         "ShardTests",
-        uses: ["Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "ChainAccess", "NativeCalls", "Governance", "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents", "SystemContracts", "Simulator", "ShardSimulator", "MessageCases"]),
+        uses: [
+            "Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "ChainAccess", "NativeCalls", "Governance",
+            "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents", "SystemContracts", "Simulator",
+            "ShardSimulator", "MessageCases",
+        ]),
     tests("HealthTests", uses: ["Primitives", "Health", "EconomyAgents", "ChildChainAgents", "CourtAgents"]),
     tests("ConsensusTests", uses: ["Primitives", "Crypto", "Chain", "Consensus"]),
     tests(
