@@ -157,9 +157,15 @@ struct ChannelReports {
             "channels": .array(book.channels.indices.map { channel($0, of: node) }),
             "events": .array(notable.map(json)),
             "payments": .array(payments.reversed().map(json)),
-            "findings": .array(
-                findings(of: book) + ServiceKind.channel.findings(blockedBy: problems, account: settings.account)),
+            "findings": .array(findings(of: book, blockedBy: problems)),
         ]
+    }
+
+    private func findings(of book: ChannelBook, blockedBy problems: [String]) -> [JSONTree] {
+        let found: [JSONTree] = findings(of: book)
+        // That finding names the cause more precisely.
+        if found.contains(where: { $0["code"] == "channel.depositUnfunded" }) { return found }
+        return found + ServiceKind.channel.findings(blockedBy: problems, account: book.settings.account)
     }
 
     private func findings(of book: ChannelBook) -> [JSONTree] {
