@@ -69,7 +69,7 @@ extension Node {
         if !votes.isEmpty { emit(.archive(votes)) }
     }
 
-    /// What this event has brought: rangers are told, whoever said it, and this node will store it.
+    /// Relays the votes that this event has archived to the rangers, and queues them for the disk.
     ///
     /// Two statements that contradict each other may have gone to different validators, and a ranger may know a part
     /// of the council only. What is in an archive already is not told again, so this ends.
