@@ -29,6 +29,19 @@ import Testing
         #expect(after.recorded.map(\.fault.guilty) == [[Loner.address(1)]])
     }
 
+    @Test func `a node that lags behind a rollback keeps the votes of the heights between`() {
+        var node = Loner(0)
+        node.meet(1)
+        node.hear(.vote(votes[0]), from: 1)
+        let record = node.node.eras.next(
+            from: 2, keccak256([9]), Loner.genesis.council, decidedAt: 1, keepsTransactions: false)
+        node.handle(.decided(Decision(record, seals: [])))
+        node.handle(.rolledBack(head, ProvenCouncils(Loner.genesis)))
+        node.hear(.decisions([Decision(record, seals: [])], areAll: false), from: 1)
+        node.hear(.votes([votes[1]]), from: 1)
+        #expect(node.recorded.map(\.fault.guilty) == [[Loner.address(1)]])
+    }
+
     @Test(arguments: 0...2, 0...2) func `conflicting votes are proven before, during and after a rollback`(
         first: Int, second: Int
     ) {

@@ -28,11 +28,14 @@ extension Node {
         case .proposal(let found): (votes, proposal) = ([found.vote] + found.roundChanges + found.prepares, found)
         default: return
         }
-        let shared: Height = isOfOurEra(peer) ? .max : previousEra?.shared ?? 0
-        archiveGenuine(votes.filter { $0.vote.height <= shared })
-        for signed in votes where signed.vote.height > shared { archiveInPreviousEra(signed) }
+        let (theirs, ours): (Eras?, Eras) = (isOfOurEra(peer) ? eras : previousEra?.eras, eras)
+        func isShared(_ signed: SignedVote) -> Bool {
+            theirs?.identity(at: signed.vote.height) == ours.identity(at: signed.vote.height)
+        }
+        archiveGenuine(votes.filter(isShared))
+        for signed in votes where !isShared(signed) { archiveInPreviousEra(signed) }
         guard let proposal else { return }
-        if proposal.vote.vote.height <= shared {
+        if isShared(proposal.vote) {
             suspect(proposal, from: peer.number)
         } else if isAuthentic(proposal, from: peer.number), previousEra?.suspects.knows(proposal.vote) == false,
             previousEra?.verified(proposal.vote, scheme) != nil

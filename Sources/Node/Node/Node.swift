@@ -142,7 +142,12 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
             desk: ranger.desk, seals: RecentSeals(ranger.seals.headers.filter { $0.height <= memory.tail.height }))
         next.ranger.desk.stopWaiting()
         next.ranger.archive = ranger.archive
-        next.ranger.archive.forget(above: memory.tail.height)
+        // A node that lags also keeps the votes of heights that it has yet to reach, and that both eras share.
+        var kept: Height = memory.tail.height
+        while kept < memory.tail.height + VoteArchive.heightsAheadMax,
+            eras.identity(at: kept + 1) == identity(at: kept + 1)
+        { kept += 1 }
+        next.ranger.archive.forget(above: kept)
         next.previousEra = PreviousEra(
             eras: self.eras, councils: councils, head: followedHeight, shared: memory.tail.height,
             archive: ranger.archive, suspects: suspects)
