@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures a gateway without faults beside its node, in turn, with wrk. docs/gateway.md has the results.
+"""Measures a gateway without faults beside its node, in turn, with wrk. docs/reference/measurements.md has the results.
 
     gateway.py --node PATH [--requests N]
 """

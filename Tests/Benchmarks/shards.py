@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures four shards on real processes. docs/shard-protocol.md has the results.
+"""Measures four shards on real processes. docs/reference/measurements.md has the results.
 
     shards.py --node PATH start|latency|cost|balance|messages|forgeries [--count N]
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests the program in the place of anvil and Hardhat, and holds it to the table of methods in docs/anvil.md.
+"""Tests the program in the place of anvil and Hardhat, and holds it to the table of methods in docs/guides/anvil.md.
 
     anvil.py --program PATH [TEST ...]
 """
@@ -19,7 +19,7 @@ import urllib.request
 
 from ports import free_port
 
-MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/anvil.md"
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/guides/anvil.md"
 CHEAT_CODE = r"(?:anvil|hardhat|evm)_\w+"
 # In seconds.
 DEADLINE = 60

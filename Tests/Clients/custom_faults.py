@@ -14,7 +14,7 @@ from anvil import CONTRACT, STRANGER, TOKEN, wait_until
 from network import Network, main
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
-MANUAL = (REPOSITORY / "docs/custom-faults.md").read_text("utf-8")
+MANUAL = (REPOSITORY / "docs/guides/custom-faults.md").read_text("utf-8")
 THEFT, RULES = (json.loads(text) for text in re.findall(r"```json\n(.*?)```", MANUAL, re.S))
 
 

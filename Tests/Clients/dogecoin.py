@@ -112,7 +112,7 @@ def has_rust():
 
 def compile_sample(name):
     """By the very commands of the manual."""
-    page = (doge.REPOSITORY / "docs/programs.md").read_text(encoding="utf-8")
+    page = (doge.REPOSITORY / "docs/features/programs.md").read_text(encoding="utf-8")
     [commands] = [block for block in re.findall(r"```sh\n(.*?)```", page, re.DOTALL) if f"-o {name}.wasm" in block]
     with tempfile.TemporaryDirectory() as folder:
         shutil.copytree(doge.REPOSITORY / "samples/court", folder, dirs_exist_ok=True)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Holds the nodes to what docs/klaytn.md says of JSON-RPC, with transactions that firetower.klaytn encodes.
+"""Holds the nodes to what docs/features/klaytn.md says of JSON-RPC, with transactions that firetower.klaytn encodes.
 
     klaytn_rpc.py --network .testnet/network.json [URL ...]
 

@@ -17,7 +17,7 @@ import sqlite3
 from nodes import Difference, expect, main
 
 REPOSITORY = pathlib.Path(__file__).parents[2]
-PAGES = [REPOSITORY / "README.md", *sorted((REPOSITORY / "docs").glob("*.md"))]
+PAGES = [REPOSITORY / "README.md", *sorted((REPOSITORY / "docs").rglob("*.md"))]
 # What the manual takes for granted: what `up` gives the first node, and where.
 URL, FOLDER = "http://127.0.0.1:8545", ".testnet"
 # What the last line that a block of Python prints begins with or holds, by page.
@@ -32,7 +32,7 @@ SHOWN = {
 }
 # Their Python needs the installed package: the parts packages, tutorial and custom-faults run it.
 INSTALLED = ("install.md", "tutorial-bapp.md", "gateway.md", "custom-faults.md")
-METHODS = [REPOSITORY / "docs" / name for name in ("json-rpc.md", "network-methods.md", "cheat-codes.md")]
+METHODS = [page for page in PAGES if page.name in ("json-rpc.md", "network-methods.md", "cheat-codes.md")]
 # Klaytn's families have a method for each of Ethereum's, which the manual does not repeat.
 TWINS = ("klay", "kaia")
 # Methods of other servers, by the page that names them.

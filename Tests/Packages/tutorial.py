@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs docs/tutorial-bapp.md from the page itself, in an empty directory, with a wheel in a fresh virtual environment.
+"""Runs docs/start/tutorial-bapp.md from the page itself, in an empty directory, with a wheel in a fresh virtual environment.
 
     tutorial.py --wheel dist/firetower-*.whl
     tutorial.py --program .build/debug/node        makes a wheel of that executable first
@@ -20,7 +20,7 @@ import sys
 import tempfile
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
-PAGE = REPOSITORY / "docs/tutorial-bapp.md"
+PAGE = REPOSITORY / "docs/start/tutorial-bapp.md"
 SECONDS_MAX = 600
 MARK = "--- end of block ---"
 # The only deviation from the page: networks take free ports, so that the test can run beside others.

@@ -4,13 +4,13 @@ import Launcher
 import Testing
 
 extension Processes {
-    /// The job for a CI service in docs/ci.md.
+    /// The job for a CI service in docs/guides/ci.md.
     @Suite(.timeLimit(.minutes(3)))
     struct `The sample job of the manual` {
         /// The words of each command in the page's job, in their order.
         private static func commands() throws -> [[String]] {
             let page = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-                .deletingLastPathComponent().appending(path: "docs/ci.md")
+                .deletingLastPathComponent().appending(path: "docs/guides/ci.md")
             let text = try String(contentsOf: page, encoding: .utf8)
             let job = try #require(text.split(separator: "```yaml").last).prefix { $0 != "`" }
             var commands: [[String]] = []

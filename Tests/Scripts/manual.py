@@ -17,7 +17,7 @@ import unittest
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 README = REPOSITORY / "README.md"
-PAGES = [README, *sorted((REPOSITORY / "docs").glob("*.md"))]
+PAGES = [README, *sorted((REPOSITORY / "docs").rglob("*.md"))]
 # $FIRETOWER_NODE names another build of the program.
 PROGRAM = pathlib.Path(os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/debug/node"))
 README_LINES_MAX = 150
@@ -27,7 +27,7 @@ CALLS = ("firetower", "scripts/testnet", "node", ".build/release/node", ".build/
 # Whoever reads these has the sources at hand, and may run the program from there.
 PAGES_FOR_BUILDERS = ("README.md", "contributing.md", "building.md")
 # A page and rows of its tables: "consensus.md 7 and 12", "faults.md B18 to B22".
-CITATION = re.compile(r"(?<![/\w-])(?:docs/)?([\w-]+)\.md((?:(?:,| to| and|–)? ?[A-Z]?\d+)*)")
+CITATION = re.compile(r"(?<![/\w-])(?:docs/(?:\w+/)?)?([\w-]+)\.md((?:(?:,| to| and|–)? ?[A-Z]?\d+)*)")
 FOLDERS = ("Sources", "Tests", "scripts", "configs", "docs", "docker", "packaging")
 
 
@@ -145,7 +145,7 @@ class ManualTests(unittest.TestCase):
         self.expect_none(faults)
 
     def test_the_readme_lists_every_page(self):
-        listed = set(re.findall(r"^\| \[[^]]+\]\(docs/([\w-]+\.md)\)", read(README), re.MULTILINE))
+        listed = set(re.findall(r"^\| \[[^]]+\]\(docs/\w+/([\w-]+\.md)\)", read(README), re.MULTILINE))
         self.assertEqual({page.name for page in PAGES} - {README.name}, listed)
 
     def test_named_files_exist(self):
@@ -183,7 +183,7 @@ class ManualTests(unittest.TestCase):
         ])
 
     def test_tables_of_settings_have_every_key_and_no_other(self):
-        configuration, lab = REPOSITORY / "docs/configuration.md", REPOSITORY / "docs/lab.md"
+        configuration, lab = REPOSITORY / "docs/reference/configuration.md", REPOSITORY / "docs/guides/lab.md"
         manifest = ["testnet", "prepare", "--manifest", "FILE"]
         stranger = {"stranger": 1}
         for page, heading, arguments, document in [
@@ -196,7 +196,7 @@ class ManualTests(unittest.TestCase):
                 self.assertEqual(known_keys(arguments, document), keys_of_tables(page, heading))
 
     def test_settings_that_are_shown_are_taken(self):
-        pages = [REPOSITORY / "docs" / name for name in ("networks.md", "configuration.md", "upgrading.md")]
+        pages = [page for page in PAGES if page.name in ("networks.md", "configuration.md", "upgrading.md")]
         manifests = [block for page in pages for block in blocks(page, "json")]
         self.assertGreater(len(manifests), 1)
         with tempfile.TemporaryDirectory() as folder:
@@ -210,10 +210,10 @@ class ManualTests(unittest.TestCase):
         source = read(REPOSITORY / "Sources/Blocks/Chain/ChainRules.swift")
         first = int(re.search(r"let versions: ClosedRange<UInt64> = (\d+)", source)[1])
         last = int(re.search(r"let featureListVersion: UInt64 = (\d+)", source)[1])
-        self.assertEqual({str(version) for version in range(first, last + 1)}, rows_of(REPOSITORY / "docs/upgrading.md"))
+        self.assertEqual({str(version) for version in range(first, last + 1)}, rows_of(REPOSITORY / "docs/reference/upgrading.md"))
 
     def test_the_scenario_that_is_shown_is_green(self):
-        (scenario,) = blocks(REPOSITORY / "docs/lab.md", "json")
+        (scenario,) = blocks(REPOSITORY / "docs/guides/lab.md", "json")
         with tempfile.TemporaryDirectory() as folder:
             file = pathlib.Path(folder, json.loads(scenario)["name"] + ".json")
             file.write_text(scenario, encoding="utf-8")
@@ -222,7 +222,7 @@ class ManualTests(unittest.TestCase):
         self.assertTrue(answer.stdout.endswith(": green\n"), answer.stdout + answer.stderr)
 
     def test_what_comments_cite_is_there(self):
-        """`consensus.md 13` is row 13 of a table in docs/consensus.md; a row may stand for several."""
+        """`consensus.md 13` is row 13 of a table in docs/internals/consensus.md; a row may stand for several."""
         faults, count = [], 0
         for folder in ["Sources", "Tests", "scripts"]:
             for file in sorted((REPOSITORY / folder).rglob("*")):
@@ -230,8 +230,8 @@ class ManualTests(unittest.TestCase):
                     continue
                 for name, rows in CITATION.findall(read(file)):
                     count += 1
-                    page = README if name == "README" else REPOSITORY / "docs" / f"{name}.md"
-                    if not page.exists():
+                    page = next((page for page in PAGES if page.stem == name), None)
+                    if not page:
                         faults.append(f"{file.relative_to(REPOSITORY)}: {name}.md")
                         continue
                     for row in re.findall(r"[A-Z]?\d+", rows):

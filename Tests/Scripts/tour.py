@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the README's tour and docs/tutorial-faults.md as they are written, each in an empty directory.
+"""Runs the README's tour and docs/start/tutorial-faults.md as they are written, each in an empty directory.
 
 The only change is that the network gets free ports. The tutorial needs web3.py in this Python.
 """
@@ -74,7 +74,7 @@ class TourTests(unittest.TestCase):
         self.assertFalse((self.directory / ".testnet").exists())
 
     def test_the_tutorial_runs_and_leaves_one_honest_validator(self):
-        *steps, (_, last) = blocks((REPOSITORY / "docs/tutorial-faults.md").read_text(encoding="utf-8"))
+        *steps, (_, last) = blocks((REPOSITORY / "docs/start/tutorial-faults.md").read_text(encoding="utf-8"))
         for language, code in steps:
             if language == "python":
                 self.assertIn("'status': 1", self.python(code))

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks that the README, the manual, `--help` and the program's messages use the standard terms of docs/glossary.md, and
+"""Checks that the README, the manual, `--help` and the program's messages use the standard terms of docs/reference/glossary.md, and
 that searching the manual for a standard term finds the right page.
 
 Only phrases that are almost never right in this project are rejected. Names that programs use (`--family`, `letters`) are
@@ -15,7 +15,7 @@ import unittest
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 README = REPOSITORY / "README.md"
-PAGES = [README, *sorted((REPOSITORY / "docs").glob("*.md")), REPOSITORY / "packaging/python/README.md"]
+PAGES = [README, *sorted((REPOSITORY / "docs").rglob("*.md")), REPOSITORY / "packaging/python/README.md"]
 # $FIRETOWER_NODE selects another build of the program.
 PROGRAM = pathlib.Path(os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/debug/node"))
 
@@ -73,14 +73,14 @@ FROZEN_TEXTS = [
 
 # The page that a search for each term must find.
 SEARCHES = {
-    "slashing": "economy.md",
-    "rollback": "rollback.md",
-    "cross-chain message": "child-chains.md",
-    "challenge period": "child-chains.md",
-    "faucet": "wallets.md",
-    "fee delegation": "klaytn.md",
-    "mempool": "contracts.md",
-    "cheat codes": "cheat-codes.md",
+    "slashing": "features/economy.md",
+    "rollback": "guides/rollback.md",
+    "cross-chain message": "features/child-chains.md",
+    "challenge period": "features/child-chains.md",
+    "faucet": "start/wallets.md",
+    "fee delegation": "features/klaytn.md",
+    "mempool": "reference/contracts.md",
+    "cheat codes": "guides/cheat-codes.md",
 }
 
 FENCE = re.compile(r"^```(\w*)\n(.*?)^```$", re.DOTALL | re.MULTILINE)

@@ -140,7 +140,7 @@ struct `The repository` {
     /// C libraries aside, which are no code of ours.
     @Test
     func `the manual lists the modules of Sources, by folder`() throws {
-        let page = try String(contentsOf: Self.root.appending(path: "docs/architecture.md"), encoding: .utf8)
+        let page = try String(contentsOf: Self.root.appending(path: "docs/internals/architecture.md"), encoding: .utf8)
         let section = try #require(page.split(separator: "\n## ").first { $0.hasPrefix("The modules\n") })
         var folder = ""
         let listed = section.split(separator: "\n").filter { $0.hasPrefix("| ") }.dropFirst().map { row in

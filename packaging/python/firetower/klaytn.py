@@ -1,4 +1,4 @@
-"""Encodes, decodes and signs Klaytn's 21 transaction types, and encodes and decodes its account keys (docs/klaytn.md).
+"""Encodes, decodes and signs Klaytn's 21 transaction types, and encodes and decodes its account keys (docs/features/klaytn.md).
 
 `firetower.fee_delegation` is a simpler interface for sponsored transactions. Both need the package's `klaytn` extra.
 """

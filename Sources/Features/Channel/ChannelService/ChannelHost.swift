@@ -46,7 +46,7 @@ package actor ChannelHost {
         do { records = try RecordFile(path: path, lossRecord: ChannelNode.lostLogRecord) } catch {
             throw ChainError.failed(
                 "cannot open the log of \(folder.name): \(error)",
-                reason: "if it is damaged, move \(path)* away and see \"A lost log\" in docs/channels.md")
+                reason: "if it is damaged, move \(path)* away and see \"A lost log\" in docs/features/channels.md")
         }
         (self.folder, self.log, loop) = (folder, log, MultiThreadedEventLoopGroup.singleton.next())
         node = ChannelNode(settings, store: records, seed: NodeKey().secret, now: 0)

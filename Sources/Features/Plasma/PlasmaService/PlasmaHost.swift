@@ -191,7 +191,7 @@ package final class PlasmaHost: Sendable {
                 request.body.isEmpty ? [:] : try JSONTree(parsing: request.body, file: "the request")
             guard request.path.first == "v1",
                 let answer = try await role.answer(route, JSONField(document, file: "the request"), on: chain)
-            else { return (.notFound, .refusal("unknownOperation", "see docs/plasma-protocol.md for the operations")) }
+            else { return (.notFound, .refusal("unknownOperation", "see docs/internals/plasma-protocol.md")) }
             return (.ok, answer)
         } catch let failure as RecordFailure {
             throw failure
