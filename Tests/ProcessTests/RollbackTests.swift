@@ -42,6 +42,21 @@ extension Processes {
         }
 
         @Test
+        func `up does not wait for the discarded head of a node that has missed the rollback`() async throws {
+            try await TestNetwork.run(council: 1, rangers: 1) { network in
+                let rn1 = try network.node("rn1")
+                try await network.advance(4, network.record.nodes)
+                _ = try await network.network.stop(rn1)
+                _ = try await NetworkRollback(network.network).rollBack(from: 1, keepsTransactions: false)
+                // So that the node responds before it has heard of the rollback.
+                let run = try await NodeProgram.run("delay", "all", "500ms", "--dir", network.folder.path)
+                try #require(run.succeeded, "\(run.testDescription)")
+                _ = try await network.up()
+                #expect(try await network.head(of: rn1) == 1)
+            }
+        }
+
+        @Test
         func `names the node that a partition has kept from rolling back`() async throws {
             try await TestNetwork.run(council: 1, rangers: 1) { network in
                 try await network.advance(1, network.record.nodes)

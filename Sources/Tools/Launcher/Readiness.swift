@@ -2,6 +2,7 @@ internal import Chain
 internal import ChainAccess
 internal import ChainClient
 internal import Configuration
+internal import Coordination
 internal import JSON
 package import Primitives
 internal import Waiting
@@ -112,5 +113,28 @@ extension RPCClient {
         }
         // A node executes a block before it has stored it, and serves it only then.
         return answer["validatedHeight"]?.unsigned == height ? try await self.height() : height
+    }
+}
+
+extension LocalNetwork {
+    /// The block that resumed nodes must reach. The head of a node that has missed a rollback does not count, because the
+    /// chain may never be that long again.
+    func heightToAwait(afterStarting started: [NodeRecord], newBlocks: Height) async throws(TestnetError) -> Height {
+        let running: [NodeRecord] = record.nodes.filter { started.contains($0) || isRunning($0) }
+        // Older versions report no position, and the barrier that follows reports a node that does not respond.
+        let positions: [Position?] = try await together(running) { node in
+            await client(node).reportOrFailure(on: PositionRequest()).position
+        }
+        let latest: Position? = positions.compactMap { $0 }.max { $1.isInLaterEra(than: $0) }
+        let current: [NodeRecord] = zip(running, positions)
+            .filter { started.contains($0) && ($1 == nil || $1?.eraID == latest?.eraID) }.map(\.0)
+        let heads = try await together(current) { node throws(TestnetError) -> (height: Height, isAwaiting: Bool) in
+            try await onChain { () throws(ChainError) in
+                let chain: ChainClient = chainClient(of: node)
+                return try await (chain.height(), NodeStatus.awaited(chain.councilStatus()) != nil)
+            }
+        }
+        guard let highest = heads.max(by: { $0.height < $1.height }) else { return latest?.height ?? 0 }
+        return highest.height + (highest.isAwaiting ? 0 : newBlocks)
     }
 }

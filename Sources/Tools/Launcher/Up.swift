@@ -244,15 +244,8 @@ public struct Up: Sendable {
         let newBlocks: Height = isIdle || hasNoInterval ? 0 : 1
         var target = newBlocks
         if resumed {
-            let heads = try await together(nodes) { node throws(TestnetError) -> (height: Height, isAwaiting: Bool) in
-                try await waitFor(node, 0)
-                return try await onChain { () throws(ChainError) in
-                    let chain: ChainClient = network.chainClient(of: node)
-                    return try await (chain.height(), NodeStatus.awaited(chain.councilStatus()) != nil)
-                }
-            }
-            let highest = heads.max { $0.height < $1.height }
-            target = (highest?.height ?? 0) + (highest?.isAwaiting == true ? 0 : newBlocks)
+            _ = try await together(nodes) { node throws(TestnetError) in try await waitFor(node, 0) }
+            target = try await network.heightToAwait(afterStarting: nodes, newBlocks: newBlocks)
         }
         let height = target
         let awaited: [NodeRecord] = try network.isShard() ? [] : nodes
