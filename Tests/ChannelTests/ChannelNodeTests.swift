@@ -138,8 +138,8 @@ private let (alice, bob, hub1, hub2, hub3, tower) = (0, 1, 2, 3, 4, 5)
         #expect(book.shortfall(of: index) == (isOnline ? 0 : 10))
     }
 
-    @Test(arguments: [(3, 900), (25, 0)] as [(Int, UInt256)])
-    func `a discarded withdrawal is repeated unless it had expired`(seconds: Int, withdrawn: UInt256) async throws {
+    @Test(arguments: [3, 25])
+    func `a discarded withdrawal is repeated even if it had expired`(seconds: Int) async throws {
         var bench = try await ChannelBench(channels: [(alice, bob)])
         let (own, partner) = (bench.account(alice), bench.account(bob))
         try bench.ask(alice) { try $0.withdraw(900, from: partner) }
@@ -150,9 +150,9 @@ private let (alice, bob, hub1, hub2, hub3, tower) = (0, 1, 2, 3, 4, 5)
         bench.world.decide(at: 0, back: UInt64(seconds), keepsTransactions: false)
         await bench.run(seconds: 25)
         let (book, index) = try bench.channel(of: alice, with: bob)
-        #expect(book.onChain(index)?[own].withdrawn == withdrawn)
-        #expect(book.spendable(in: index) == 1_000 - withdrawn)
-        #expect(bench.network.events.contains { $0.event.kind == .withdrawn } == (withdrawn != 0))
+        #expect(book.onChain(index)?[own].withdrawn == 900)
+        #expect(book.spendable(in: index) == 100)
+        #expect(bench.network.events.contains { $0.event.kind == .withdrawn })
     }
 
     @Test func `a bad message is rejected with its reason and changes nothing`() async throws {

@@ -8,6 +8,8 @@ import json
 import unittest
 import urllib.request
 
+from web3 import Web3
+
 from anvil import DEADLINE, wait_until
 from network import REAL_TIME, Network, main
 
@@ -17,6 +19,7 @@ MONTH = 30 * 86_400
 BLOCK_MILLISECONDS = 250
 # More blocks than the settlement timeout has.
 PAST_TIMEOUT = hex(100)
+WITHDRAWAL = Web3.keccak(text="ChannelWithdraw(uint256,address,uint256)").to_0x_hex()
 
 
 class Services(unittest.TestCase):
@@ -104,14 +107,19 @@ class Payments(Services):
         self.assertEqual(self.channel("alice", "hub1")["spendable"], before)
         self.assertEqual(self.command("channel pay alice bob 1")["route"], ["hub1", "bob"])
 
-    def test_a_withdrawal_from_a_discarded_future_is_in_the_channel_again(self):
-        before, snapshot = self.channel("bob", "hub1")["spendable"], self.jump_a_month()
-        self.command("channel withdraw bob hub1 90")
+    def test_a_withdrawal_from_a_discarded_future_cannot_be_spent_twice(self):
+        before, snapshot = int(self.channel("bob", "hub1")["spendable"]), self.jump_a_month()
+        bob = self.status("channel", "bob")["account"]
+        self.command("channel withdraw bob hub1 40")
         self.chain("hardhat_mine", PAST_TIMEOUT)
+        self.command("channel kill bob")
         self.chain("evm_revert", snapshot)
-        wait_until("both ends have the former balance", lambda: (
-            self.channel("bob", "hub1")["spendable"] == self.channel("hub1", "bob")["receivable"] == before))
-        self.assertEqual(self.command("channel pay bob hub1 50")["route"], ["hub1"])
+        wait_until("the hub has submitted it", lambda: self.chain("eth_getLogs", {
+            "fromBlock": "0x0", "topics": [WITHDRAWAL, None, "0x" + bob[2:].zfill(64)]}))
+        self.assertEqual(int(self.channel("hub1", "bob")["receivable"]), before - 40 * KLAY)
+        self.command("channel start bob")
+        self.command("channel withdraw bob hub1 1")
+        self.assertEqual(int(self.channel("bob", "hub1")["spendable"]), before - 41 * KLAY)
 
     def test_a_new_balance_can_be_deposited_before_the_next_block(self):
         self.chain("evm_setAutomine", True)

@@ -148,6 +148,10 @@ extension ChannelBook {
         {
             return DueCall(purpose: .close(channel.id), call: closing(index, with: channel.received.proof))
         }
+        if let stranded = strandedWithdrawal(in: index), stranded.total <= entitlement(in: index, ofPartner: true) {
+            let inputs = (channel.id.number, WithdrawInput(channel.partner, stranded))
+            return DueCall(purpose: .withdraw(channel.id), call: ContractCall(ChannelABI.withdraw, inputs, to: network))
+        }
         guard isWithdrawing(from: index), let withdrawal = channel.sent.withdrawal, withdrawal.isComplete,
             hasAllDeposits(index)
         else { return nil }

@@ -36,6 +36,21 @@ extension ChannelBook {
         return withdrawal.total > chain[account].withdrawn && chain.state == .open && !channels[index].hasSettlement
     }
 
+    private func isPaid(_ withdrawal: ChannelWithdrawal, to participant: Address, in index: Int) -> Bool {
+        !channels[index].hasSettlement && withdrawal.total <= onChain(index)?[participant].withdrawn ?? 0
+    }
+
+    /// The partner's unpaid withdrawal, if its deadline is from a discarded future. The contract accepts its signatures
+    /// until then, so the node submits it instead of trusting the partner not to.
+    func strandedWithdrawal(in index: Int) -> ChannelWithdrawal? {
+        guard let withdrawal = channels[index].received.withdrawal, !channels[index].hasSettlement,
+            hasAllDeposits(index),
+            facts.isDiscarded(withdrawal.expiration, margin: margin),
+            !isPaid(withdrawal, to: channels[index].partner, in: index)
+        else { return nil }
+        return withdrawal
+    }
+
     mutating func requestWithdrawal(of amount: UInt256, from index: Int) throws(ChannelRefusal) {
         guard channels[index].closure == .none, let chain = onChain(index) else { throw .channelNotOpen }
         switch obstacleToSigning(in: index) {
@@ -71,7 +86,9 @@ extension ChannelBook {
             guard withdrawal.total <= entitlement(in: index, ofPartner: true) else { throw .insufficientBalance }
             // Only the latest withdrawal is remembered, so it must reserve at least as much, for at least as long.
             if let earlier = channel.received.withdrawal, !facts.now.hasReached(earlier.expiration) {
-                guard withdrawal.total > earlier.total, withdrawal.expiration.hasReached(earlier.expiration) else {
+                guard withdrawal.total > earlier.total,
+                    withdrawal.expiration.hasReached(earlier.expiration) || isPaid(earlier, to: participant, in: index)
+                else {
                     throw .withdrawalPending
                 }
             }
@@ -125,17 +142,15 @@ extension ChannelBook {
 
     /// Drops what has expired, and proposes a settlement once a draining channel is at rest.
     mutating func advanceClosing(of index: Int) {
-        // A withdrawal is forgotten for good, because its amount may be spent before a rollback makes it valid again.
-        if let withdrawal = channels[index].sent.withdrawal,
+        // An unpaid withdrawal is forgotten, because its amount may be spent before a rollback makes it valid again.
+        if let withdrawal = channels[index].sent.withdrawal, !isPaid(withdrawal, to: account, in: index),
             facts.now.hasReached(withdrawal.expiration)
                 || !withdrawal.isComplete && facts.isDiscarded(withdrawal.expiration, margin: margin)
         {
             (channels[index].sent.withdrawal, channels[index].hasSettlement) = (nil, false)
             store(index)
         }
-        if let withdrawal = channels[index].received.withdrawal, !channels[index].hasSettlement,
-            facts.isDiscarded(withdrawal.expiration, margin: margin)
-        {
+        if let withdrawal = strandedWithdrawal(in: index), withdrawal.total > entitlement(in: index, ofPartner: true) {
             channels[index].received.withdrawal = nil
             store(index)
         }
