@@ -93,7 +93,7 @@ extension ByzantineNode {
     }
 
     /// One block of a round has room for one fault, and a lax quorum or a fork takes up a height.
-    private func refusalOfClash(_ order: Injection) -> String? {
+    package func refusalOfClash(_ order: Injection) -> String? {
         let clash = orders.orders(at: order.height).first { other in
             guard other != order else { return true }
             if order.level == .fork || other.level == .fork { return true }

@@ -233,7 +233,9 @@ extension CombinedSimulation {
         let injection = Injection(
             fault: fault, level: kind == .validatorFault ? fault.levels[fault.levels.count - 1] : .sealed,
             height: height, seed: generator.next())
-        guard let offenders = InjectionCast(injection, in: council.whole)?.liars else { return false }
+        guard let offenders = InjectionCast(injection, in: council.whole)?.liars,
+            worlds[level].machines.allSatisfy({ $0.byzantine?.refusalOfClash(injection) == nil })
+        else { return false }
         worlds[level].order(injection, to: offenders)
         worlds[level].record("\(fault.rawValue) is ordered for block \(height)")
         if level == 0 { offences.add(at: height, by: offenders) }
