@@ -163,12 +163,14 @@ class FrozenParent(Tree):
 
 class BothFrozen(Tree):
     def test_nothing_is_paid_twice_and_nothing_is_deleted_silently(self):
+        before_deposit = self.parent.eth.block_number
         # A contract that no transaction has created, and that names no beneficiary.
         self.send(SHOP, self.gold.address, 6, "--recipient", PROXY)
         self.freeze(self.shop, self.till, TILL)
         self.exit(self.shop, self.till, self.owner)
         self.assertEqual(self.balance(self.shop, self.on_shop), 100 * UNIT)
         self.freeze(self.parent, self.shop, SHOP)
+        self.firetower("rollback", before_deposit, "--keep-transactions", code=1)
         self.exit(self.shop, self.till, self.owner)
         self.assert_rejected("back already", self.lower, BALANCE, int(self.owner, 16))
         self.exit(self.parent, self.shop, PROXY, code=1)

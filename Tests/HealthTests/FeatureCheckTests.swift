@@ -50,3 +50,14 @@ struct `The health checks of features` {
                 == ["task.challengerUnfunded"])
     }
 }
+
+@Suite struct MintingCheckTests {
+    @Test(arguments: [([], false), ([0], false), ([5], true), ([5, 0], true)] as [([UInt256], Bool)])
+    func `a child that has ever had a block reward is reported`(rewards: [UInt256], isReported: Bool) {
+        let terms = ParameterTerms(of: .blockReward)
+        var storage = [terms.countSlot: UInt256(UInt64(rewards.count))]
+        for (index, reward) in zip(UInt64(0)..., rewards) { storage[terms.wordSlot(ofTerm: index)] = reward }
+        let check = HealthCheck.minting(on: 2) { storage[$0] ?? 0 }
+        #expect(check?.findings.map(\.code) == (isReported ? [.childMinting] : nil))
+    }
+}

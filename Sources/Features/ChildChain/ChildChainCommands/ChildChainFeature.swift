@@ -22,10 +22,11 @@ extension Feature {
                 }
                 result.healthChecks = { context in
                     let above = await link?.healthCheck()
-                    return await (above.map { [$0] } ?? []) + childHealthChecks(context, launched: node.network)
+                    return await [above, mintingCheck(context)].compactMap { $0 }
+                        + childHealthChecks(context, launched: node.network)
                 }
                 if let tree = TreeRollback(in: node) {
-                    result.rollbackObjection = { await tree.objection(toKeeping: $0.height) }
+                    result.rollbackObjection = { await tree.objection(to: $0) }
                     result.keptHeight = { try await tree.keptHeight(of: $0, ifRootKeeps: $1) }
                     result.dependents = { tree.dependents(for: $0) }
                 }

@@ -124,6 +124,18 @@ package func childHealthChecks(_ context: RPCContext, launched network: (any Lau
     return checks
 }
 
+/// The check that a child chain with older rules makes of its own supply.
+package func mintingCheck(_ context: RPCContext) -> HealthCheck? {
+    guard case .own(let chain) = context.profile.rules, chain.rules.parent != nil, !chain.rules.hasIsolatedMessages
+    else { return nil }
+    let height: Height = context.chain.headHeight
+    do {
+        return try .minting(on: chain.rules.chainID) { try context.word($0, of: SystemAddress.council, at: height) }
+    } catch {
+        return HealthCheck(ChildObservation.checkName, inconclusive: "cannot read the block reward: \(error)")
+    }
+}
+
 extension LaunchedChain {
     private static let healthTimeout = Duration.seconds(2)
 

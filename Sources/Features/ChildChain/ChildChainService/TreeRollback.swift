@@ -25,9 +25,12 @@ package struct TreeRollback: Sendable {
         own = ChainClient([RPCAddress(node.settings.rpc)], chainID: node.chain.rules.chainID)
     }
 
-    /// Why a rollback to block `height` would strand funds. Nil if it would not.
-    package func objection(toKeeping height: Height) async -> String? {
-        do throws(ChainError) { return try await strandedFunds(after: height) } catch {
+    /// Why a rollback would strand funds. Nil if it would not.
+    package func objection(to rollback: ProposedRollback) async -> String? {
+        do throws(ChainError) {
+            if let reason = try await strandedFunds(after: rollback.height) { return reason }
+            return rollback.keepsTransactions ? try await repeatedFreeze(after: rollback.height) : nil
+        } catch {
             return "cannot be checked for the child chains: \(error)"
         }
     }
@@ -57,6 +60,20 @@ package struct TreeRollback: Sendable {
             let cause = chain.rules.hasTreeRules ? "has no recovery key" : "has the rules of an older version"
             return "would strand the funds on the child chain \(chain.name), which \(cause) and cannot follow. "
                 + "Delete the chain first with `reset --child \(chain.name)`"
+        }
+        return nil
+    }
+
+    /// Kept transactions would freeze a child again at its last checkpoint, and exits need the state of that block.
+    private func repeatedFreeze(after height: Height) async throws(ChainError) -> String? {
+        for chain in network.descendants where chain.depth == 1 {
+            let id: UInt64 = chain.rules.chainID
+            guard try await own.registration(of: id)?.isFrozen == true,
+                try await own.registration(of: id, at: .height(height))?.isFrozen != true,
+                try await keptHeight(of: chain, ifRootKeeps: height) < own.checkpointHeight(of: id)
+            else { continue }
+            return "would freeze the child chain \(chain.name) again at a block that it discards, so that nobody could "
+                + "withdraw. Roll back without keeping the transactions"
         }
         return nil
     }

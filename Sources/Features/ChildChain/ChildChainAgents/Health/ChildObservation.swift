@@ -1,9 +1,12 @@
+import Chain
 package import Health
+package import Primitives
 
 extension HealthFinding.Code {
     package static let childFrozen = Self("child.frozen")
     package static let childBlockMissing = Self("child.blockMissing")
     package static let childRefutedCheckpoint = Self("child.refutedCheckpoint")
+    package static let childMinting: Self = Self("child.minting")
     package static let childDown = Self("child.down")
     package static let childUnhealthy = Self("child.unhealthy")
     package static let childRemote = Self("child.remote")
@@ -81,5 +84,25 @@ package struct ChildObservation: Sendable {
 
     private func finding(_ code: HealthFinding.Code, _ message: String, advice: String) -> HealthFinding {
         HealthFinding(code, .warning, subject: subject, message, advice: advice)
+    }
+}
+
+extension HealthCheck {
+    /// Without `isolatedMessages`, a child's council can vote for a block reward that no escrow backs.
+    ///
+    /// - Parameter read: The word in a slot of the child's council contract.
+    package static func minting<Failure>(on chainID: UInt64, reading read: (UInt256) throws(Failure) -> UInt256)
+        throws(Failure) -> HealthCheck?
+    {
+        let terms: ParameterTerms = ParameterTerms(of: .blockReward)
+        for index in 0..<(try terms.count(reading: read)) {
+            guard case let term = try terms.term(index, reading: read), !term.word.isZero else { continue }
+            let finding: HealthFinding = HealthFinding(
+                .childMinting, .warning, subject: HealthFinding.subject(chain: chainID),
+                "a vote has made this child chain mint KLAY from block \(term.first), and its parent holds none for that",
+                advice: "The last users to withdraw will not be paid. Restore a snapshot from before the vote.")
+            return HealthCheck(ChildObservation.checkName, [finding])
+        }
+        return nil
     }
 }
