@@ -1,3 +1,4 @@
+import Chain
 import ChainAccess
 import ChainClient
 import Configuration
@@ -39,8 +40,10 @@ extension ServiceFleet {
     private func freeServiceKey() throws -> AccountKey? {
         let taken: [Address] = try ServiceFolder.accounts(in: network.folder.path)
         let wallet: HDWallet = HDWallet(mnemonic: network.record.mnemonic)
+        let shard: ShardIdentity? = try network.genesis().rules.shard
         for index in DevelopmentWallet.serviceAccounts {
-            if case let key = try Provision.account(index, of: wallet), !taken.contains(key.address) { return key }
+            let key: AccountKey = try Provision.account(index, of: wallet)
+            if !taken.contains(key.address), shard?.rules.defaultHome(of: key.address) == shard?.number { return key }
         }
         return nil
     }

@@ -133,11 +133,6 @@ extension ServiceFleet {
 
     /// A forced exit from a frozen child chain does not pay the users what the feature's contracts hold.
     package func requireRootChain(unless isForced: Bool) throws {
-        guard try !network.isShard() || !nodes.isEmpty else {
-            throw TestnetError.operation(
-                "\(Self.kind.noun)s cannot run on a shard",
-                reason: "their accounts live on different shards. Leave out --child")
-        }
         guard !isForced, try nodes.isEmpty, try network.genesis().rules.parent != nil else { return }
         throw TestnetError.operation(
             "if this child chain is ever frozen, users cannot withdraw their KLAY from the \(Self.kind.name) contracts",
