@@ -1,0 +1,193 @@
+#!/usr/bin/env python3
+"""Writes the command reference and the JSON-RPC reference from the program's own declarations.
+
+Each page keeps its text above the marker. The methods come from a temporary network on free ports.
+"""
+
+import argparse
+import difflib
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import textwrap
+import urllib.request
+from collections import defaultdict
+from collections.abc import Iterator
+from typing import Any
+
+Declaration = dict[str, Any]
+
+REPOSITORY = pathlib.Path(__file__).resolve().parents[1]
+MARKER = "<!-- scripts/references.py writes the rest of this page. -->\n"
+TIMEOUT_SECONDS = 120
+# The long forms of other commands, and a command that only the program itself runs. Other hidden commands are listed.
+OMITTED_COMMANDS = ("testnet", "remove-after")
+OMITTED_OPTIONS = ("help", "version")
+# The smallest network whose first node has every method.
+NETWORK = ("--validators", "1", "--rangers", "1", "--economy", "--shards", "2", "--base-port", "0")
+# Method prefixes by heading. Any other prefix is listed under OTHER_SECTION.
+SECTIONS = {
+    "Ethereum": ("eth", "txpool", "net", "web3", "personal", "rpc"),
+    "Tracing, raw data and Otterscan": ("debug", "trace", "ots", "erigon"),
+    "Cheat codes and snapshots": ("anvil", "evm", "hardhat"),
+    "Council and rangers": ("council", "ranger"),
+    "Test network and fault injection": ("testnet",),
+    "Klaytn": ("klay", "kaia", "governance", "istanbul", "subbridge"),
+}
+OTHER_SECTION = "Features"
+
+
+def run(program: pathlib.Path, *words: str) -> str:
+    # The help texts repeat the name under which the program was started.
+    result = subprocess.run(
+        ["firetower", *words], executable=program, capture_output=True, encoding="utf-8", check=False,
+        timeout=TIMEOUT_SECONDS, env={name: value for name, value in os.environ.items() if name != "FIRETOWER_TESTNET"})
+    if result.returncode != 0:
+        sys.exit(f"`firetower {' '.join(words)}` failed:\n{result.stderr}")
+    return result.stdout
+
+
+def inline(text: str) -> str:
+    """Plain text as one line of Markdown. Code spans stay as they are."""
+    return re.sub(r"(`[^`]*`)|[<*]", lambda match: match[1] or "\\" + match[0], " ".join(text.split()))
+
+
+def table(headings: list[str], rows: list[list[str]]) -> str:
+    lines = ["| " + " | ".join(inline(cell).replace("|", r"\|") for cell in row) + " |" for row in [headings, *rows]]
+    return "\n".join([lines[0], "|---" * len(headings) + "|", *lines[1:]])
+
+
+def paragraphs(discussion: str) -> Iterator[str]:
+    """A paragraph of several lines is an example or a list, and keeps its layout."""
+    for paragraph in filter(str.strip, discussion.split("\n\n")):
+        yield f"```text\n{textwrap.dedent(paragraph).rstrip()}\n```" if "\n" in paragraph.strip() else inline(paragraph)
+
+
+def spellings(argument: Declaration) -> list[str]:
+    value = f"<{argument['valueName']}>" + ("..." if argument["isRepeating"] else "")
+    if argument["kind"] == "positional":
+        return [value]
+    names = [("--" if name["kind"] == "long" else "-") + name["name"] for name in argument["names"]]
+    return names if argument["kind"] == "flag" else [f"{name} {value}" for name in names]
+
+
+def argument_row(argument: Declaration) -> list[str]:
+    sentences = [argument.get("abstract", ""), argument.get("discussion", "")]
+    if values := argument.get("allValues"):
+        sentences.append("Values: " + ", ".join(f"`{value}`" for value in values) + ".")
+    if argument["kind"] != "flag" and argument.get("defaultValue"):
+        sentences.append(f"Default: `{argument['defaultValue']}`.")
+    return [", ".join(f"`{spelling}`" for spelling in spellings(argument)), " ".join(sentences)]
+
+
+def usage(path: str, command: Declaration, arguments: list[Declaration]) -> str:
+    options = [one for one in arguments if one["kind"] != "positional"]
+    words = ["firetower", path, *(spellings(one)[0] for one in options if not one["isOptional"])]
+    if any(one["isOptional"] for one in options):
+        words.append("[options]")
+    for one in arguments:
+        if one["kind"] == "positional":
+            word = ("-- " if one.get("parsingStrategy") == "postTerminator" else "") + spellings(one)[0]
+            words.append(f"[{word}]" if one["isOptional"] else word)
+    if command.get("subcommands"):
+        words.append("[<subcommand>]" if "defaultSubcommand" in command else "<subcommand>")
+    return " ".join(words)
+
+
+def command_blocks(command: Declaration, parent: str = "") -> Iterator[str]:
+    path = f"{parent} {command['commandName']}".strip()
+    arguments = [
+        one for one in command.get("arguments", [])
+        if one["shouldDisplay"] and not any(name["name"] in OMITTED_OPTIONS for name in one.get("names", []))
+    ]
+    sentences = [command.get("abstract", ""), *(f"Also named `{alias}`." for alias in command.get("aliases", []))]
+    if "defaultSubcommand" in command:
+        sentences.append(f"The default subcommand is `{command['defaultSubcommand']}`.")
+    yield f"{'###' if parent else '##'} {path}"
+    yield inline(" ".join(sentences))
+    yield f"```text\n{usage(path, command, arguments)}\n```"
+    yield from paragraphs(command.get("discussion", ""))
+    if arguments:
+        yield table(["Argument", "Description"], [argument_row(one) for one in arguments])
+    for subcommand in command.get("subcommands", []):
+        yield from command_blocks(subcommand, path)
+
+
+def command_reference(program: pathlib.Path) -> Iterator[str]:
+    root = json.loads(run(program, "--experimental-dump-help"))["command"]
+    commands = {one["commandName"]: one for one in root["subcommands"]}
+    names = sorted(commands.keys() - OMITTED_COMMANDS)
+    yield "## All commands"
+    yield table(["Command", "Description"], [
+        [", ".join(f"[{alias}](#{name})" for alias in [name, *commands[name].get("aliases", [])]),
+         commands[name].get("abstract", "")]
+        for name in names
+    ])
+    for name in names:
+        yield from command_blocks(commands[name])
+
+
+def discover(program: pathlib.Path) -> list[Declaration]:
+    """The methods of a node's OpenRPC document."""
+    with tempfile.TemporaryDirectory(prefix="firetower-references-") as temporary:
+        directory = pathlib.Path(temporary, "network")
+        try:
+            run(program, "up", "--dir", str(directory), *NETWORK)
+            url = json.loads((directory / "network.json").read_bytes())["nodes"][0]["rpcUrl"]
+            body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "rpc.discover"}).encode()
+            request = urllib.request.Request(url, body, {"Content-Type": "application/json"})
+            direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+            with direct.open(request, timeout=TIMEOUT_SECONDS) as response:
+                return list(json.load(response)["result"]["methods"])
+        finally:
+            if (directory / "network.json").exists():
+                run(program, "reset", "--force", "--dir", str(directory))
+
+
+def method_reference(program: pathlib.Path) -> Iterator[str]:
+    methods = {method["name"]: method for method in discover(program)}
+    # Methods that differ only in their names share a row.
+    sections: dict[str, dict[tuple[str, ...], list[str]]] = {one: defaultdict(list) for one in [*SECTIONS, OTHER_SECTION]}
+    for name, method in sorted(methods.items()):
+        prefix, rest = re.split(r"[_.]", name, maxsplit=1)
+        if (prefix == "kaia" and f"klay_{rest}" in methods) or (prefix == "klay" and f"eth_{rest}" in methods):
+            continue
+        heading = next((heading for heading, prefixes in SECTIONS.items() if prefix in prefixes), OTHER_SECTION)
+        parameters = ", ".join(one["name"] + ("" if one["required"] else "?") for one in method["params"])
+        sections[heading][parameters, method["summary"]].append(f"`{name}`")
+    for heading, rows in sections.items():
+        yield f"### {heading}"
+        yield table(["Method", "Parameters", "Description"], [[", ".join(names), *key] for key, names in rows.items()])
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument(
+        "--program", type=pathlib.Path, default=os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/debug/node"),
+        help="the executable (default: $FIRETOWER_NODE, or the quick build)")
+    parser.add_argument("--check", action="store_true", help="write nothing, and fail if a page is out of date")
+    options = parser.parse_args()
+    if not options.program.is_file():
+        parser.error(f"{options.program} does not exist; `scripts/testnet --version` builds the program")
+    differences: list[str] = []
+    for name, generate in (("commands.md", command_reference), ("json-rpc.md", method_reference)):
+        page = REPOSITORY / "docs/reference" / name
+        old = page.read_text(encoding="utf-8")
+        introduction, marker, _ = old.partition(MARKER)
+        if not marker:
+            sys.exit(f"{page} lacks the line {MARKER}")
+        new = introduction + marker + "".join(f"\n{block}\n" for block in generate(options.program.resolve()))
+        if options.check:
+            differences += difflib.unified_diff(old.splitlines(True), new.splitlines(True), name, "the program", n=0)
+        else:
+            page.write_text(new, encoding="utf-8")
+    if differences:
+        sys.exit("".join(differences) + "The references are out of date. Run scripts/references.py.")
+
+
+if __name__ == "__main__":
+    main()
