@@ -134,18 +134,15 @@ class LikeAnvil(unittest.TestCase):
         self.assertIsNone(self.rpc("anvil_reset"))
         self.assertEqual((self.rpc.head("number"), self.rpc("anvil_getAutomine")), (0, True))
 
-    def test_the_table_lists_every_method_as_it_is(self):
-        rows = re.findall(r"^\| (`.*?) \| (same|different|absent) \|(.*)\|$", MANUAL.read_text(encoding="utf-8"), re.MULTILINE)
-        listed = {name: status for names, status, _ in rows for name in re.findall(r"`(\w+)`", names)}
-        self.assertEqual([names for names, status, note in rows if status != "same" and not note.strip()], [])
+    def test_the_manual_says_which_methods_are_absent(self):
+        tables = MANUAL.read_text(encoding="utf-8").split("| Absent method |")
+        present, absent = (set(re.findall(rf"`({CHEAT_CODE})`", text)) for text in tables)
         existing = {method["name"] for method in self.rpc("rpc.discover")["methods"]}
-        self.assertEqual(
-            {name for name in existing if re.fullmatch(CHEAT_CODE, name)} | {"eth_sendUnsignedTransaction"},
-            {name for name, status in listed.items() if status != "absent"})
+        self.assertLessEqual(present, existing)
         # The page of methods also has those that only explain their absence.
         with urllib.request.urlopen(f"{self.rpc.url}/methods", timeout=DEADLINE) as page:
             explained = set(re.findall(rf"<code>({CHEAT_CODE})\(", page.read().decode())) - existing
-        self.assertEqual(explained, {name for name, status in listed.items() if status == "absent"})
+        self.assertEqual(explained, absent)
         for name in explained:
             self.assertEqual(self.rpc.error_code(name, "0x1"), -32601, name)
 

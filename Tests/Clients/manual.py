@@ -23,18 +23,15 @@ URL, FOLDER = "http://127.0.0.1:8545", ".testnet"
 # What the last line that a block of Python prints begins with or holds, by page.
 SHOWN = {
     "tutorial-faults.md": ["AttributeDict"],
-    "contracts.md": ["execution reverted: nothing to add", "[3264000000000000000, "],
+    "contracts.md": ["execution reverted: nothing to add"],
+    "system-contracts.md": ["[3264000000000000000, "],
     "database.md": ["0x"],
     "economy.md": ["500000000000000000000"],
-    "rollback.md": ["True"],
     "klaytn.md": ["TxTypeFeeDelegatedValueTransfer 31000 gas"],
     "cheat-codes.md": ["1"],
 }
 # Their Python needs the installed package: the parts packages, tutorial and custom-faults run it.
-INSTALLED = ("install.md", "tutorial-bapp.md", "gateway.md", "custom-faults.md")
-METHODS = [page for page in PAGES if page.name in ("json-rpc.md", "network-methods.md", "cheat-codes.md")]
-# Klaytn's families have a method for each of Ethereum's, which the manual does not repeat.
-TWINS = ("klay", "kaia")
+INSTALLED = ("tools.md", "tutorial-bapp.md", "gateway.md", "custom-faults.md")
 # Methods of other servers, by the page that names them.
 FOREIGN = {
     "follow.md": {"debug_dumpBlock"},
@@ -76,31 +73,6 @@ def run_sql(page, chain):
     return len(found)
 
 
-def row(method):
-    """What the manual's table says of a method."""
-    parameters = ", ".join(one["name"] + ("" if one["required"] else "?") for one in method["params"])
-    return f"| `{method['name']}({parameters})` | {method['summary']} |"
-
-
-def compare_methods(methods):
-    """The tables of the manual have what rpc.discover has, in each family in its order."""
-    names = {method["name"] for method in methods}
-
-    def is_twin(name):
-        family, _, rest = name.partition("_")
-        return family in TWINS and (family != TWINS[0] or {f"eth_{rest}", f"web3_{rest}"} & names or rest == "chainID")
-
-    wanted = [row(method) for method in methods if not is_twin(method["name"])]
-    tables = "\n".join(page.read_text(encoding="utf-8") for page in METHODS)
-    found = re.findall(r"^\| `[\w.]+\(.*$", tables, re.MULTILINE)
-    missing = [line for line in wanted if line not in found]
-    expect(not missing, "the manual lacks\n" + "\n".join(missing))
-    strange = [line for line in found if line not in wanted]
-    expect(not strange, "the manual has what rpc.discover has not\n" + "\n".join(strange))
-    expect(len(found) == len(wanted), "the manual has a method twice")
-    return names
-
-
 def check_names(page, names):
     """Every method that a page names exists; `eth_x` stands for all, and `eth_get*` must match one."""
     families = {name.partition("_")[0] for name in names if "_" in name}
@@ -112,7 +84,7 @@ def check_names(page, names):
 
 def run(nodes, network, options):
     folder = pathlib.Path(options.network).resolve().parent
-    names = compare_methods(nodes[0].ask("rpc.discover")["methods"])
+    names = {method["name"] for method in nodes[0].ask("rpc.discover")["methods"]}
     chain = sqlite3.connect(f"file:{folder}/rn1/data/chain.sqlite?mode=ro", uri=True)
     scripts = queries = 0
     for page in PAGES:
@@ -121,7 +93,7 @@ def run(nodes, network, options):
         if page.name not in INSTALLED:
             scripts += run_python(page, nodes[0], folder)
         queries += run_sql(page, chain)
-    print(f"manual: {scripts} pieces of Python and {queries} queries run, {len(names)} methods are as it says")
+    print(f"manual: {scripts} pieces of Python and {queries} queries run, and the methods that it names exist")
 
 
 if __name__ == "__main__":

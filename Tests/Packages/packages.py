@@ -25,7 +25,7 @@ IS_ROOT = os.getuid() == 0
 HIDE = 'for folder in "$1" "$2"; do mount -t tmpfs none "$folder"; done; shift 2; exec "$@"'
 
 # What the manual shows projects in Python: tests for the two fixtures, and a fixture of their own.
-MANUAL = (REPOSITORY / "docs/start/install.md").read_text(encoding="utf-8")
+MANUAL = (REPOSITORY / "docs/start/tools.md").read_text(encoding="utf-8")
 SUITE, ISOLATED_SUITE, OWN_NETWORK = re.findall(r"^```python\n(.*?)^```$", MANUAL, re.DOTALL | re.MULTILINE)
 OWN_SUITE = f"""{OWN_NETWORK}
 def test_nothing_is_wrong(network):

@@ -12,6 +12,7 @@ import pathlib
 import re
 import shlex
 import subprocess
+import sys
 import tempfile
 import unittest
 
@@ -20,12 +21,19 @@ README = REPOSITORY / "README.md"
 PAGES = [README, *sorted((REPOSITORY / "docs").rglob("*.md"))]
 # $FIRETOWER_NODE names another build of the program.
 PROGRAM = pathlib.Path(os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/debug/node"))
-README_LINES_MAX = 150
-PAGE_LINES_MAX = 220
+INDEX = REPOSITORY / "docs/README.md"
+# scripts/references.py writes these two, and no bound applies to them.
+COMMANDS, METHODS = REPOSITORY / "docs/reference/commands.md", REPOSITORY / "docs/reference/json-rpc.md"
+WRITTEN_PAGES = [page for page in PAGES if page not in (COMMANDS, METHODS)]
+README_LINES_MAX = 80
+PAGE_LINES_MAX = 300
+# Words are counted as by `wc -w`, so code and the bars of tables count too.
+MANUAL_WORDS_MAX = 50_000
+START_AND_GUIDES_WORDS_MAX = 15_000
 # How the program can be called. The manual says `firetower`.
 CALLS = ("firetower", "scripts/testnet", "node", ".build/release/node", ".build/debug/node")
 # Whoever reads these has the sources at hand, and may run the program from there.
-PAGES_FOR_BUILDERS = ("README.md", "contributing.md", "building.md")
+PAGES_FOR_BUILDERS = ("README.md", "contributing.md", "measurements.md")
 # A page and rows of its tables: "consensus.md 7 and 12", "faults.md B18 to B22".
 CITATION = re.compile(r"(?<![/\w-])(?:docs/(?:\w+/)?)?([\w-]+)\.md((?:(?:,| to| and|–)? ?[A-Z]?\d+)*)")
 FOLDERS = ("Sources", "Tests", "scripts", "configs", "docs", "docker", "packaging")
@@ -126,9 +134,21 @@ class ManualTests(unittest.TestCase):
         self.assertEqual([], faults, "\n" + "\n".join(map(str, faults)))
 
     def test_pages_are_short(self):
-        lengths = {page.name: len(read(page).splitlines()) for page in PAGES}
-        self.assertLessEqual(lengths.pop(README.name), README_LINES_MAX)
-        self.expect_none([f"{name}: {length} lines" for name, length in lengths.items() if length > PAGE_LINES_MAX])
+        lengths = {page: len(read(page).splitlines()) for page in WRITTEN_PAGES}
+        self.assertLessEqual(lengths[README], README_LINES_MAX)
+        self.expect_none([f"{page.name}: {length} lines" for page, length in lengths.items() if length > PAGE_LINES_MAX])
+
+    def test_the_manual_is_short(self):
+        words = {page: len(read(page).split()) for page in WRITTEN_PAGES}
+        self.assertLessEqual(sum(words.values()), MANUAL_WORDS_MAX)
+        introductory = [count for page, count in words.items() if page.parent.name in ("start", "guides")]
+        self.assertGreater(len(introductory), 10)
+        self.assertLessEqual(sum(introductory), START_AND_GUIDES_WORDS_MAX)
+
+    def test_the_references_are_current(self):
+        words = [sys.executable, REPOSITORY / "scripts/references.py", "--check", "--program", PROGRAM]
+        answer = subprocess.run(words, capture_output=True, text=True, check=False)
+        self.assertEqual(0, answer.returncode, answer.stderr)
 
     def test_links_lead_to_pages_and_headings(self):
         faults = []
@@ -144,9 +164,15 @@ class ManualTests(unittest.TestCase):
                     faults.append(f"{page.name}: {target}: no such heading")
         self.expect_none(faults)
 
-    def test_the_readme_lists_every_page(self):
-        listed = set(re.findall(r"^\| \[[^]]+\]\(docs/\w+/([\w-]+\.md)\)", read(README), re.MULTILINE))
-        self.assertEqual({page.name for page in PAGES} - {README.name}, listed)
+    def test_every_page_is_two_links_from_the_readme(self):
+        self.assertIn("](docs/README.md", read(README))
+        listed = {INDEX.parent / name for name in re.findall(r"\]\(([\w/-]+\.md)\)", read(INDEX))}
+        self.assertEqual(set(PAGES) - {README, INDEX}, listed)
+
+    def test_pages_have_distinct_names(self):
+        """Comments in the source cite a page without its folder."""
+        names = [page.name for page in PAGES if page != INDEX]
+        self.assertCountEqual(set(names), names)
 
     def test_named_files_exist(self):
         words = [(page.name, word) for page in PAGES for code in codes(page) for word in code.split()]
@@ -183,17 +209,18 @@ class ManualTests(unittest.TestCase):
         ])
 
     def test_tables_of_settings_have_every_key_and_no_other(self):
-        configuration, lab = REPOSITORY / "docs/reference/configuration.md", REPOSITORY / "docs/guides/lab.md"
+        configuration, scenarios = REPOSITORY / "docs/reference/configuration.md", REPOSITORY / "docs/reference/scenarios.md"
         manifest = ["testnet", "prepare", "--manifest", "FILE"]
         stranger = {"stranger": 1}
         for page, heading, arguments, document in [
             (configuration, "Key", manifest, stranger),
-            (configuration, "Limit", manifest, {"limits": stranger}),
             (configuration, "Key of `config.json`", ["run", "--config", "FILE"], stranger),
-            (lab, "Key", ["testnet", "run-scenario", "FILE"], stranger),
+            (scenarios, "Key", ["testnet", "run-scenario", "FILE"], stranger),
         ]:
             with self.subTest(page=page.name, heading=heading):
                 self.assertEqual(known_keys(arguments, document), keys_of_tables(page, heading))
+        limits = set(re.findall(r"^  (\w+) \w+ \(\w+ to \w+\):", read(COMMANDS), re.MULTILINE))
+        self.assertEqual(known_keys(manifest, {"limits": stranger}), limits)
 
     def test_settings_that_are_shown_are_taken(self):
         pages = [page for page in PAGES if page.name in ("networks.md", "configuration.md", "upgrading.md")]
@@ -210,7 +237,8 @@ class ManualTests(unittest.TestCase):
         source = read(REPOSITORY / "Sources/Blocks/Chain/ChainRules.swift")
         first = int(re.search(r"let versions: ClosedRange<UInt64> = (\d+)", source)[1])
         last = int(re.search(r"let featureListVersion: UInt64 = (\d+)", source)[1])
-        self.assertEqual({str(version) for version in range(first, last + 1)}, rows_of(REPOSITORY / "docs/reference/upgrading.md"))
+        listed = rows_of(REPOSITORY / "docs/internals/rules-versions.md")
+        self.assertEqual({str(version) for version in range(first, last + 1)}, listed)
 
     def test_the_scenario_that_is_shown_is_green(self):
         (scenario,) = blocks(REPOSITORY / "docs/guides/lab.md", "json")

@@ -63,7 +63,7 @@ class TourTests(unittest.TestCase):
 
     def test_the_tour_of_the_readme_leaves_one_honest_validator(self):
         readme = (REPOSITORY / "README.md").read_text(encoding="utf-8")
-        ((_, tour),) = blocks(readme.partition("## A two-minute tour\n")[2].partition("\n## ")[0])
+        ((_, tour),) = blocks(readme.partition("## Break a council\n")[2].partition("\n## ")[0])
         *steps, last = tour.splitlines()
         self.shell("firetower up")
         for step in steps:

@@ -15,6 +15,7 @@ import unittest
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 README = REPOSITORY / "README.md"
+INDEX = REPOSITORY / "docs/README.md"
 PAGES = [README, *sorted((REPOSITORY / "docs").rglob("*.md")), REPOSITORY / "packaging/python/README.md"]
 # $FIRETOWER_NODE selects another build of the program.
 PROGRAM = pathlib.Path(os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/debug/node"))
@@ -77,7 +78,7 @@ SEARCHES = {
     "rollback": "guides/rollback.md",
     "cross-chain message": "features/child-chains.md",
     "challenge period": "features/child-chains.md",
-    "faucet": "start/wallets.md",
+    "faucet": "guides/networks.md",
     "fee delegation": "features/klaytn.md",
     "mempool": "reference/contracts.md",
     "cheat codes": "guides/cheat-codes.md",
@@ -216,8 +217,8 @@ class WordingTests(unittest.TestCase):
     def test_searching_for_a_term_finds_its_page(self):
         for term, name in SEARCHES.items():
             with self.subTest(term=term):
-                (row,) = re.findall(rf"^\| \[[^]]+\]\(docs/{re.escape(name)}\).*", read(README), re.MULTILINE)
-                self.assertIn(term, markdown_prose(row).lower(), "the page's row in the README lacks the term")
+                (row,) = re.findall(rf"^- \[[^]]+\]\({re.escape(name)}\).*", read(INDEX), re.MULTILINE)
+                self.assertIn(term, markdown_prose(row).lower(), "the page's entry in the index lacks the term")
                 headings = re.findall(r"^#+ (.*)", FENCE.sub("", read(REPOSITORY / "docs" / name)), re.MULTILINE)
                 self.assertIn(term, " | ".join(headings).lower(), f"no heading of {name} has the term")
 
