@@ -17,6 +17,12 @@ from nodes import Node, expect
 REAL_TIME = {"blockTime": "500ms"}
 
 
+def verdict(report):
+    """The status of a health report, and the code and subject of each problem."""
+    problems = [finding for finding in report["findings"] if finding["severity"] != "notice"]
+    return report["status"], {f"{finding['code']} {finding['subject']}" for finding in problems}
+
+
 class Network:
     """A network in a temporary directory, on free ports."""
 
@@ -86,9 +92,7 @@ class Network:
 
     def health(self):
         """The status, and the code and subject of each problem, according to `firetower status`."""
-        report = json.loads(self.run("status", "--json", check=False))[0]["health"]
-        problems = [finding for finding in report["findings"] if finding["severity"] != "notice"]
-        return report["status"], {f"{finding['code']} {finding['subject']}" for finding in problems}
+        return verdict(json.loads(self.run("status", "--json", check=False))[0]["health"])
 
     def wait(self):
         """Passes the barrier, and returns why each absent participant has not."""

@@ -57,6 +57,19 @@ import Testing
         }
     }
 
+    @Test(arguments: [true, false])
+    func `a node reports the verdict on its network, and is not healthy without one`(hasVerdict: Bool) async throws {
+        let verdict: HealthReport = HealthReport(
+            [HealthCheck("nodes", [.down("cn3", isRanger: false, .paused)])], validatorGroups: [["cn1", "cn2"]])
+        try await TestServer.run { configuration in
+            configuration.networkHealth = { hasVerdict ? verdict : nil }
+        } _: { world in
+            let report: HealthReport? = HealthReport(JSONTree(try await world.result("council_health")))
+            #expect(hasVerdict ? report == verdict : report?.summary == "unknown: could not check nodes")
+            #expect(try await world.result("council_nodeHealth")["status"] == "healthy")
+        }
+    }
+
     @Test func `a feature's finding reaches JSON-RPC and the metrics, and leaves the node ready`() async throws {
         let finding = HealthFinding(.init("sample.late"), .warning, subject: "beat", "it is late", advice: "Wait.")
         let checks = [HealthCheck("sample", [finding]), HealthCheck("other", inconclusive: "no response")]

@@ -24,7 +24,7 @@ enum AnswerRules {
     static let ignoredFailures = Rule(
         phrases: ["try? await"], advice: "handle the error, or pass it on",
         allowed: [
-            "ChainClient+Parent": 2, "ChainClient+Waiting": 1, "EventFeed": 1, "FamilyMethods": 1, "FamilySurvey": 3,
+            "ChainClient+Parent": 2, "ChainClient+Waiting": 1, "EventFeed": 1, "FamilySurvey": 3,
             "FollowedFolder": 1, "Follower": 1, "Gateway+Answers": 2, "Gateway+Requests": 1,
             "HostileLink": 1, "LabHands+Chain": 1, "LabTraffic": 2, "LoadSender": 1, "LoadSenders": 2,
             "LocalNetwork+Mining": 1, "NodeHealth": 1, "NodeSelector": 1, "ParentLink": 1, "PeerNetwork": 1,

@@ -31,9 +31,13 @@ package struct HealthReport: Hashable, Sendable {
     }
 
     package private(set) var checks: [HealthCheck] = []
+    /// The names of the validators that can vote, grouped by who reaches whom, the largest group first. Empty in the
+    /// report of a single node.
+    package let validatorGroups: [[String]]
 
     /// Checks with the same name, such as those of several nodes, become one. No result hides a worse one.
-    package init(_ results: [HealthCheck]) {
+    package init(_ results: [HealthCheck], validatorGroups: [[String]] = []) {
+        self.validatorGroups = validatorGroups
         for result in results {
             if let index = checks.firstIndex(where: { $0.name == result.name }) {
                 checks[index].findings += result.findings

@@ -4,15 +4,18 @@ import RPCServer
 
 // The result of council_health, and the field "health" of `status --json`.
 extension HealthReport {
-    package static let method = "council_health"
+    package static let method: String = "council_health"
+    package static let nodeMethod: String = "council_nodeHealth"
 
     package var json: JSONTree {
         let findings = findings.map { finding in
             finding.json(check: checks.first { $0.findings.contains(finding) }?.name ?? "")
         }
+        let groups: [JSONTree] = validatorGroups.map { .array($0.map(JSONTree.string)) }
         return [
             "status": .string(status.rawValue), "summary": .string(summary), "findings": .array(findings),
             "checks": .array(checks.map { ["name": .string($0.name), "inconclusive": optional($0.inconclusive)] }),
+            "validatorGroups": .array(groups),
         ]
     }
 
@@ -28,7 +31,8 @@ extension HealthReport {
             guard let check = entry["check"]?.text, let finding = HealthFinding(entry) else { return nil }
             checks.append(HealthCheck(check, [finding]))
         }
-        self.init(checks)
+        let groups: [JSONTree] = json["validatorGroups"]?.items ?? []
+        self.init(checks, validatorGroups: groups.map { ($0.items ?? []).compactMap(\.text) })
     }
 
     static var schema: JSONValue {
@@ -46,6 +50,7 @@ extension HealthReport {
             [
                 ("status", oneOf(Status.allCases.map(\.rawValue))), ("summary", text),
                 ("findings", JSONSchema.array(of: finding)), ("checks", JSONSchema.array(of: check)),
+                ("validatorGroups", JSONSchema.array(of: JSONSchema.array(of: text))),
             ])
     }
 }

@@ -19,7 +19,7 @@ private func methodTable(_ context: RPCContext, testnet: (any TestnetService)?) 
     // Nobody of ours seals or watches another chain.
     if case .own = context.profile.rules {
         table += councilMethods(context) + rangerMethods(context) + watchMethods(context)
-        table += badBlockMethods(context) + [healthMethod(context), balancesMethod(context)]
+        table += badBlockMethods(context) + healthMethods(context) + [balancesMethod(context)]
         table += klaytnMethods(context, besides: table)
     } else if context.checksOthers {
         table += rangerMethods(context).filter {

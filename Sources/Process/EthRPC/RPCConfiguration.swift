@@ -50,6 +50,8 @@ public struct RPCConfiguration: Sendable {
     package var callObserver: (@Sendable (CallRun, Gas) -> Void)?
     /// Each runs the health checks of one feature.
     package var featureHealthChecks: [@Sendable (RPCContext) async -> [HealthCheck]] = []
+    /// Checks all nodes of a launched network. It returns nil if this node cannot query them.
+    package var networkHealth: (@Sendable () async -> HealthReport?)?
 
     public init(port: Int, clientVersion: String, chain: ChainSpec) {
         self.init(port: port, clientVersion: clientVersion, profile: ChainProfile(chain))

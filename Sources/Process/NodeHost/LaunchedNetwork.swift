@@ -1,6 +1,7 @@
 package import Chain
 package import ChainClient
 package import EthRPC
+package import Health
 import JSON
 package import Primitives
 
@@ -22,6 +23,8 @@ package protocol LaunchedNetwork: NetworkService {
     var routerEndpoint: Endpoint { get }
     /// The file that lists the descendants that were deleted. It may not exist.
     var deletedChainsPath: String { get }
+    /// The verdict of `status`. Nil if this node cannot even query itself, so that silence says nothing about the others.
+    func health() async -> HealthReport?
 }
 
 extension LaunchedNetwork {

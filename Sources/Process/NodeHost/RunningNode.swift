@@ -258,6 +258,7 @@ package struct RunningNode {
             blockTime: .milliseconds(settings.blockTimeMilliseconds),
             idlePeriod: .milliseconds(settings.idlePeriodMilliseconds))
         configuration.network = neighbours
+        if let neighbours { configuration.networkHealth = { await neighbours.health() } }
         configuration.identity = NodeIdentity(
             address: key.publicKey.address, protocolVersion: ChainProtocol.version)
         configuration.featureMethods = extensions.compactMap(\.methods) + [{ _ in coordinator.methods }]

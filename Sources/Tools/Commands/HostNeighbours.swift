@@ -2,10 +2,12 @@ import Chain
 import ChainClient
 import Configuration
 import EthRPC
+import Health
 import Launcher
 import NodeHost
 import Primitives
 import Synchronization
+import Waiting
 
 /// The test network that a node was launched in, as JSON-RPC asks for it.
 final class HostNeighbours: LaunchedNetwork {
@@ -15,6 +17,7 @@ final class HostNeighbours: LaunchedNetwork {
     /// Every cheat code needs the record, and parsing it takes far longer than reading it.
     private let parsed: Mutex<(file: Bytes, network: LocalNetwork)?> = Mutex(nil)
     private let wasStartedByLauncher: Atomic<Bool> = Atomic(false)
+    private let healthChecks: SharedWork<HealthReport?> = SharedWork()
 
     /// nil where the node belongs to no network of a launcher.
     init?(name: String, keyPath: String) {
@@ -76,6 +79,17 @@ final class HostNeighbours: LaunchedNetwork {
     var deletedChainsPath: String { begun.folder.top.deletedChainsPath }
 
     var featureCommands: [String] { Feature.installed.flatMap { $0.dashboardCommands } }
+
+    /// Longer than for `status`, because dashboards and metrics also ask while the machine is overloaded.
+    private static let silenceMax: Duration = .seconds(4)
+
+    func health() async -> HealthReport? {
+        await healthChecks.result { [self] in
+            let health: NetworkHealth = await NetworkHealth(
+                of: hasOwnProcesses ? network : network.supervised, silenceMax: Self.silenceMax)
+            return health.statuses.contains { $0.node.name == name && $0.height != nil } ? health.report : nil
+        }
+    }
 
     func nodes() async -> [NetworkNode] {
         let areProcesses = await canRun()

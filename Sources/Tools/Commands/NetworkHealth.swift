@@ -1,13 +1,14 @@
 import ChainClient
-import ChainRPC
 import Configuration
 import Health
-import JSON
 import Launcher
+import NodeHost
 import Primitives
 import Waiting
 
 /// The health of a launched network: the comparison of its nodes, their own checks, and those of the features.
+///
+/// This is the only verdict. `status` computes it itself, and a node does so for JSON-RPC, metrics and the dashboard.
 struct NetworkHealth {
     let statuses: [NodeStatus]
     let condition: ChainCondition
@@ -22,20 +23,23 @@ struct NetworkHealth {
     private static let recoveryTime = Duration.seconds(4)
     private static let pollInterval = Duration.milliseconds(250)
 
-    init(of network: LocalNetwork) async {
-        let reader = StatusReader(network)
+    /// - Parameter silenceMax: A node that takes longer to return its status counts as not responding.
+    init(of network: LocalNetwork, silenceMax: Duration = .seconds(2)) async {
+        let reader = StatusReader(network, timeout: silenceMax)
         statuses = await reader.read()
         reader.close()
-        (condition, directory) = (ChainCondition(statuses, in: ChainSurroundings(network)), network.folder.path)
-        let compared = NetworkChecks(statuses, condition, chainID: network.record.chainID).checks
+        let surroundings: ChainSurroundings = ChainSurroundings(network)
+        (condition, directory) = (ChainCondition(statuses, in: surroundings), network.folder.path)
+        let compared: NetworkChecks = NetworkChecks(
+            statuses, ChainCondition(statuses, in: surroundings.withoutPaths), chainID: network.record.chainID)
         let responding = statuses.filter { $0.state == .running && $0.trouble == nil }.map(\.node)
-        let asked = responding.map { node in Task { await Self.featureChecks(of: node) } }
-        var checks = compared
+        let asked = responding.map { node in Task { await Self.ownChecks(of: node) } }
+        var checks: [HealthCheck] = compared.checks
         for answer in asked { checks += await answer.value }
         for hook in Feature.installed.compactMap(\.healthChecks) where !responding.isEmpty {
             checks += await hook(network)
         }
-        report = HealthReport(checks)
+        report = HealthReport(checks, validatorGroups: compared.validatorGroups)
     }
 
     /// Repeats the checks for a while if their result may be temporary, as it is directly after a start or a rollback.
@@ -78,24 +82,22 @@ struct NetworkHealth {
         Invocation.pastable(WatchFrame.cut(text.hasSuffix(" ") ? String(text.dropLast()) : text, 600), in: directory)
     }
 
-    private static func featureChecks(of node: NodeRecord) async -> [HealthCheck] {
-        let client = RPCClient(node.rpc, timeout: timeout)
+    /// What only the node itself can tell: the checks of its features, and whether it is catching up.
+    private static func ownChecks(of node: NodeRecord) async -> [HealthCheck] {
+        let client: RPCClient = RPCClient(node.rpc, timeout: timeout)
         defer { client.close() }
-        let name = "features"
         do throws(RPCClientError) {
-            switch try await client.batch([RPCRequest(HealthReport.method)])[0] {
-            case .success(let answer):
-                let replaced = [HealthCheck.chain, HealthCheck.nodes, HealthCheck.rangers]
-                return HealthReport(answer)?.checks.filter { !replaced.contains($0.name) }
-                    ?? [HealthCheck(name, inconclusive: "\(node.name) returned an invalid health report")]
-            case .failure(let refusal) where refusal.code == RPCRefusal.unknownMethod:
-                let finding = HealthFinding(
+            guard let report = try await client.nodeHealth() else {
+                let finding: HealthFinding = HealthFinding(
                     .nodeOutdated, .notice, subject: node.name, "the node runs an older version without health checks")
                 return [HealthCheck("versions", [finding])]
-            case .failure(let refusal): return [HealthCheck(name, inconclusive: "\(node.name): \(refusal.message)")]
             }
+            let replaced: [String] = [HealthCheck.chain, HealthCheck.nodes, HealthCheck.rangers]
+            let syncing: HealthCheck = HealthCheck(
+                HealthCheck.chain, report.findings.filter { $0.code == .nodeSyncing })
+            return report.checks.filter { !replaced.contains($0.name) } + [syncing]
         } catch {
-            return [HealthCheck(name, inconclusive: "\(node.name): \(error)")]
+            return [HealthCheck("features", inconclusive: "\(node.name): \(error)")]
         }
     }
 }

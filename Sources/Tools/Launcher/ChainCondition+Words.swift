@@ -83,7 +83,7 @@ struct ConditionWords {
 
     /// `arguments` as a command that can be pasted.
     func command(_ arguments: String) -> String {
-        "`\(Invocation.testnet(arguments, in: surroundings.directory))`"
+        surroundings.directory.map { "`\(Invocation.testnet(arguments, in: $0))`" } ?? "`firetower \(arguments)`"
     }
 
     /// Nodes with one and the same hindrance, in the network's order.

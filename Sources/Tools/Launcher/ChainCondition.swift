@@ -61,8 +61,13 @@ public struct ChainSurroundings: Sendable {
     var isParted: Bool
     /// Seconds since 1970.
     var now: UInt64
-    /// The network's folder.
-    var directory = Invocation.usualDirectory
+    /// The network's folder. Nil to write commands as "firetower heal", without paths.
+    var directory: String? = Invocation.usualDirectory
+
+    /// For a health report, which must read the same in every process, and which nodes send to any client.
+    package var withoutPaths: ChainSurroundings {
+        ChainSurroundings(blockPeriod: blockPeriod, isParted: isParted, now: now, directory: nil)
+    }
 }
 
 extension ChainSurroundings {

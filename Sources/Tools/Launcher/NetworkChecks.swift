@@ -8,10 +8,13 @@ package struct NetworkChecks {
     private let condition: ChainCondition
     private let subject: String
     private let hindrances: [String: Hindrance]
+    package let validatorGroups: [[String]]
 
     package init(_ statuses: [NodeStatus], _ condition: ChainCondition, chainID: UInt64) {
         (self.statuses, self.condition) = (statuses, condition)
-        (subject, hindrances) = (HealthFinding.subject(chain: chainID), Assembly(statuses).hindrances)
+        let assembly: Assembly = Assembly(statuses)
+        (hindrances, validatorGroups) = (assembly.hindrances, assembly.sides)
+        subject = HealthFinding.subject(chain: chainID)
     }
 
     /// The text of the chain's condition describes the findings of the checks "chain" and "nodes".
@@ -82,5 +85,14 @@ package struct NetworkChecks {
             let newest = leader.headSince
         else { return nil }
         return RangerLag(blocks: top - height, seconds: newest - min(newest, since))
+    }
+}
+
+extension LocalNetwork {
+    /// This network if a supervisor runs its nodes. They leave no process ids, so only a response shows that one runs.
+    package var supervised: LocalNetwork {
+        var record: NetworkRecord = record
+        record.hosts = record.hosts ?? .byName
+        return LocalNetwork(folder: folder, record: record)
     }
 }

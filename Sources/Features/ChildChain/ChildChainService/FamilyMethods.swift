@@ -145,8 +145,7 @@ extension LaunchedChain {
         for endpoint in nodes.reversed() where ContinuousClock.now < lastStart {
             let client = RPCClient(endpoint, timeout: Self.healthTimeout)
             defer { client.close() }
-            guard let answer = try? await client.batch([RPCRequest(HealthReport.method)]).first else { continue }
-            return .responding(name: name, (try? answer.get()).flatMap { HealthReport($0) })
+            do { return .responding(name: name, try await client.nodeHealth()) } catch { continue }
         }
         return .unreachable(name: name)
     }

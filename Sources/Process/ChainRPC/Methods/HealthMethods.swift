@@ -8,18 +8,32 @@ import Primitives
 import RPCServer
 import Ranger
 
-func healthMethod(_ context: RPCContext) -> RPCMethod {
-    RPCMethod(
-        HealthReport.method,
-        "Returns the health of the network as this node sees it: the status (healthy, unknown, degraded or failing), "
-            + "the findings, and the checks that were run.",
-        result: "object", resultSchema: HealthReport.schema,
-        .asking { _, writer in writer.value(JSONValue(await context.healthReport().json)) })
+func healthMethods(_ context: RPCContext) -> [RPCMethod] {
+    [
+        RPCMethod(
+            HealthReport.method,
+            "Returns the health of the network, as `firetower status` reports it: the status (healthy, unknown, "
+                + "degraded or failing), the findings, and the checks that were run.",
+            result: "object", resultSchema: HealthReport.schema,
+            .asking { _, writer in writer.value(JSONValue(await context.healthReport().json)) }),
+        RPCMethod(
+            HealthReport.nodeMethod, "Returns only this node's checks. council_health combines those of all nodes.",
+            result: "object", resultSchema: HealthReport.schema,
+            .asking { _, writer in writer.value(JSONValue(HealthReport(await context.nodeChecks()).json)) }),
+    ]
 }
 
 extension RPCContext {
-    /// The node's own checks and those of its features.
+    /// The verdict on the network. A node that does not know the addresses of the others has only its own checks.
     func healthReport() async -> HealthReport {
+        guard let networkHealth else { return HealthReport(await nodeChecks()) }
+        if let report = await networkHealth() { return report }
+        let reason: String = "this node cannot query the nodes at the JSON-RPC addresses in network.json"
+        return HealthReport(await nodeChecks() + [HealthCheck(HealthCheck.nodes, inconclusive: reason)])
+    }
+
+    /// The node's own checks and those of its features.
+    fileprivate func nodeChecks() async -> [HealthCheck] {
         let watch = await node.watchReport()
         var observation = await observe(watch)
         for other in await network?.nodes() ?? [] {
@@ -33,7 +47,7 @@ extension RPCContext {
                     other.name, isRanger: isRanger, outage: other.process.flatMap(HealthFinding.Outage.init),
                     isBanned: watch.banned.contains(other.address)))
         }
-        return HealthReport(observation.checks + (await featureHealthChecks()))
+        return observation.checks + (await featureHealthChecks())
     }
 
     /// What the node knows without looking at other nodes.

@@ -77,6 +77,8 @@ package final class RPCContext: Sendable {
         return checks
     }
 
+    package var networkHealth: (@Sendable () async -> HealthReport?)? { configuration.networkHealth }
+
     /// The same over another chain.
     func over(_ chain: PendingChain) -> RPCContext {
         RPCContext(configuration: configuration, chain: chain, node: node, events: events, base: self)
