@@ -166,7 +166,7 @@ let process: [Target] = [
         "DebugRPC",
         uses: [
             "Waiting", "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain",
-            "Calls", "Governance", "Coordination", "RPCServer", "EthRPC", .nio,
+            "Calls", "Governance", "Coordination", "RPCServer", "CallDecoding", "EthRPC", .nio,
         ]),
     // council_, ranger_, klay_, testnet_. Assembles the method table and starts the server.
     shell(

@@ -17,6 +17,8 @@ package struct RoutedTransaction: Sendable {
     package let hash: Hash32
     /// The sender's shard, which has the transaction.
     package let shard: UInt8
+    /// Nil for a relayer, and for an old transaction in an index that was rebuilt.
+    package let sender: Address?
     let recipient: Address?
     package let gasUsed: Gas
     package internal(set) var succeeded: Bool
@@ -26,6 +28,11 @@ package struct RoutedTransaction: Sendable {
     var created: [Address] = []
     var messagesInFlight: Int = 0
     fileprivate(set) var stepsWaiting: Int = 0
+
+    /// Whether the account is its recipient, was created by it, or has emitted a log in it.
+    package func reaches(_ account: Address) -> Bool {
+        recipient == account || created.contains(account) || logs.contains { $0.log.address == account }
+    }
 }
 
 /// Decides when the router lists a transaction: after all its messages have arrived, and after every transaction that

@@ -71,7 +71,7 @@ package struct RouterIndex: Sendable {
     ///
     /// - Parameters:
     ///   - final: By shard, the blocks that have become final with it.
-    ///   - sender: For the statistics. Nil leaves a transaction out of them.
+    ///   - sender: Nil leaves a transaction out of the statistics.
     package mutating func append(
         _ summary: BlockSummary, final: [[FinalShardBlock]], sender: (Transaction) -> Address?
     ) {
@@ -84,11 +84,12 @@ package struct RouterIndex: Sendable {
                 for (transaction, receipt) in zip(block.transactions, block.receipts) {
                     let isRelayed: Bool = ShardIdentity(rules: rules, number: shard).isRelayed(transaction)
                     let own = RoutedTransaction(
-                        hash: transaction.hash, shard: shard, recipient: transaction.to,
+                        hash: transaction.hash, shard: shard, sender: isRelayed ? nil : sender(transaction),
+                        recipient: transaction.to,
                         gasUsed: receipt.cumulativeGasUsed - gasBefore, succeeded: receipt.succeeded)
                     gasBefore = receipt.cumulativeGasUsed
                     read(receipt.logs, of: own, isRelayed: isRelayed, at: summary.height)
-                    guard !isRelayed, let from = sender(transaction) else { continue }
+                    guard let from = own.sender else { continue }
                     statistics.count(from, on: shard)
                     guard let to = transaction.to, let owner = placement.owner(ofContract: to) else { continue }
                     statistics.count(owner, on: placement.home(of: to).shard)

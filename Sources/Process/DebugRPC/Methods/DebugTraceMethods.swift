@@ -1,3 +1,4 @@
+import CallDecoding
 import Calls
 import Chain
 import EVM
@@ -51,6 +52,12 @@ package func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
                 writer.mayGrow(context.largeAnswers, smallerTrace)
                 let options = try TraceOptions(arguments, 2, context.limits)
                 try context.traceCall(arguments, options, to: &writer)
+            }),
+        RPCMethod(
+            "debug_decodeConsoleLog", "Returns the message of a console.log call, given its input from a trace.",
+            [.required("input", .data)], result: "text",
+            .reading { arguments, writer throws(RPCError) in
+                writer.string(ConsoleCall.message(of: try arguments.data(0)))
             }),
     ]
 }

@@ -8,8 +8,8 @@ import RPCServer
 
 /// Looks for the transactions of an account, block by block away from a height, until a page is full.
 ///
-/// Found are those that it sent or got, that created it, in which it left a log, and in which calls of contracts reached
-/// it in a block that changed its nonce, balance or code.
+/// It finds those that the account sent, received or paid the fee of, that created it, in which it emitted a log, and in
+/// which a contract called it in a block that changed its nonce, balance or code.
 struct AccountSearch {
     /// Newest first. All that a block has come together, so these may be more than a page.
     private(set) var found: [SealedTransaction] = []
@@ -101,7 +101,7 @@ struct AccountSearch {
         for (index, transaction) in block.block.transactions.enumerated() {
             let receipt = receipts[index]
             let target = transaction.to ?? createAddress(sender: senders[index], nonce: transaction.nonce)
-            if senders[index] == address || target == address
+            if senders[index] == address || target == address || transaction.feePayer == address
                 || mayHaveLogs && receipt.logs.contains(where: { $0.address == address })
             {
                 places.insert(index)

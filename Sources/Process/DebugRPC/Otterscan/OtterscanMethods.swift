@@ -136,17 +136,6 @@ private func searchMethod(
         })
 }
 
-extension Arguments {
-    fileprivate func pageSize(_ index: Int, _ limits: RPCLimits) throws(RPCError) -> Int {
-        let size = try read(index, countArgument)
-        guard (1...limits.pageTransactionsMax).contains(size) else {
-            let allowed = "1 to \(limits.pageTransactionsMax.grouped) transactions (pageTransactionsMax)"
-            throw .invalidArgument(index, "invalid page size: expected \(allowed), found \(size.grouped)")
-        }
-        return size
-    }
-}
-
 extension RPCContext {
     /// The call that a sealed transaction began with, run again.
     fileprivate func outermostCall(of found: SealedTransaction) throws(RPCError) -> CallTracer.Call {

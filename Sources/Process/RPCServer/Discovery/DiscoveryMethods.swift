@@ -19,22 +19,15 @@ package struct APIDescription {
 ///
 /// - Parameter table: All other rows.
 package func discoveryMethods(documenting table: [RPCMethod], as api: APIDescription) -> [RPCMethod] {
-    let modules = MethodDescription(
-        name: "rpc_modules", summary: "Returns the available method namespaces and their versions.", parameters: [],
-        result: "object of strings")
+    let modules: RPCMethod = modulesMethod(listing: table)
     let discover = MethodDescription(
         name: "rpc.discover",
         summary: "Returns the OpenRPC 1.3 document that describes every method with its parameters and result.",
         parameters: [], result: "object")
-    let methods = (table.map(\.description) + [modules, discover]).sorted { $0.name < $1.name }
-    let families = Set(methods.map { $0.name.prefix { $0 != "_" && $0 != "." } }).sorted()
+    let methods = (table.map(\.description) + [modules.description, discover]).sorted { $0.name < $1.name }
     let document = openRPC(methods, of: api)
     return [
-        RPCMethod(
-            modules,
-            .immediate { _, writer in
-                writer.value(.object(JSONObject(families.map { JSONObject.Member(String($0), "1.0") })))
-            }),
+        modules,
         RPCMethod(discover, .reading { _, writer in writer.value(document) }),
     ]
 }
@@ -68,4 +61,14 @@ extension MethodDescription {
             "result": ["name": .string(result), "schema": resultSchema ?? api.resultSchema(result)],
         ]
     }
+}
+
+/// - Parameter table: All other rows.
+package func modulesMethod(listing table: [RPCMethod]) -> RPCMethod {
+    let namespaces: [Substring] = Set(table.map { $0.name.prefix { $0 != "_" && $0 != "." } } + ["rpc"]).sorted()
+    return RPCMethod(
+        "rpc_modules", "Returns the available method namespaces and their versions.", result: "object of strings",
+        .immediate { _, writer in
+            writer.value(.object(JSONObject(namespaces.map { JSONObject.Member(String($0), "1.0") })))
+        })
 }

@@ -156,3 +156,15 @@ package func storageKeyArgument(_ value: JSONValue) throws(ArgumentError) -> (sl
     }
     return (UInt256(bigEndian: bytes), digits.count == 64)
 }
+
+extension Arguments {
+    /// A number of transactions.
+    package func pageSize(_ index: Int, _ limits: RPCLimits) throws(RPCError) -> Int {
+        let size = try read(index, countArgument)
+        guard (1...limits.pageTransactionsMax).contains(size) else {
+            let allowed = "1 to \(limits.pageTransactionsMax.grouped) transactions (pageTransactionsMax)"
+            throw .invalidArgument(index, "invalid page size: expected \(allowed), found \(size.grouped)")
+        }
+        return size
+    }
+}

@@ -28,47 +28,49 @@ extension ShardRouter {
     func json(of block: RouterBlock, transactions inFull: Bool?) async throws(RPCError) -> JSONTree {
         let request = RPCRequest.block(withHash: block.summary.hash)
         guard case .object(var members) = try await ask(root, request) else { return .null }
-        members["gasUsed"] = .quantity(block.transactions.reduce(0) { $0 + $1.gasUsed })
-        members["gasLimit"] = .quantity(block.summary.gasLimit * UInt64(rules.count))
+        members["gasUsed"] = .quantity(block.gasUsed)
+        members["gasLimit"] = .quantity(block.gasLimit)
         members["logsBloom"] = .string(LogsBloom(block.logs.map(\.log)).bytes.hex)
         members["baseFeePerGas"] = "0x0"
         members["transactions"] = inFull == false ? .array(block.transactions.map { .string($0.hash.hex) }) : nil
         if inFull == true {
-            members["transactions"] = .array(try await transactions(block.transactions.indices, of: block))
+            members["transactions"] = .array(try await transactions(Array(block.transactions.indices), of: block))
         }
         return .object(members)
     }
 
     /// What the senders' shards say about these transactions.
-    private func fetch(_ method: String, _ indices: Range<Int>, of block: RouterBlock) async throws(RPCError)
+    private func fetch(_ method: String, _ indices: [Int], of block: RouterBlock) async throws(RPCError)
         -> [JSONTree]
     {
         var results: [JSONTree] = indices.map { _ in .null }
-        for (number, own) in Dictionary(grouping: indices, by: { block.transactions[$0].shard }) {
-            let calls: [RPCRequest] = own.map { RPCRequest(method, .string(block.transactions[$0].hash.hex)) }
+        for (number, own) in Dictionary(grouping: indices.indices, by: { block.transactions[indices[$0]].shard }) {
+            let calls: [RPCRequest] = own.map { RPCRequest(method, .string(block.transactions[indices[$0]].hash.hex)) }
             let answers = try await relaying { () throws(ChainError) in try await shard(number).request(calls) }
             guard !answers.contains(.null) else { throw .server("a ranger of shard \(number) is behind: try again") }
-            for (index, answer) in zip(own, answers) { results[index - indices.lowerBound] = answer }
+            for (position, answer) in zip(own, answers) { results[position] = answer }
         }
         return results
     }
 
-    func transactions(_ indices: Range<Int>, of block: RouterBlock) async throws(RPCError) -> [JSONTree] {
+    func transactions(_ indices: [Int], of block: RouterBlock) async throws(RPCError) -> [JSONTree] {
         zip(indices, try await fetch("eth_getTransactionByHash", indices, of: block)).map {
             $1.setting(block.inclusion(of: $0))
         }
     }
 
-    func receipts(_ indices: Range<Int>, of block: RouterBlock) async throws(RPCError) -> [JSONTree] {
-        var gas: Gas = block.transactions[..<indices.lowerBound].reduce(0) { $0 + $1.gasUsed }
+    /// - Parameter indices: In ascending order.
+    func receipts(_ indices: [Int], of block: RouterBlock) async throws(RPCError) -> [JSONTree] {
+        var (gas, counted): (Gas, Int) = (0, 0)
         // The first logs of a transaction that uses `send` can be in earlier blocks.
-        let heights: Set<Height> = Set(block.transactions[indices].lazy.flatMap(\.logs).map(\.height))
+        let heights: Set<Height> = Set(indices.flatMap { block.transactions[$0].logs }.map(\.height))
         let earlier: [RouterBlock] = try await indexed { index in
             heights.filter { $0 < min(block.summary.height, index.head + 1) }.map { index.blocks[Int($0)] }
         }
         return zip(indices, try await fetch("eth_getTransactionReceipt", indices, of: block)).map { index, receipt in
             let entry: RoutedTransaction = block.transactions[index]
-            gas += entry.gasUsed
+            gas = block.transactions[counted...index].reduce(gas) { $0 + $1.gasUsed }
+            counted = index + 1
 
             var changes: [String: JSONTree] = block.inclusion(of: index)
             (changes["status"], changes["cumulativeGasUsed"]) = (entry.succeeded ? "0x1" : "0x0", .quantity(gas))
@@ -82,7 +84,7 @@ extension ShardRouter {
 
     func receipt(of hash: Hash32) async throws(RPCError) -> JSONTree {
         guard let (block, index) = try await indexed({ .some($0.place(of: hash)) }) else { return .null }
-        return try await receipts(index..<index + 1, of: block)[0]
+        return try await receipts([index], of: block)[0]
     }
 
     func writeTransaction(_ hash: Hash32, to writer: inout JSONWriter) async throws(RPCError) {
@@ -90,7 +92,7 @@ extension ShardRouter {
         let pooled: RouterPool.Entry? = pool.entry(hash)
         let (place, home) = try await indexed { ($0.place(of: hash), $0.shard(ofFinal: hash)) }
         if let (block, index) = place {
-            writer.value(JSONValue(try await transactions(index..<index + 1, of: block)[0]))
+            writer.value(JSONValue(try await transactions([index], of: block)[0]))
         } else if let pooled {
             writer.transaction(pooled.transaction, sender: pooled.sender, in: nil, at: nil)
         } else if let home {
@@ -135,6 +137,10 @@ extension ShardRouter {
 }
 
 extension RouterBlock {
+    var gasUsed: Gas { transactions.reduce(0) { $0 + $1.gasUsed } }
+    /// Of all shards together.
+    var gasLimit: Gas { summary.gasLimit * UInt64(heights.count) }
+
     fileprivate func inclusion(of index: Int) -> [String: JSONTree] {
         [
             "blockHash": .string(summary.hash.hex), "blockNumber": .quantity(summary.height),

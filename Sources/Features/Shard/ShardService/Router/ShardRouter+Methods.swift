@@ -21,10 +21,12 @@ extension ShardRouter {
     private static let feeHistoryBlocksMax: Height = 1_024
 
     var methods: [RPCMethod] {
-        chainMethods + stateMethods + blockMethods + sendingMethods + eventMethods + rollbackMethods + shardMethods
-            + ethSigningMethods(accounts) + [
-                .position { await self.follower.report(on: $0) }
-            ]
+        let groups: [[RPCMethod]] = [
+            chainMethods, stateMethods, blockMethods, sendingMethods, eventMethods, rollbackMethods, shardMethods,
+            explorerMethods, ethSigningMethods(accounts), [.position { await self.follower.report(on: $0) }],
+        ]
+        let table: [RPCMethod] = Array(groups.joined())
+        return table + [modulesMethod(listing: table)]
     }
 
     /// - Parameter parameters: Their names. One that ends in a question mark is optional.
@@ -49,19 +51,25 @@ extension ShardRouter {
             method("eth_blockNumber", "Returns the number of the root's latest indexed block.") { _ throws(RPCError) in
                 .quantity(try await self.indexed { $0.head })
             },
-            method("eth_feeHistory", "Returns fees of 0.", "count", "newest", "percentiles?") {
+            method(
+                "eth_feeHistory", "Returns fees of 0, and how full the blocks are.", "count", "newest", "percentiles?"
+            ) {
                 arguments throws(RPCError) in
                 guard let last = try await self.height(of: arguments.block(1)) else { throw .headerNotFound }
                 guard let wanted = JSONTree(try arguments.required(0)).unsigned else {
                     throw .invalidArgument(0, "expected a number of blocks")
                 }
                 let count: Height = min(wanted, last + 1, Self.feeHistoryBlocksMax)
+                let blocks: [RouterBlock] = try await self.indexed {
+                    Array($0.blocks.prefix(Int(last) + 1).suffix(Int(count)))
+                }
+                let ratios: [JSONTree] = blocks.map { .number(min(1, Double($0.gasUsed) / Double($0.gasLimit))) }
                 func repeated(_ value: JSONTree, _ count: Int) -> JSONTree {
                     .array(Array(repeating: value, count: count))
                 }
                 return [
                     "oldestBlock": .quantity(last + 1 - count), "baseFeePerGas": repeated("0x0", Int(count) + 1),
-                    "gasUsedRatio": repeated(.number(0), Int(count)),
+                    "gasUsedRatio": .array(ratios),
                     "reward": repeated(repeated("0x0", min(arguments[2]?.array?.count ?? 0, 100)), Int(count)),
                 ]
             },
@@ -108,18 +116,21 @@ extension ShardRouter {
                 aboutBlock("eth_getBlockBy\(key)") { block, arguments throws(RPCError) in
                     try await self.json(of: block, transactions: arguments.flag(1) ?? false)
                 },
+                aboutBlock("eth_getHeaderBy\(key)") { block, _ throws(RPCError) in
+                    try await self.json(of: block, transactions: nil)
+                },
                 aboutBlock("eth_getBlockTransactionCountBy\(key)") { block, _ in
                     .quantity(UInt64(block.transactions.count))
                 },
                 aboutBlock("eth_getTransactionByBlock\(key)AndIndex") { block, arguments throws(RPCError) in
                     guard case let index = Int(clamping: try arguments.quantity(1)), index < block.transactions.count
                     else { return .null }
-                    return try await self.transactions(index..<index + 1, of: block)[0]
+                    return try await self.transactions([index], of: block)[0]
                 },
             ]
         } + [
             aboutBlock("eth_getBlockReceipts") { block, _ throws(RPCError) in
-                .array(try await self.receipts(block.transactions.indices, of: block))
+                .array(try await self.receipts(Array(block.transactions.indices), of: block))
             },
             RPCMethod(
                 "eth_getTransactionByHash", "Returns a transaction.", [.required("hash", Self.argument)],
@@ -138,6 +149,28 @@ extension ShardRouter {
                 try await self.logs(matching: arguments.read(0, LogFilter.init))
             },
         ]
+    }
+
+    private var explorerMethods: [RPCMethod] {
+        let relayed: [(name: String, summary: String, isForRoot: Bool)] = [
+            ("council_health", "Returns the root's health report, which covers the shards and the router.", true),
+            ("council_contracts", "Returns the system contracts that every shard has.", false),
+            ("debug_decodeConsoleLog", "Returns the message of a console.log call, given its input.", true),
+        ]
+        let search: RPCMethod = method(
+            "ots_searchTransactionsBefore", "Returns a page of an account's transactions before a block, newest first.",
+            "account", "blockNumber", "pageSize"
+        ) { arguments throws(RPCError) in
+            try await self.searchTransactions(
+                of: arguments.address(0), before: arguments.read(1, countArgument),
+                pageSize: arguments.pageSize(2, self.feed.limits))
+        }
+        return relayed.map { name, summary, isForRoot in
+            method(name, summary, "argument?") { arguments throws(RPCError) in
+                let request: RPCRequest = RPCRequest(name, parameters: arguments.values.map(JSONTree.init))
+                return try await self.ask(isForRoot ? self.root : self.shard(1), request)
+            }
+        } + [search]
     }
 
     private var sendingMethods: [RPCMethod] {

@@ -45,9 +45,12 @@ extension ShardRouter {
                 "advice": $0.advice.map(JSONTree.string) ?? .null,
             ]
         }
+        let shardURLs: [JSONTree] = rules.numbers.map { .string("http://\(shard($0).address.endpoint)") }
         return (peek(Self.figures) ?? [:]).setting([
             "chainId": .count(rules.chainID), "port": .count(settings.listen.port), "pending": .count(pool.count),
             "epochBlocks": .count(ShardStatistics.epochBlocks), "findings": .array(listed),
+            "rootUrl": .string("http://\(root.address.endpoint)"),
+            "shardUrls": .array(shardURLs),
         ])
     }
 
