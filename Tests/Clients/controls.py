@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Clicks the dashboard's controls, on networks of its own.
+"""Clicks the dashboard's controls and uses its explorer, on networks of its own.
 
     controls.py --program .build/release/node
 """
@@ -7,8 +7,9 @@
 import argparse
 
 from dashboard import PICTURES, Dashboard, open_overview
+from explorer import check_other_chain, sponsored_fee_is_labelled, transactions_are_explained
 from network import REAL_TIME, Network
-from nodes import expect
+from nodes import Node, expect
 
 RECIPIENT = "0x00000000000000000000000000000000000A11cE"
 
@@ -70,6 +71,16 @@ def child_chain_is_added(page, network):
     page.act(f"deposit {int(child['chainId'], 16)}")
 
 
+def child_transaction_is_found(page, network):
+    child = Node(network.nodes["cn1"].ask("council_children")[0]["url"])
+    ranger = Node(child.ask("testnet_network")["nodes"][-1]["url"])
+    delivery = ranger.wait("a delivery", lambda: ranger.ask("eth_getLogs", {"fromBlock": "0x0", "address": f"0x{0x407:040x}"}))
+    check_other_chain(page, delivery[0]["transactionHash"], ranger.url)
+    page.open(page.attribute("#elsewhere a", "href"))
+    page.find("#transaction a[href^='#/chains/']")
+    page.open(f"{network.url}/#/controls")
+
+
 def parent_fault_is_respected(page, network):
     """cn1 has signed the invalid block, so it still confirms transactions."""
     child = network.nodes["cn1"].ask("council_children")[0]["url"]
@@ -112,7 +123,8 @@ def nothing_can_be_clicked(page, _):
 
 SERIES = [
     ({"rangers": 1, "blockTime": "250ms"},
-     [payment_is_sent, theme_is_kept, load_is_generated, child_chain_is_added, parent_fault_is_respected]),
+     [payment_is_sent, transactions_are_explained, sponsored_fee_is_labelled, theme_is_kept, load_is_generated,
+      child_chain_is_added, child_transaction_is_found, parent_fault_is_respected]),
     ({"rangers": 1}, [validator_is_readmitted, idle_chain_gets_its_fault]),
     ({"rangers": 1, "automine": True}, [edited_block_is_proven]),
     ({"council": 1, "rangers": 0, "allowFaultInjection": False}, [nothing_can_be_clicked]),

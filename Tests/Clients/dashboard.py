@@ -40,6 +40,16 @@ class Dashboard(Browser):
         self.wait(selector, lambda: self.count(selector))
         return self.text(selector)
 
+    def facts(self, card):
+        """The names and values that a card lists."""
+        self.find(f"{card} dt")
+        return dict(self.run(f"[...document.querySelectorAll('{card} dt')].map((e) => [e.textContent, e.nextSibling.textContent])"))
+
+    def rows(self, card):
+        """The text of each cell of a card's table."""
+        self.find(f"{card} tbody")
+        return self.run(f"[...document.querySelectorAll('{card} tbody tr')].map((r) => [...r.cells].map((c) => c.textContent))")
+
     def press(self, selector):
         """Waits until a button or link can be clicked, and clicks it."""
         target = json.dumps(f"{selector}:not(:disabled, [aria-busy])")
@@ -84,7 +94,7 @@ class Dashboard(Browser):
             self.expect_fit(width)
 
     def expect_fit(self, width):
-        cut = self.run(f"""[...document.querySelectorAll('main :is(section, button, select, input)')]
+        cut = self.run(f"""[...document.querySelectorAll('main :is(section, button, select, input), header a')]
             .filter((e) => e.getBoundingClientRect().right > {width}).map((e) => e.id || e.textContent)""")
         expect(not cut, f"these do not fit into {width} pixels: {cut}")
 

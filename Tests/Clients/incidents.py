@@ -13,10 +13,11 @@ import contextlib
 import subprocess
 import sys
 import time
+import urllib.request
 
 from dashboard import PICTURES, Dashboard, open_overview
 from market import compiled
-from network import REAL_TIME, Network
+from network import REAL_TIME, Network, verdict
 from nodes import Node, expect
 
 LATENCY_MAX = 2
@@ -65,6 +66,28 @@ def idle(page, network):
     expect(samples >= 5, f"the chart must include the blocks from before the dashboard was opened, found {samples}")
 
 
+def expect_one_verdict(network, status, problems):
+    """`status`, and every node's JSON-RPC and metrics, report exactly this."""
+    expect(network.health() == (status, problems), f"status: {network.health()}")
+    for name, node in network.nodes.items():
+        report = node.ask("council_health")
+        expect(verdict(report) == (status, problems), f"{name}: {report}")
+        expect(str(network.directory) not in str(report), f"{name} reveals its directory: {report}")
+        with urllib.request.urlopen(f"{node.url}/metrics") as response:
+            expect(f'firetower_health_status{{status="{status}"}} 1' in response.read().decode(), f"the metrics of {name}")
+
+
+def short_reserve(page, network):
+    """No node's own checks find it."""
+    for words in (["up"], ["mint", 1000], ["confiscate", "EUR", 50]):
+        network.run("reserve", *words)
+    page.find("#health[data-status=degraded][data-findings='reserve.short EUR']")
+    expect_one_verdict(network, "degraded", {"reserve.short EUR"})
+    expect(verdict(network.nodes["cn1"].ask("council_nodeHealth"))[1] == set(), "cn1 has a problem of its own")
+    network.run("reserve", "refill")
+    page.find("#health[data-status=healthy]")
+
+
 def double_vote(page, network):
     network.run("inject", "double-commit", "--node", "cn2")
     _, fault = wait_for_fault(network, "PAIR", 1)
@@ -84,6 +107,7 @@ def partition(page, network):
     half = len(validators) // 2
     network.run("partition", ",".join(validators[:half]), "/", ",".join(validators[half:]))
     expect_incident(page, network, "partition", "partition", "active", validators[:half], "failing")
+    expect_one_verdict(network, "failing", {f"chain.stalled chain {network.nodes['cn1'].eth.chain_id}"})
     expect(page.attribute(".link.cut", "data-count") == str(half * half), "the cut links must be drawn")
     page.go("consensus")
     page.find(".phase.roundChange")
@@ -197,7 +221,7 @@ def drill(page, network):
 
 
 SERIES = {
-    "faults": ({}, [idle, double_vote, partition, sealed_fault, banned_ranger, shutdown]),
+    "faults": ({}, [idle, short_reserve, double_vote, partition, sealed_fault, banned_ranger, shutdown]),
     # No ranger challenges, so that the game is the challenger's alone. An open task then degrades the health.
     "features": (
         {"rangers": 1, "rangersChallenge": False, "economy": {"epochLength": 10, "claimDelay": 4}},

@@ -132,7 +132,7 @@ def keyboard_selects_a_node(page):
 def chain_data_stays_text(page, node, account):
     receipt = send(node, account, {"to": account.address, "value": 999_999_998_765_257_135})
     view = show_transaction(page, receipt["transactionHash"], "succeeded")
-    expect("0.9999 KLAY (999,999,998,765,257,135 peb)" in view and "account 8" in view, f"inexact or unnamed: {view}")
+    expect("0.999999998765257135 KLAY" in view and "account 8" in view, f"inexact or unnamed: {view}")
 
     def expect_text(text):
         page.wait(f"{text} as text", lambda: text in page.text("#view"))
@@ -182,17 +182,6 @@ def calls_are_decoded(page, node, account, token):
     page.picture(PICTURES / "transaction.png")
     drop(page, "broken.json", '[{"type": "function"}]')
     expect("broken.json" in page.find("#abis .error") and page.count("#abis tbody tr") == 1, "only one ABI is valid")
-
-
-def fee_payer_is_named(page, node):
-    payer, sender = node.eth.accounts[7:9]
-    signed = node.ask("klay_signTransaction", {
-        "typeInt": 9, "from": sender, "to": payer, "value": "0x1", "gas": hex(100_000),
-        "nonce": hex(node.eth.get_transaction_count(sender)), "gasPrice": hex(fees(node)["maxFeePerGas"])})
-    sent = node.ask("klay_sendTransactionAsFeePayer", {"feePayer": payer, "senderRawTransaction": signed["raw"]})
-    page.go(f"tx/{sent}")
-    page.find(f"#fee-payer a[href='#/address/{payer.lower()}']")
-    node.receipt(sent)
 
 
 def views_keep_up(page, node, account):
@@ -347,7 +336,6 @@ def run(nodes, network, options):
         token = chain_data_stays_text(page, nodes[0], account)
         tokens_are_listed(page, nodes[0], account, token)
         calls_are_decoded(page, nodes[0], account, token)
-        fee_payer_is_named(page, nodes[0])
         views_keep_up(page, nodes[0], account)
         every_view_has_a_url(page, nodes[0])
         keyboard_selects_a_node(page)

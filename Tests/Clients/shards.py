@@ -18,6 +18,7 @@ from web3 import AsyncWeb3, Web3, WebSocketProvider
 from web3.exceptions import ContractLogicError, Web3RPCError
 
 from dashboard import PICTURES, Dashboard
+from explorer import check_other_chain, check_transactions
 from nodes import Difference, Node, expect
 from sharded import MAILBOX, REGISTRY, SHARDS, ShardedNetwork, view
 from vyper_contracts import REPOSITORY, compiled, deploy
@@ -316,6 +317,14 @@ def dashboard_shows_them(network):
         page.find("#shard-3")
         expect(network.router.eth.accounts[6][:8].lower() in page.find("#shard-moves").lower(), "the move is not shown")
         page.picture(PICTURES / "shards.png")
+        page.open(network.router.url)
+        page.find("#health[data-status=healthy]")
+        page.find(".shard-diagram")
+        names = page.attributes(".shard-diagram a", "data-name")
+        expect(names == ["router", "shard1", "shard2", "shard3", "root"], f"the diagram shows {names}")
+        hashes = check_transactions(page, network.router)
+        page.open(network.url)
+        check_other_chain(page, hashes[0], network.router.url)
         page.expect_clean_console()
 
 

@@ -1,18 +1,26 @@
 // The view of one account: its balance, key, tokens, transactions and balance history.
 
 import { decode, identifier } from "./abi.js";
+import { lastBusyBlock } from "./blocks.js";
 import { load, notFound, whenLoaded } from "./cache.js";
 import { systemContracts } from "./contracts.js";
 import { drawAccountKey, drawArguments } from "./decoded.js";
-import { card, code, el, facts, heading, hint, link, separated, table } from "./dom.js";
-import { register } from "./extensions.js";
-import { exactKlay, grouped, hex, isAddress, klay, now, number, plural } from "./format.js";
+import { card, copyable, el, facts, heading, hint, link, separated, table } from "./dom.js";
+import { extensions, register } from "./extensions.js";
+import { exactKlay, grouped, hex, isAddress, klay, now, number, plural, sentence, signedKlay } from "./format.js";
 import { accountLink, blockLink, knownName, nodeLink, transactionLink } from "./names.js";
 import { isRejected, network, nodeWithAddress } from "./network.js";
+import { drawOtherBalances } from "./other-chains.js";
 import { call, tryCall } from "./rpc.js";
 import { holdingTable, readTokens, searchedBlocksMax, tokenInfo, transferTable } from "./tokens.js";
+import { transactionTable, withDetails } from "./transaction.js";
 
 const refreshSeconds = 3;
+const pageSize = 15;
+/** A page has all of the account's transactions in its last block, which can be thousands. */
+const listedMax = 100;
+/** A search reads many blocks, so it is repeated this seldom. */
+const searchSeconds = 5;
 const changesMax = 8;
 const causesMax = 5;
 /** A larger block is not searched for the account's transactions. */
@@ -78,16 +86,19 @@ async function readChange(address, height) {
     call("eth_getBlockTransactionCountByNumber", hex(height)),
     tryCall("klay_getRewards", hex(height)),
   ]);
+  // Only Klaytn's method shows fee payers.
+  const method = "klay" in network.modules ? "klay_getBlockByNumber" : "eth_getBlockByNumber";
   /** @type {any[] | null} */
-  const all =
-    number(count) > blockTransactionsMax ? null : (await call("eth_getBlockByNumber", hex(height), true)).transactions;
-  const hashes = all?.filter(({ from, to }) => from === address || to === address).map(({ hash }) => hash);
+  const all = number(count) > blockTransactionsMax ? null : (await call(method, hex(height), true)).transactions;
+  const own = all
+    ?.filter(({ from, to, feePayer }) => [from, to, feePayer].includes(address))
+    .map(({ hash, feePayer }) => ({ hash, isSponsor: feePayer === address }));
   return {
     height,
     after,
     difference: BigInt(after) - BigInt(before),
     count: number(count),
-    hashes,
+    own,
     isReward: address in (rewards?.rewards ?? {}),
   };
 }
@@ -111,20 +122,25 @@ async function readHistory(address, upper) {
 }
 
 /** @param {Awaited<ReturnType<typeof readChange>>} change */
-function changeRow({ height, after, difference, count, hashes, isReward }) {
+function changeRow({ height, after, difference, count, own, isReward }) {
   const causes = [
     isReward && "reward",
-    ...(hashes ?? []).slice(0, causesMax).map((hash) => transactionLink(hash)),
-    hashes
-      ? hashes.length > causesMax && `and ${hashes.length - causesMax} more`
-      : `one of ${grouped(count)} transactions`,
+    ...(own ?? [])
+      .slice(0, causesMax)
+      .map(({ hash, isSponsor }) => [isSponsor && "sponsored the fee of ", transactionLink(hash)]),
+    own ? own.length > causesMax && `and ${own.length - causesMax} more` : `one of ${grouped(count)} transactions`,
   ].filter(Boolean);
-  const change = difference < 0n ? `− ${klay(-difference)}` : `+ ${klay(difference)}`;
+  // A proxy can show a balance change some blocks before the transaction that has caused it.
+  const otherCause = network.isProxy
+    ? "internal transfer, or a transaction that is listed later"
+    : difference
+      ? "internal transfer or cheat code"
+      : "account creation";
   return [
     blockLink(height),
     klay(after),
-    change,
-    causes.length ? separated(causes) : difference ? "internal transfer or cheat code" : "account creation",
+    signedKlay(difference),
+    causes.length ? separated(causes) : otherCause,
   ];
 }
 
@@ -138,6 +154,41 @@ function drawHistory(address, version, upper) {
       table(["Block", "Balance", "Change", "Cause"], changes.map(changeRow), "No block has changed it."),
       changes.length === changesMax &&
         link(`#/address/${address}/${changes[changesMax - 1].height - 1}`, "Earlier changes →"),
+    ]),
+  );
+}
+
+/** @param {string} address @param {number | null} upper The last block to list. */
+async function readTransactions(address, upper) {
+  const page = await call("ots_searchTransactionsBefore", address, upper === null ? 0 : upper + 1, pageSize);
+  /** @type {any[]} */
+  const all = page.txs;
+  return {
+    listed: await Promise.all(all.slice(0, listedMax).map((one, index) => withDetails(one, page.receipts[index]))),
+    omitted: all.length - listedMax,
+    oldest: number(all.at(-1)?.blockNumber),
+    isLast: page.lastPage,
+    notice: page.notice,
+  };
+}
+
+/** @param {string} address @param {number | null} upper */
+function drawTransactions(address, upper) {
+  const read = () => readTransactions(address, upper);
+  const entry = load(`transactions ${address} ${upper}`, read, upper ?? lastBusyBlock(), searchSeconds);
+  return card(
+    "transactions",
+    ["Transactions", upper !== null && el("small", {}, `up to block ${grouped(upper)}`)],
+    whenLoaded(entry, ({ listed, omitted, oldest, isLast, notice }) => [
+      transactionTable(listed),
+      omitted > 0 && hint(`and ${grouped(omitted)} more in block `, blockLink(oldest)),
+      notice && hint(sentence(notice)),
+      el(
+        "nav",
+        { class: "pager", "aria-label": "Pages" },
+        upper !== null && link(`#/address/${address}`, "← Latest"),
+        !isLast && link(`#/address/${address}/${oldest - 1}`, "Earlier transactions →"),
+      ),
     ]),
   );
 }
@@ -160,8 +211,8 @@ function drawTokens(address) {
 }
 
 /** @param {string[]} parts */
-function drawAccount([argument = "", upper]) {
-  const address = argument.toLowerCase();
+function drawAccount([argument = "", upperText]) {
+  const [address, upper] = [argument.toLowerCase(), /^\d{1,15}$/.test(upperText) ? Number(upperText) : null];
   if (!isAddress(address)) return notFound("Invalid address", "An address is 0x followed by 40 hex digits.");
   // A cheat code changes an account without a new block.
   return whenLoaded(
@@ -177,21 +228,24 @@ function drawAccount([argument = "", upper]) {
           "account",
           kind,
           facts([
-            ["Address", code(address)],
+            ["Address", copyable(address)],
+            ...extensions.flatMap((extension) => extension.accountFacts?.(address) ?? []),
             ["Node", nodeWithAddress(address) && nodeLink(address)],
             ["Reward address", rewardAddress && accountLink(rewardAddress)],
             ["Name (self-reported)", token?.name && el("bdi", {}, token.name)],
             ["Symbol", token?.symbol && el("bdi", {}, token.symbol)],
             ["Balance", exactKlay(balance)],
-            ["Transactions sent", grouped(nonce)],
+            [codeBytes ? "Nonce" : "Transactions sent", grouped(nonce)],
             ["Account key", !codeBytes && key && drawAccountKey(key)],
             ["Code", codeBytes > 0 && plural(codeBytes, "byte")],
           ]),
         ),
         getters.length > 0 &&
           card("getters", "View functions", facts(getters.map((getter) => [getter.name, drawArguments(getter)]))),
+        drawTransactions(address, upper),
         drawTokens(address),
-        drawHistory(address, `${balance} ${nonce}`, /^\d{1,15}$/.test(upper) ? Number(upper) : null),
+        drawHistory(address, `${balance} ${nonce}`, upper),
+        drawOtherBalances(address),
       ];
     },
   );

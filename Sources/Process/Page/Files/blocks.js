@@ -18,6 +18,9 @@ const blocksPerPollMax = 12;
 export const blocks = [];
 let generation = 0;
 
+/** The hash of the latest block with transactions. */
+export const lastBusyBlock = () => blocks.filter(({ count }) => count).at(-1)?.hash;
+
 function clear() {
   blocks.length = 0;
   generation += 1;

@@ -84,7 +84,7 @@ export function drawMetrics() {
       "throughput",
       "Transactions per second",
       latest(throughputs, ""),
-      `${grouped(pendingCount)} pending`,
+      "txpool" in network.modules ? `${grouped(pendingCount)} pending` : span,
       throughputs,
     ),
     tile("interval", "Block time", latest(intervals, " s"), span, intervals),

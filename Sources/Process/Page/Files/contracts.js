@@ -68,7 +68,7 @@ declare(
 const namedEntries = (abi) => abi.filter((entry) => ["function", "event", "error"].includes(entry?.type));
 
 afterEachPoll(async () => {
-  if (systemContracts.size || network.isExternal) return;
+  if (systemContracts.size || (network.isExternal && !network.isProxy)) return;
   for (const { address, name, abi } of await call("council_contracts")) {
     systemContracts.set(address, { name, abi });
     index(namedEntries(abi));

@@ -1,4 +1,7 @@
-// Creates and updates elements. Strings always become text nodes, so data from the chain is never parsed as markup.
+// Creates and updates elements. Strings always become text nodes, so data from the chain is never parsed as markup,
+// and their control characters are escaped.
+
+import { escapeControls } from "./format.js";
 
 /** @typedef {Node | string | number | null | undefined | false | any[]} Child */
 /** @typedef {Record<string, string | number | boolean | null | undefined | ((event: any) => unknown)>} Properties */
@@ -7,6 +10,7 @@ const handlerNames = ["onclick", "oninput", "onchange"];
 /** A longer value in a comparison gets a smaller font. */
 const shortValueMax = 16;
 const saveTimeout = 10_000;
+const copiedMilliseconds = 2000;
 
 /**
  * @template {Element} Result
@@ -15,9 +19,12 @@ const saveTimeout = 10_000;
 function fill(element, properties, children) {
   for (const [key, value] of Object.entries(properties)) {
     if (typeof value === "function") Reflect.set(element, key, value);
-    else if (value != null && value !== false) element.setAttribute(key, value === true ? "" : String(value));
+    else if (value === true) element.setAttribute(key, "");
+    else if (value != null && value !== false) element.setAttribute(key, escapeControls(String(value)));
   }
-  element.append(.../** @type {any[]} */ (children).flat(16).filter((child) => child != null && child !== false));
+  for (const child of /** @type {any[]} */ (children).flat(16)) {
+    if (child != null && child !== false) element.append(child instanceof Node ? child : escapeControls(String(child)));
+  }
   return element;
 }
 
@@ -77,6 +84,28 @@ export const hint = (...children) => el("p", { class: "hint" }, children);
 /** @param {Child[]} children */
 export const code = (...children) => el("code", {}, children);
 
+let copied = { text: "", until: 0 };
+
+/**
+ * An address or a hash in full, with a button that copies it.
+ * @param {string} text @param {string} [href]
+ */
+export function copyable(text, href) {
+  /** @param {any} event */
+  function onclick(event) {
+    // navigator.clipboard does not exist if the dashboard is opened from another device, over plain HTTP.
+    getSelection()?.selectAllChildren(event.currentTarget.previousSibling);
+    if (document.execCommand("copy")) copied = { text, until: Date.now() + copiedMilliseconds };
+  }
+  const label = copied.text === text && Date.now() < copied.until ? "Copied" : "Copy";
+  return el(
+    "span",
+    { class: "copyable" },
+    code(href ? link(href, text) : text),
+    el("button", { onclick, "aria-label": `${label} ${text}` }, label),
+  );
+}
+
 /** @param {string} tone @param {Child} text */
 export const chip = (tone, text) => el("span", { class: `chip ${tone}` }, text);
 
@@ -125,7 +154,7 @@ export function table(titles, rows, empty = "None.") {
           el(
             "tr",
             {},
-            row.map((cell) => el("td", {}, cell)),
+            row.map((cell, index) => el("td", { "data-title": titles[index] }, cell)),
           ),
         ),
       ),

@@ -1,17 +1,17 @@
 // The Explorer view: the latest blocks and transactions, one block, the search, and the user's ABIs.
 
 import { drawBlockStrip } from "./block-strip.js";
-import { blocks } from "./blocks.js";
+import { lastBusyBlock } from "./blocks.js";
 import { load, notFound, whenLoaded } from "./cache.js";
 import { addUserAbi, removeUserAbi, systemContracts, userAbis } from "./contracts.js";
-import { card, chip, code, columns, el, facts, heading, hint, link, separated, table } from "./dom.js";
+import { card, chip, columns, copyable, el, facts, heading, hint, link, separated, table } from "./dom.js";
 import { redraw } from "./events.js";
 import { register } from "./extensions.js";
-import { grouped, hex, isAddress, isHash, klay, messageOf, number, plural, range } from "./format.js";
-import { accountLink, knownName, nodeLink } from "./names.js";
+import { dateTime, grouped, hex, isAddress, isHash, klay, messageOf, number, plural, range, unique } from "./format.js";
+import { accountLink, fullAccount, knownName, nodeLink, serviceAccounts } from "./names.js";
 import { isRejected, network } from "./network.js";
 import { call, tryCall } from "./rpc.js";
-import { transactionTable } from "./transaction.js";
+import { transactionTable, withDetails } from "./transaction.js";
 
 const latestMax = 10;
 /** How far eth_feeHistory looks back for blocks with transactions. */
@@ -40,12 +40,12 @@ async function readLatestTransactions() {
 }
 
 /** @param {number} height @param {number[]} positions */
-const readTransactions = async (height, positions) =>
-  (
-    await Promise.all(
-      positions.map((position) => call("eth_getTransactionByBlockNumberAndIndex", hex(height), hex(position))),
-    )
-  ).filter(Boolean);
+async function readTransactions(height, positions) {
+  const found = await Promise.all(
+    positions.map((position) => call("eth_getTransactionByBlockNumberAndIndex", hex(height), hex(position))),
+  );
+  return Promise.all(found.filter(Boolean).map((transaction) => withDetails(transaction)));
+}
 
 let abiProblem = "";
 
@@ -104,9 +104,11 @@ const drawAbis = () =>
       ),
   );
 
+const serviceAddresses = () => unique(serviceAccounts().map(({ address }) => address));
+
 function drawHome() {
+  const services = serviceAddresses();
   const accounts = network.accounts.slice(0, listedAccountsMax);
-  const lastBusy = blocks.filter(({ count }) => count).at(-1)?.hash;
   const balances = load(
     "balances",
     () => Promise.all(accounts.map((at) => call("eth_getBalance", at, "latest"))),
@@ -119,7 +121,7 @@ function drawHome() {
     card(
       "latest",
       "Latest transactions",
-      whenLoaded(load("latest", readLatestTransactions, lastBusy, 2), transactionTable),
+      whenLoaded(load("latest", readLatestTransactions, lastBusyBlock(), 2), transactionTable),
     ),
     columns(
       card(
@@ -127,8 +129,8 @@ function drawHome() {
         "Development accounts",
         whenLoaded(balances, (values) =>
           table(
-            ["Account", "Address", "Balance"],
-            accounts.map((at, index) => [accountLink(at), code(at), klay(values[index] ?? 0n)]),
+            ["Account", "Balance", "Address"],
+            accounts.map((at, index) => [accountLink(at), klay(values[index] ?? 0n), copyable(at)]),
             "The accounts are locked.",
           ),
         ),
@@ -139,6 +141,7 @@ function drawHome() {
         drawAbis(),
         systemContracts.size > 0 &&
           card("contracts", "System contracts", el("p", {}, separated([...systemContracts.keys()].map(accountLink)))),
+        services.length > 0 && card("services", "Services", el("p", {}, separated(services.map(accountLink)))),
       ),
     ),
   ];
@@ -189,11 +192,11 @@ function drawBlock([argument = "", pageText]) {
         "block",
         "Header",
         facts([
-          ["Timestamp", new Date(number(header.timestamp) * 1000).toLocaleString()],
-          ["Hash", code(header.hash)],
-          ["Parent hash", height > 0 && link(`#/block/${height - 1}`, code(header.parentHash))],
+          ["Timestamp", dateTime(header.timestamp)],
+          ["Hash", copyable(header.hash)],
+          ["Parent hash", height > 0 && copyable(header.parentHash, `#/block/${height - 1}`)],
           ["Proposer", certificate?.proposer && nodeLink(certificate.proposer)],
-          ["Reward address", accountLink(header.miner)],
+          ["Reward address", fullAccount(header.miner)],
           [
             "Signed by",
             certificate &&
@@ -235,10 +238,10 @@ async function find(text) {
   const words = text.trim().toLowerCase();
   if (/^\d[\d\s_.,]*$/.test(words)) return `block/${words.replace(/\D/g, "")}`;
   if (isAddress(words)) return `address/${words}`;
-  if (isHash(words)) return `${(await call("eth_getTransactionByHash", words)) ? "tx" : "block"}/${words}`;
+  if (isHash(words)) return `${(await call("eth_getHeaderByHash", words)) ? "block" : "tx"}/${words}`;
   const node = network.nodes.find(({ name }) => name.toLowerCase() === words);
   if (node) return `node/${node.name}`;
-  const account = [...network.accounts, ...systemContracts.keys()].find(
+  const account = [...network.accounts, ...systemContracts.keys(), ...serviceAddresses()].find(
     (address) => knownName(address)?.toLowerCase().replace(/ \(.*/, "") === words,
   );
   return account ? `address/${account}` : null;

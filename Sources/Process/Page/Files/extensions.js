@@ -43,6 +43,11 @@
  * @property {View[]} [views]
  * @property {(health: Health) => Entry[]} [entries]
  * @property {(address: string) => string | undefined} [role] What an account does, such as "solver".
+ * @property {() => {address: string, name: string}[]} [accounts] The accounts and contracts of its services.
+ * @property {() => {name: string, url: string}[]} [chains] Other chains on which the explorer looks things up.
+ * @property {(address: string) => Child[][]} [accountFacts] Names and values for the view of an account.
+ * @property {(transaction: any) => Child[][]} [transactionFacts] The same for a transaction.
+ * @property {() => Child} [picture] A card for the overview of an endpoint that has no nodes to show.
  * @property {() => Child} [controls] A card for the Controls view.
  * @property {Demo} [demo]
  */

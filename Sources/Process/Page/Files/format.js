@@ -28,6 +28,17 @@ export const short = (text) => (text.length > 20 ? `${text.slice(0, 8)}…${text
 /** @param {string} text @param {number} lengthMax */
 export const truncated = (text, lengthMax) => (text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text);
 
+/**
+ * Writes control, bidirectional and other invisible characters as escapes, so that they cannot reorder or hide text.
+ * A line feed stays, because HTML shows it as a space.
+ * @param {string} text
+ */
+export const escapeControls = (text) =>
+  text.replace(
+    /(?!\n)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu,
+    (character) => `\\u{${character.codePointAt(0)?.toString(16).toUpperCase().padStart(2, "0")}}`,
+  );
+
 /** @param {string} text */
 export const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? "" : ".");
 
@@ -49,14 +60,11 @@ export function klay(peb, digits = 4) {
   return digits < 4 ? klay(value) : `${grouped(value)} peb`;
 }
 
-/**
- * An amount in KLAY, followed by its exact value in peb if digits were dropped.
- * @param {bigint | string} peb
- */
-export function exactKlay(peb) {
-  const [value, precision] = [BigInt(peb), 10n ** 14n];
-  return value > precision && value % precision ? `${klay(value)} (${grouped(value)} peb)` : klay(value);
-}
+/** @param {bigint | string} peb */
+export const exactKlay = (peb) => klay(peb, 18);
+
+/** @param {bigint} peb */
+export const signedKlay = (peb) => (peb < 0n ? `− ${exactKlay(-peb)}` : `+ ${exactKlay(peb)}`);
 
 /**
  * The peb in an amount of KLAY such as "0.25". Null if the text is not an amount.
@@ -72,6 +80,12 @@ export function duration(seconds) {
   if (seconds < 120) return `${Math.max(0, Math.floor(seconds))} s`;
   if (seconds < 7200) return `${Math.round(seconds / 60)} min`;
   return seconds < 172_800 ? `${Math.round(seconds / 3600)} h` : `${grouped(Math.round(seconds / 86_400))} days`;
+}
+
+/** @param {unknown} timestamp Of a block. Cheat codes can set one that is too large for a date. */
+export function dateTime(timestamp) {
+  const date = new Date(number(timestamp) * 1000);
+  return Number.isNaN(date.getTime()) ? grouped(number(timestamp)) : date.toLocaleString();
 }
 
 /** @param {number} time Seconds since 1970. */

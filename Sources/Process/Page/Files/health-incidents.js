@@ -46,7 +46,7 @@ const quorumFigure = (available) => () =>
 function partition(health, isStalled) {
   const banned = subjects(health, /^ranger\.banned$/);
   const cutOff = subjects(health, /\.cutOff$/).filter((name) => !banned.includes(name));
-  const groups = health.groups.map(namesOf);
+  const { groups } = health;
   const isInjected = network.links.some(({ cut }) => cut);
   const shared = {
     id: "partition",
@@ -95,7 +95,7 @@ function partition(health, isStalled) {
 
 /** @param {Health} health @param {boolean} isStalled @returns {Problem[]} */
 function outages(health, isStalled) {
-  const nodes = /** @type {NetworkNode[]} */ (subjects(health, /^(validator|ranger)\.down$/).map(nodeNamed));
+  const nodes = subjects(health, /^(validator|ranger)\.down$/).flatMap((name) => nodeNamed(name) ?? []);
   if (!nodes.length) return [];
   const states = unique(nodes.map(outage))
     .map((state) => `${listWithVerb(namesOf(nodes.filter((node) => outage(node) === state)))} ${state}`)
@@ -144,7 +144,7 @@ function ban(name) {
       { label: "Banned", names: [name] },
       { label: "Banned by", names: banning },
     ],
-    advice: `Wait: a ban lasts a minute. For the reason, see \`firetower logs ${banning[0]}\`.`,
+    advice: `Wait: a ban lasts a minute. For the reason, see \`firetower logs ${banning[0] ?? name}\`.`,
   };
 }
 
@@ -154,20 +154,20 @@ function otherProblem({ code, severity, subject, message, advice }) {
   if (code === "chain.down") {
     return {
       ...shared,
-      title: "No node is responding",
+      title: network.isExternal ? message : "No node is responding",
       ending: "The network is running again",
       detail: "The dashboard shows the last known state and keeps trying to connect.",
-      advice: network.isExternal ? "Run its command again." : "Run `firetower up` to resume the chain.",
+      advice: network.isExternal && !network.isProxy ? "Run its command again." : "Run `firetower up` to resume.",
     };
   }
-  if (code === "chain.stalled") {
+  if (code === "chain.stalled" && !network.isProxy) {
     return {
       ...shared,
       title: `The chain has stalled after block ${grouped(network.latest.height)}`,
       href: "#/consensus",
       ending: "The chain is live again",
       detail: sentence(withNames(message)),
-      advice: "See why the rounds fail in the Consensus view, or run `firetower status`.",
+      advice: `${advice ?? ""} The Consensus view shows why the rounds fail.`,
     };
   }
   return {
@@ -181,6 +181,8 @@ function otherProblem({ code, severity, subject, message, advice }) {
 
 /** @param {Health} health */
 function problems(health) {
+  // A proxy does not list the nodes that the findings are about.
+  if (network.isProxy) return health.findings.filter(({ severity }) => severity !== "notice").map(otherProblem);
   // After a proven fault, a stall is a consequence of that fault.
   const isStalled = subjects(health, /^chain\.stalled$/).length > 0;
   const isAtFault = subjects(health, /^chain\.fault$/).length > 0;
@@ -207,8 +209,8 @@ function entries(health) {
   const current = new Map(
     problems(health).map((problem) => [problem.id, { ...problem, time: open.get(problem.id)?.time ?? now() }]),
   );
-  // While no node responds, nothing is known to have ended.
-  if (subjects(health, /^chain\.down$/).length) {
+  // Without a complete report, nothing is known to have ended.
+  if (health.status === "unknown" || subjects(health, /^chain\.down$/).length) {
     open = new Map([...open, ...current]);
     return [...resolved, ...[...current.values()].map(activeEntry)];
   }

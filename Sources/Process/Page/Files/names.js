@@ -1,7 +1,7 @@
 // Names for known accounts and nodes, and links to them.
 
 import { systemContracts } from "./contracts.js";
-import { el } from "./dom.js";
+import { chip, copyable, el } from "./dom.js";
 import { extensions } from "./extensions.js";
 import { grouped, short } from "./format.js";
 import { network, nodeWithAddress } from "./network.js";
@@ -9,13 +9,16 @@ import { network, nodeWithAddress } from "./network.js";
 /** @param {string} address */
 export const nodeName = (address) => nodeWithAddress(address)?.name ?? address.slice(0, 10);
 
+export const serviceAccounts = () => extensions.flatMap((extension) => extension.accounts?.() ?? []);
+
 /** @param {string} address */
 function ownName(address) {
   const position = network.accounts.indexOf(address);
   if (position >= 0) return `account ${position}`;
   const owner = network.nodes.find((node) => (network.council.get(node.address) ?? node.account) === address);
   if (owner) return `${owner.name}'s account`;
-  return nodeWithAddress(address)?.name ?? systemContracts.get(address)?.name;
+  const named = nodeWithAddress(address) ?? systemContracts.get(address);
+  return (named ?? serviceAccounts().find((account) => account.address === address))?.name;
 }
 
 /**
@@ -46,6 +49,15 @@ export const withNames = (text) =>
 /** @param {string} address */
 export const accountLink = (address) =>
   el("a", { href: `#/address/${address}`, title: address }, knownName(address) ?? short(address));
+
+/**
+ * The whole address, and its name if it has one.
+ * @param {string} address
+ */
+export function fullAccount(address) {
+  const name = knownName(address);
+  return [copyable(address, `#/address/${address}`), name && [" ", chip("", name)]];
+}
 
 /** @param {string} address */
 export const nodeLink = (address) => el("a", { href: `#/node/${nodeName(address)}` }, nodeName(address));

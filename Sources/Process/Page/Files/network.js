@@ -18,10 +18,6 @@ import { ask, call, connect, connection, disconnect, heartbeat, reachable, tryCa
  * @property {boolean} isPolling
  * @property {any} status Its council_status.
  * @property {number} height
- * @property {number} headTime The timestamp of the block at `headTimeHeight`.
- * @property {number} headTimeHeight
- * @property {any} health Its council_health.
- * @property {number} healthAt
  */
 
 const pollInterval = 1000;
@@ -30,12 +26,8 @@ const pollWait = 400;
 /** The gas of 1,000 transfers. For `heavySeconds` after such a block, the nodes need the processors more. */
 const heavyGas = 21_000_000;
 const heavySeconds = 3;
-const healthSeconds = 3;
 /** A busy machine answers late, so a node counts as unreachable only after this many seconds of timeouts. */
 const silenceMax = 8;
-
-/** A node that is at most this many blocks behind is up to date. */
-export const lagBlocksMax = 2;
 
 export const network = {
   /** Whether the first poll has finished. */
@@ -44,6 +36,8 @@ export const network = {
   isExternal: false,
   /** Why such a node cannot continue; empty if it can. */
   waitingFor: "",
+  /** Whether it checks no blocks itself, and passes requests on to a network, as the router of shards does. */
+  isProxy: false,
   chainId: 0,
   client: "",
   genesis: "",
@@ -137,10 +131,6 @@ const newNode = (record) => ({
   isPolling: false,
   status: null,
   height: 0,
-  headTime: 0,
-  headTimeHeight: 0,
-  health: null,
-  healthAt: 0,
   ...record,
 });
 
@@ -163,8 +153,14 @@ async function readIdentity() {
     chainId: number(chainId),
     genesis: genesis.hash,
     modules,
+    isProxy: "council" in modules && !("ranger" in modules),
     accounts: accounts ?? [],
   });
+}
+
+function noteRollback() {
+  network.latest = { height: 0, seenAt: 0 };
+  emit("rollback");
 }
 
 async function readMembership() {
@@ -214,17 +210,15 @@ function noteHeight(height, seenAt) {
 function noteStatus(node, status, header) {
   const isFirst = !node.status;
   Object.assign(node, { status, height: number(status?.headHeight ?? header?.number) });
-  if (header) [node.headTime, node.headTimeHeight] = [number(header.timestamp), number(header.number)];
   const rolledBackAt = number(status?.clock.wentBackAt);
   if (rolledBackAt > network.rolledBackAt) {
     network.rolledBackAt = rolledBackAt;
-    network.latest = { height: 0, seenAt: 0 };
-    emit("rollback");
+    noteRollback();
   }
   // A node that has yet to follow a rollback is not ahead of those that have.
   if (rolledBackAt < network.rolledBackAt) return;
   if (node.height >= network.latest.height) network.clockAhead = number(status?.clock.aheadMilliseconds) / 1000;
-  noteHeight(node.height, isFirst ? Math.max(wallTime(node.headTime), rolledBackAt) : now());
+  noteHeight(node.height, isFirst ? Math.max(wallTime(header?.timestamp), rolledBackAt) : now());
 }
 
 /** @param {NetworkNode} node */
@@ -232,13 +226,11 @@ function pollNode(node) {
   if (node.process === "stopped" || node.process === "paused") return void (node.isReached = false);
   if (!node.url || node.isPolling) return;
   node.isPolling = true;
-  const needsHeader = !node.status || network.latest.height - node.height > lagBlocksMax;
   /** @type {import("./rpc.js").Request[]} */
-  const extra = needsHeader ? [["eth_getHeaderByNumber", "latest"]] : [];
+  const extra = node.status ? [] : [["eth_getHeaderByNumber", "latest"]];
   return ask(node.url, ["council_status"], ...extra)
     .then(
       ([status, header]) => {
-        if (!node.isReached) node.healthAt = 0;
         Object.assign(node, { isReached: true, answeredAt: now() });
         noteStatus(node, status, header);
       },
@@ -250,19 +242,6 @@ function pollNode(node) {
 }
 
 /**
- * Health checks cost more than a status, so a healthy node runs them less often.
- * @param {NetworkNode} node
- */
-async function pollHealth(node) {
-  const interval = node.health?.status === "healthy" ? healthSeconds : 0;
-  if (!node.url || !node.isReached || now() - node.healthAt < interval) return;
-  node.healthAt = Infinity;
-  const [health] = await ask(node.url, ["council_health"]).catch(() => [null]);
-  Object.assign(node, { health, healthAt: now() });
-  redraw();
-}
-
-/**
  * Waits for the promises, but not for those of a node that answers late.
  * @param {unknown[]} promises
  */
@@ -270,7 +249,6 @@ export const briefly = (promises) =>
   Promise.race([Promise.allSettled(promises), new Promise((resolve) => setTimeout(resolve, pollWait))]);
 
 function finishPoll() {
-  if (!network.isExternal) network.nodes.forEach(pollHealth);
   connection.fallbackUrls = respondingNodes().map((node) => node.url);
   network.isLoaded ||= network.nodes.length > 0 && network.nodes.every((node) => !node.url || node.isReached !== null);
   if (network.isLoaded) emit("poll");
@@ -287,10 +265,13 @@ export const poll = exclusive(async () => {
 });
 
 export function start() {
-  let [heavyUntil, ticks] = [0, 0];
+  let [heavyUntil, ticks, announced] = [0, 0, -1];
   on("connected", () => readIdentity().then(poll, () => disconnect()));
   on("newHeads", (header) => {
     network.height = number(header.number);
+    // A proxy has no status that reports rollbacks.
+    if (network.isProxy && network.height <= announced) noteRollback();
+    announced = network.height;
     if (number(header.gasUsed) >= heavyGas) heavyUntil = now() + heavySeconds;
     const own = network.nodes.find((node) => node.url === connection.url);
     const isCurrent = own?.status && number(own.status.clock.wentBackAt) === network.rolledBackAt;

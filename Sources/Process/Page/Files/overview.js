@@ -3,7 +3,7 @@
 import { actionButton } from "./actions.js";
 import { drawMetrics } from "./charts.js";
 import { card, el, link } from "./dom.js";
-import { register } from "./extensions.js";
+import { extensions, register } from "./extensions.js";
 import { grouped, plural, sentence } from "./format.js";
 import { injectAction } from "./injection.js";
 import { network } from "./network.js";
@@ -20,9 +20,11 @@ function calmWords({ status, inconclusive }) {
     return [`No discrepancies up to block ${height}`, "This node re-executes the blocks of a chain that others run."];
   }
   if (status !== "healthy") return ["The health of the network is unknown", sentence(inconclusive)];
+  const title = "The chain is live, and all health checks pass";
+  if (network.isProxy) return [title, `This endpoint serves what is final, up to block ${height}.`];
   const rangers = network.nodes.filter(isRanger).length;
   return [
-    "The chain is live, and all health checks pass",
+    title,
     `${plural(network.council.size, "validator seals", "validators seal")} the blocks, and ` +
       `${rangers ? plural(rangers, "ranger verifies", "rangers verify") : "no ranger verifies"} them.`,
   ];
@@ -59,12 +61,15 @@ function drawOverview(situation, selected) {
   const hasCulprit = incident && !incident.chain && !incident.isBlameless;
   const involved = (hasCulprit && incident.parties?.[0].names) || [];
   const title = ["Network", el("small", {}, `chain ${network.chainId} · click a node for details and actions`)];
+  const picture = network.isExternal
+    ? extensions.map((extension) => extension.picture?.()).find(Boolean)
+    : card("network", title, drawTopology(situation, { selected, involved }));
   return [
     incident ? incidentCard(incident) : calmCard(situation.health),
     el(
       "div",
-      { class: network.isExternal ? "" : "stage" },
-      !network.isExternal && card("network", title, drawTopology(situation, { selected, involved })),
+      { class: picture ? "stage" : "" },
+      picture,
       selected
         ? drawNodePanel(selected, situation)
         : card("timeline", "Timeline", drawTimeline(situation.entries, "Nothing has happened yet.", incident)),

@@ -4,7 +4,7 @@ import { actionButton, forThisChain } from "./actions.js";
 import { chip, code, el, hint, link } from "./dom.js";
 import { extensions } from "./extensions.js";
 import { ago, now } from "./format.js";
-import { assessHealth } from "./health.js";
+import { currentHealth } from "./health.js";
 
 /** @typedef {import("./extensions.js").Entry} Entry */
 
@@ -28,7 +28,7 @@ function rank({ state, severity, kind, parties }) {
 
 /** @returns {import("./extensions.js").Situation} */
 export function assess() {
-  const health = assessHealth();
+  const health = currentHealth();
   const all = extensions
     .flatMap((extension) => extension.entries?.(health) ?? [])
     .reverse()

@@ -68,9 +68,9 @@ export const transfersIn = (logs) =>
   });
 
 /** @param {Transfer[]} transfers */
-export const transferTable = (transfers) =>
+export const transferTable = (transfers, namesTransaction = true) =>
   table(
-    ["Token", "Amount", "From", "To", "Transaction", "Block"],
+    ["Token", "Amount", "From", "To", ...(namesTransaction ? ["Transaction", "Block"] : [])],
     transfers
       .slice(0, transfersMax)
       .map(({ token, from, to, amount, id, log }) => [
@@ -78,8 +78,7 @@ export const transferTable = (transfers) =>
         amount === undefined ? `NFT #${truncated(String(id), 20)}` : tokenAmount(token, amount),
         BigInt(from) ? accountLink(from) : "minted",
         BigInt(to) ? accountLink(to) : "burned",
-        transactionLink(log.transactionHash),
-        blockLink(number(log.blockNumber)),
+        ...(namesTransaction ? [transactionLink(log.transactionHash), blockLink(number(log.blockNumber))] : []),
       ]),
   );
 

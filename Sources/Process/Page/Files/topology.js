@@ -2,8 +2,8 @@
 
 import { el, svg } from "./dom.js";
 import { ago, grouped, number, plural } from "./format.js";
-import { areLinked, outage } from "./health.js";
-import { haltReport, lagBlocksMax, network } from "./network.js";
+import { outage } from "./health.js";
+import { haltReport, network } from "./network.js";
 import { faultKinds } from "./timeline.js";
 import { latestSeal } from "./votes.js";
 
@@ -33,6 +33,21 @@ const captions = {
   notVoting: "not voting",
   halted: "local error",
 };
+
+/** A ranger that is at most this many blocks behind is shown as up to date. */
+const lagBlocksMax = 2;
+
+/**
+ * Whether either node lists the other as a peer.
+ * @param {NetworkNode} one @param {NetworkNode} other
+ */
+function areLinked(one, other) {
+  const [forward, backward] = [
+    [one, other],
+    [other, one],
+  ].map(([from, to]) => (from.isReached ? from.status?.peers.includes(to.address) : undefined));
+  return Boolean(forward || backward || (forward === undefined && backward === undefined));
+}
 
 /** @param {import("./health.js").Health} health */
 const isStalled = ({ findings }) => findings.some(({ code }) => code === "chain.stalled" || code === "chain.down");
@@ -149,7 +164,7 @@ function drawNode({ node, x, y, radius, isRanger: isBox }, situation, { selected
   const { state, caption } = nodeState(node, situation);
   const hasCaption = network.nodes.filter((one) => isRanger(one) === isBox).length <= captionedMax;
   const { groups } = situation.health;
-  const group = groups.length > 1 ? groups.findIndex((members) => members.includes(node)) + 1 : 0;
+  const group = groups.length > 1 ? groups.findIndex((members) => members.includes(node.name)) + 1 : 0;
   const symbol = states[state].symbol || (group ? String(group) : "");
   /** @param {string} name @param {number} margin */
   const shape = (name, margin) =>

@@ -180,7 +180,13 @@ const isAvailable = () => "channel" in network.modules;
 register({
   views: [{ path: "channels", title: "Channels", draw: drawChannels, isAvailable: () => nodes.length > 0 }],
   entries,
-  role: (address) => nodes.find(({ status }) => status?.account === address)?.name,
+  accounts: () =>
+    nodes
+      .filter(({ status }) => status)
+      .flatMap(({ name, status }) => [
+        { address: status.account, name: `${name} (channels)` },
+        { address: status.tokenNetwork, name: "TokenNetwork" },
+      ]),
   controls: () =>
     isAvailable() &&
     card(

@@ -6,7 +6,7 @@ import { eventEntries } from "./chain-events.js";
 import { chains, messagesBetween } from "./chain-tree.js";
 import { systemAddress } from "./contracts.js";
 import { drawCall } from "./decoded.js";
-import { card, chip, comparison, el, facts, heading, link, table } from "./dom.js";
+import { card, chip, comparison, el, facts, heading, link, separated, table } from "./dom.js";
 import { register } from "./extensions.js";
 import { grouped, klay, list, now, number, plural } from "./format.js";
 import { accountLink, transactionLink } from "./names.js";
@@ -192,9 +192,23 @@ function drawChains(parts) {
   ];
 }
 
+/** @param {{hash: string}} transaction */
+function transactionFacts({ hash }) {
+  const links = allMessages()
+    .filter(({ sent, delivery, refund }) => [sent, delivery, refund].some((event) => event?.transaction === hash))
+    .slice(0, messagesMax)
+    .map(({ from, to, number }) =>
+      link(`#/chains/${from.id}/${to.id}/${number}`, `${number} from ${from.name} to ${to.name}`),
+    );
+  return [["Cross-chain messages", links.length > 0 && separated(links)]];
+}
+
 register({
   views: [{ path: "chains", title: "Chains", draw: drawChains, isAvailable: () => chains.size > 0 }],
   entries: () => [...chains.values()].flatMap(entriesOf),
+  chains: () =>
+    [...chains.values()].flatMap(({ id, name, url }) => (url && id !== network.chainId ? { name, url } : [])),
+  transactionFacts,
   role: (address) =>
     [...chains.values()]
       .filter(({ record }) => record?.rangers.includes(address))

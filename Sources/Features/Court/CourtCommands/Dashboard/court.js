@@ -210,7 +210,7 @@ function role(address) {
   return isChallenger ? "challenger" : undefined;
 }
 
-const isAvailable = () => Boolean(systemAddress("Court"));
+const isAvailable = () => !network.isExternal && Boolean(systemAddress("Court"));
 
 register({
   views: [{ path: "court", title: "Court", draw: drawCourt, isAvailable }],

@@ -29,7 +29,7 @@ afterEachPoll(async () => {
 /** @param {Upstream} upstream */
 function stateOf({ height, isServing, hasStopped }) {
   if (hasStopped) return chip("warning", isServing ? "serving, stopped at a fault" : "stopped at a fault");
-  if (isServing) return chip("good", "serving");
+  if (isServing) return chip("healthy", "serving");
   return height === null ? chip("warning", "not responding") : "standby";
 }
 

@@ -176,7 +176,13 @@ const inject = (label, fault) => commandAction(label, "plasma", "inject", fault)
 register({
   views: [{ path: "plasma", title: "Plasma", draw: drawPlasma, isAvailable: () => nodes.length > 0 }],
   entries,
-  role: nameOf,
+  accounts: () =>
+    nodes
+      .filter(({ status }) => status)
+      .flatMap(({ name, status }) => [
+        { address: status.account, name: `${name} (Plasma)` },
+        { address: status.contract, name: "PlasmaCash" },
+      ]),
   controls: () =>
     isAvailable() &&
     card(
