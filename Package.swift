@@ -581,7 +581,7 @@ let tests: [Target] = [
             "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents", "SystemContracts", "Simulator",
             "ShardSimulator", "MessageCases",
         ]),
-    tests("HealthTests", uses: ["Primitives", "Health", "EconomyAgents", "ChildChainAgents", "CourtAgents"]),
+    tests("HealthTests", uses: ["Primitives", "Health", "Chain", "EconomyAgents", "ChildChainAgents", "CourtAgents"]),
     tests("ConsensusTests", uses: ["Primitives", "Crypto", "Chain", "Consensus"]),
     tests(
         "NodeTests",

@@ -1,3 +1,4 @@
+import Chain
 import ChildChainAgents
 import CourtAgents
 import EconomyAgents
