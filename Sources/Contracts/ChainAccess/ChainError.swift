@@ -1,3 +1,5 @@
+import Primitives
+
 /// Why reading a chain or sending a transaction failed.
 public enum ChainError: Error, Hashable, Sendable, CustomStringConvertible {
     /// No node responded. The same request may succeed later.
@@ -14,7 +16,7 @@ public enum ChainError: Error, Hashable, Sendable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .unavailable(let reason): "a node is not responding: \(reason)"
-        case .rejected(let rejection): rejection.description
+        case .rejected(let rejection): rejection.description.escapingControls()
         case .malformed(let reason): "a node returned an invalid response: \(reason)"
         case .failed(let what, let reason): "\(what): \(reason)"
         case .cancelled: "interrupted: the network is still running, and the request may still take effect"

@@ -1,4 +1,5 @@
 package import JSON
+import Primitives
 
 /// The entries of a JSON document: a plain ABI, or an artifact of Foundry, Hardhat, Brownie or Ape.
 package struct ABIDocument {

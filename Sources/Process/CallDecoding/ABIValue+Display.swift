@@ -59,19 +59,3 @@ extension ABIType {
         }
     }
 }
-
-extension String {
-    /// The text on one line, with escapes for everything that could control a terminal or reorder its text.
-    func escapingControls(and others: String = "") -> String {
-        var text = ""
-        for scalar in unicodeScalars {
-            let isControl =
-                switch scalar.properties.generalCategory {
-                case .control, .format, .lineSeparator, .paragraphSeparator: true
-                default: false
-                }
-            text += isControl || others.unicodeScalars.contains(scalar) ? scalar.escaped(asASCII: true) : String(scalar)
-        }
-        return text
-    }
-}

@@ -1,3 +1,5 @@
+import Primitives
+
 /// Columns as wide as their widest cell, two spaces apart.
 public struct Table {
     private var rows: [[String]]
@@ -7,15 +9,15 @@ public struct Table {
     }
 
     public init(titles: [String]) {
-        rows = [titles]
+        rows = [titles.map { $0.uppercased() }]
     }
 
     public mutating func add(_ cells: String...) {
-        rows.append(cells)
+        add(cells: cells)
     }
 
     public mutating func add(cells: [String]) {
-        rows.append(cells)
+        rows.append(cells.map { $0.escapingControls() })
     }
 
     public var lines: [String] {

@@ -71,6 +71,6 @@ struct BridgeToken: Sendable {
 extension String {
     /// Without control characters: text that comes from a contract must not steer the terminal.
     var printable: String {
-        String(String.UnicodeScalarView(unicodeScalars.filter { $0.properties.generalCategory != .control }))
+        String(String.UnicodeScalarView(unicodeScalars.filter { !$0.isControl }))
     }
 }
