@@ -31,10 +31,11 @@ extension Scenario {
             if let problem = scenario.problem {
                 throw .senseless(file: try Self.place(of: problem.keyPath, in: file), reason: problem.description)
             }
-            let (base, name) = (file.split(separator: "/").last.map { String($0) } ?? file, scenario.name)
-            guard base == "\(name).json" else {
+            // It becomes part of a directory's name.
+            guard !scenario.name.isEmpty, !scenario.name.contains("/") else {
                 throw .wrong(
-                    file: file, keyPath: "name", expected: "the file's name without .json", found: "\"\(name)\"")
+                    file: file, keyPath: "name", expected: "a name without a slash",
+                    found: scenario.name.debugDescription)
             }
             return scenario
         }
@@ -94,8 +95,14 @@ extension Scenario {
             throw .inaccessible(file: directory, reason: "cannot list the directory: \(cause)")
         }
         var scenarios: [Scenario] = []
-        for name in names.sorted() where name.hasSuffix(".json") {
-            scenarios.append(try Scenario(file: "\(directory)/\(name)", vocabulary: vocabulary))
+        for name in names.sorted() where name.lowercased().hasSuffix(".json") {
+            let scenario: Scenario = try Scenario(file: "\(directory)/\(name)", vocabulary: vocabulary)
+            guard !scenarios.contains(where: { $0.name == scenario.name }) else {
+                throw .wrong(
+                    file: "\(directory)/\(name)", keyPath: "name", expected: "a name that no other file has",
+                    found: "\"\(scenario.name)\"")
+            }
+            scenarios.append(scenario)
         }
         return inOrder(scenarios)
     }

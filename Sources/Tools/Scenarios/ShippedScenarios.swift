@@ -11,7 +11,7 @@ extension Scenario {
         return inOrder(scenarios)
     }
 
-    /// The scenario inside the program that has the name `place`, or else the one in that file, which ends with `.json`.
+    /// The scenario inside the program that has the name `place`, or else the one in that file.
     package init(at place: String, vocabulary: ScenarioVocabulary = .init()) throws(ConfigurationError) {
         guard let shipped = ShippedFile.all.first(where: { $0.isScenario && $0.name == place }) else {
             try self.init(file: place, vocabulary: vocabulary)
