@@ -108,7 +108,7 @@ public struct TestnetManifest: Hashable, Sendable {
         "logLevel", "allowFaultInjection", "limits", "rpcHost", "rpcHostNames", "rpcOrigins", "unlockAccounts",
         "allowUnprotected", "recoverByItself", "rulesChange", "hosts", "development", "codeBytesMax",
         "economy", "children", "parent", "parentNode", "klaytnTransactions", "court", "rangersChallenge", "features",
-        "shards",
+        "shards", "validators",
     ]
 
     /// Reads `file` over the defaults.
@@ -127,6 +127,11 @@ public struct TestnetManifest: Hashable, Sendable {
         emulation = try ToolEmulation(root)
         if let tool = emulation.tool { emulate(tool) }
         council = try root["council"].present?.integer(1...Self.councilMax) ?? council
+        if let validators = root["validators"].present {
+            guard root["council"].present == nil else { throw validators.fault("either \"validators\" or \"council\"") }
+            council = try validators.integer(1...Self.councilMax)
+            self.document["council"] = self.document.removeValue(forKey: "validators")
+        }
         rangers = try root["rangers"].present?.integer(0...Self.rangersMax) ?? rangers
         blockTime = try root["blockTime"].present?.duration() ?? blockTime
         idlePeriod = try root["idlePeriod"].present?.duration()
