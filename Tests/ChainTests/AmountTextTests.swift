@@ -20,12 +20,15 @@ struct `Amounts for people` {
         #expect(one.formattedKLAY(versus: one + one) == ("1 KLAY", "2 KLAY"))
     }
 
-    @Test(arguments: ["1500", "1,500", "1,500 KLAY", "1500klay", "1,500.0"])
+    @Test(arguments: [
+        "1500", "1,500", "1,500 KLAY", "1500klay", "1,500.0", "1500ether", "1500000000000 Gwei",
+        "1500000000000000000000 peb",
+    ])
     func `are read as they are printed`(text: String) {
         #expect(UInt256(typedKLAY: text) == UInt64(1_500).klay)
     }
 
-    @Test(arguments: ["1,5", "0,500", "15,00", ",500", "1.500,0", "", "KLAY", "-1", "1 peb"])
+    @Test(arguments: ["1,5", "0,500", "15,00", ",500", "1.500,0", "", "KLAY", "-1", "0.5 peb", "1 mpeb"])
     func `are refused if a comma or a unit could be misread`(text: String) {
         #expect(UInt256(typedKLAY: text) == nil)
     }

@@ -41,14 +41,24 @@ extension UInt256 {
         return ("\(grouped) peb", "\(other.grouped) peb")
     }
 
-    /// Reads an amount of KLAY as people type it: "500", "0.25", "10,000 KLAY". A comma must separate thousands, so that
-    /// a decimal comma is refused rather than misread.
+    private static let units: [(name: String, peb: UInt256)] = [
+        ("klay", 1_000_000_000_000_000_000), ("ether", 1_000_000_000_000_000_000), ("eth", 1_000_000_000_000_000_000),
+        ("ston", 1_000_000_000), ("gpeb", 1_000_000_000), ("gwei", 1_000_000_000), ("peb", 1), ("wei", 1),
+    ]
+
+    /// Reads an amount as people type it: "500" (KLAY), "10,000 KLAY", "0.25ether", "5 peb". A comma must separate
+    /// thousands, so that a decimal comma is refused rather than misread.
     public init?(typedKLAY text: String) {
-        var number = text.uppercased().hasSuffix("KLAY") ? text.dropLast(4) : text[...]
+        let klay: UInt256 = Self.units[0].peb
+        let unit: (name: String, peb: UInt256) = Self.units.first { text.lowercased().hasSuffix($0.name) } ?? ("", klay)
+        var number: Substring = text.dropLast(unit.name.count)
         while number.last == " " { number.removeLast() }
         let whole = number.prefix { $0 != "." }
         let digits = whole.filter { $0 != "," }
         guard digits == whole || (try? UInt256(decimal: String(digits)))?.grouped == String(whole) else { return nil }
-        self.init(inKLAY: "\(digits)\(number.dropFirst(whole.count)) KLAY")
+        guard let scaled = UInt256(inKLAY: "\(digits)\(number.dropFirst(whole.count)) KLAY"),
+            case let (peb, fraction) = scaled.quotientAndRemainder(dividingBy: klay / unit.peb), fraction.isZero
+        else { return nil }
+        self = peb
     }
 }

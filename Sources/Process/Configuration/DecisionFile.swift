@@ -15,7 +15,7 @@ public struct DecisionFile: Sendable {
         try JSONTree.reading(path) { (document) throws(ConfigurationError) in
             let field = JSONField(document, file: path)["decision"]
             guard let bytes = try? Bytes(hex: try field.string()), let decision = try? Decision(rlp: bytes) else {
-                throw field.fault("a recovery record written by `continue --from`")
+                throw field.fault("a recovery record written by `apply-recovery --from`")
             }
             guard json(of: decision) == document else {
                 throw field.fault("a record that matches the other fields of the file (the file has been edited)")

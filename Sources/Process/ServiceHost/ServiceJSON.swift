@@ -4,7 +4,6 @@ package import Primitives
 // The values in the APIs of services.
 extension JSONTree {
     package static func peb(_ amount: UInt256) -> JSONTree { .string(amount.description) }
-    package static func count(_ number: some BinaryInteger) -> JSONTree { .integer(Int64(clamping: number)) }
     package static func address(_ address: Address) -> JSONTree { .string(address.hex) }
 
     package static func refusal(_ code: String, _ message: String) -> JSONTree {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Chain
 import Configuration
+import Launcher
 import Primitives
 
 /// The options of anvil that make sense for a network, and the manifest that they describe.
@@ -16,20 +17,11 @@ struct AnvilOptions: ParsableArguments {
     var host = "127.0.0.1"
     @Option(help: ArgumentHelp("A web origin that may call the nodes, or * for any.", valueName: "origin"))
     var allowOrigin: String?
-    @Option(name: .shortAndLong, help: "The number of funded accounts.")
-    var accounts = 10
-    @Option(help: "The balance of each account, in KLAY.")
-    var balance: UInt64 = 10_000
-    @Option(name: .shortAndLong, help: "The BIP-39 mnemonic of the accounts.")
-    var mnemonic: String?
+    @OptionGroup var genesis: GenesisOptions
     @Option(help: "Only the default is supported.")
     var derivationPath = Self.derivationPath
     @Flag(name: [.long, .customLong("auto-unlock")], help: "Impersonate all accounts.")
     var autoImpersonate = false
-    @Option(name: .customLong("chain-id"), help: "The chain id (default: 31337).")
-    var chainID: UInt64?
-    @Option(help: "The gas limit of a block, and of a transaction (default: 30000000).")
-    var gasLimit: UInt64?
     @Option(
         name: [.customLong("block-base-fee-per-gas"), .long],
         help: "The base fee of the first block, in peb. With 0, it stays 0 (default: 0).")
@@ -38,15 +30,18 @@ struct AnvilOptions: ParsableArguments {
     var codeSizeLimit: Int?
     @Flag(help: "Allow contracts of the largest size that the chain supports, 131072 bytes.")
     var disableCodeSizeLimit = false
-    @Option(name: .shortAndLong, help: "Mine a block at this interval, in seconds, instead of using automine.")
+    @Option(
+        name: .shortAndLong,
+        help: ArgumentHelp(
+            "Mine a block at this interval, in seconds, instead of using automine.", valueName: "seconds"))
     var blockTime: Double?
     @Flag(name: [.long, .customLong("no-mine")], help: "Mine blocks only on request.")
     var noMining = false
     @Option(help: "The chain always runs Osaka. Forks since Paris are accepted with a warning.")
     var hardfork = "osaka"
-    @Option(help: "The number of validators. This option is not anvil's.")
+    @Option(help: ArgumentHelp("The number of validators. This option is not anvil's.", valueName: "number"))
     var validators = 4
-    @Option(help: "The number of rangers. This option is not anvil's.")
+    @Option(help: ArgumentHelp("The number of rangers. This option is not anvil's.", valueName: "number"))
     var rangers = 2
 
     @Flag(name: [.long, .customLong("tracing")], help: "No effect: traces are always available.")
@@ -69,9 +64,6 @@ struct AnvilOptions: ParsableArguments {
             throw ValidationError("--fork-url is not supported: a network cannot fork another chain")
         }
         try checkOption(port, 0...65_535, "port")
-        try checkOption(accounts, 1...TestnetManifest.accountsMax, "accounts")
-        try checkOption(chainID, TestnetManifest.chainIDs, "chain-id")
-        try checkOption(gasLimit, TestnetManifest.gasLimits, "gas-limit")
         try checkOption(codeSizeLimit, ChainRules.codeBytesUsual...ChainRules.codeBytesLimit, "code-size-limit")
         try checkOption(blockTime, 0.001...Duration.settingMax.inSeconds, "block-time")
         try checkOption(validators, 1...TestnetManifest.councilMax, "validators")
@@ -94,10 +86,7 @@ struct AnvilOptions: ParsableArguments {
         // Clients in other containers use whatever name this one has there.
         if host == Container.rpcHost { (manifest.rpcHost, manifest.rpcHostNames) = (host, ["*"]) }
         if let allowOrigin { manifest.rpcOrigins = [allowOrigin] }
-        (manifest.accounts, manifest.accountBalance) = (accounts, balance.klay)
-        manifest.mnemonic = mnemonic ?? manifest.mnemonic
-        manifest.chainID = chainID ?? manifest.chainID
-        manifest.gasLimit = gasLimit ?? manifest.gasLimit
+        genesis.choices.apply(to: &manifest)
         if let baseFee { manifest.baseFeePerGas = UInt256(baseFee) }
         manifest.codeBytesMax = disableCodeSizeLimit ? ChainRules.codeBytesLimit : codeSizeLimit
         if let blockTime { manifest.blockTime = .milliseconds(Int64((blockTime * 1_000).rounded())) }

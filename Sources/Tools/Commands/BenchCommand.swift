@@ -15,24 +15,28 @@ struct BenchCommand: AsyncParsableCommand {
             bytes per block. Run it on an otherwise idle machine.
             """)
 
-    @Option(help: "How long to send transfers, in seconds.")
-    var seconds = 60
+    @Option(help: ArgumentHelp("How long to send transfers.", valueName: "time"))
+    var duration: DurationArgument = DurationArgument(.seconds(60))
+    @Option(help: .hidden)
+    var seconds: Int?
     @Option(help: "The number of transfers to send one at a time to measure latency.")
     var probes = 300
-    @Option(help: "The JSON-RPC port of the first node.")
+    @Option(help: ArgumentHelp("The JSON-RPC port of the first node.", valueName: "port"))
     var basePort = Bench.basePortDefault
-    @Option(name: .customLong("dir"), help: "A directory on the disk to measure. It must not exist yet.")
+    @Option(
+        name: .customLong("dir"),
+        help: ArgumentHelp("A directory on the disk to measure. It must not exist yet.", valueName: "directory"))
     var directory = ".bench"
     @Option(
-        help: "Measure state growth instead: with 10,000 accounts, then ten times as many, and so on up to this number."
-    )
+        help: ArgumentHelp(
+            "Measure state growth instead: with 10,000 accounts, then ten times as many, and so on up to this number.",
+            valueName: "number"))
     var accounts: Int?
     @OptionGroup var program: ExecutableOptions
 
     func validate() throws {
-        guard (1...3600).contains(seconds) else {
-            throw ValidationError("--seconds: expected 1 to 3,600, found \(seconds)")
-        }
+        try checkOption(seconds, 1...3_600, "seconds")
+        try checkOption(duration.duration, .seconds(1) ... .seconds(3_600), "duration")
         guard (1...100_000).contains(probes) else {
             throw ValidationError("--probes: expected 1 to 100,000, found \(probes)")
         }
@@ -49,7 +53,7 @@ struct BenchCommand: AsyncParsableCommand {
     func run() async throws {
         var bench = Bench(
             NetworkFolder(directory), executable: try program.path(), basePort: basePort,
-            loadDuration: .seconds(seconds), probes: probes)
+            loadDuration: seconds.map { .seconds($0) } ?? duration.duration, probes: probes)
         bench.accountsMax = accounts
         try await bench.run { say($0) }
     }

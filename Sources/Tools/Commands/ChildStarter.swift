@@ -37,7 +37,7 @@ struct ChildStarter {
     private func wishes(for folder: NetworkFolder, below parent: LocalNetwork) throws -> Up.Wishes {
         let stored = try LocalNetwork(folder)
         var wishes = Up.Wishes()
-        if movesPorts { wishes.basePort = try Up.Wishes.freeBasePort(nodes: stored.record.nodes.count) }
+        if movesPorts { wishes.basePort = try folder.freeBasePort(nodes: stored.record.nodes.count) }
         // The parent may have moved to other ports.
         if stored.runningNodes.isEmpty, !parent.record.nodes.contains(where: { $0.url == stored.parentNode }) {
             wishes.parentNode = parent.record.nodes.first?.url

@@ -2,6 +2,7 @@ import ArgumentParser
 import Chain
 import Configuration
 import Crypto
+import JSON
 import Launcher
 import Logging
 import Node
@@ -11,10 +12,10 @@ import Storage
 import SystemContracts
 import Validation
 
-/// `node continue --decision FILE`: a chain goes on from a block of its past where no launcher commands all its nodes.
-struct ContinueCommand: AsyncParsableCommand {
+/// `firetower apply-recovery --record FILE`: a chain goes on from a block of its past where no launcher commands all its nodes.
+struct ContinueCommand: ResultCommand {
     static let configuration = CommandConfiguration(
-        commandName: "continue",
+        commandName: "apply-recovery",
         abstract: "Roll back one stopped node to an earlier block, using a signed recovery record.",
         discussion: """
             Use this instead of `recover` if the nodes run on separate machines. One operator creates the recovery \
@@ -24,33 +25,43 @@ struct ContinueCommand: AsyncParsableCommand {
             Running nodes adopt the record from their peers if it is signed by a quorum of the council or by a key \
             that they trust. Otherwise each operator must apply it with this command, which accepts it regardless of \
             its signatures.
-            """, aliases: ["apply-recovery"])
+            """, aliases: ["continue"])
 
     @OptionGroup var configuration: ConfigurationOption
     @Option(
-        name: [.long, .customLong("record")],
+        name: [.customLong("record"), .long],
         help: ArgumentHelp("The recovery record, a JSON file created by --from.", valueName: "file"))
     var decision: String
     @Option(help: ArgumentHelp("Create a recovery record that keeps the chain up to this block.", valueName: "height"))
     var from: UInt64?
     @Option(
-        name: [.long, .customLong("exclude")],
+        name: [.customLong("exclude"), .long],
         help: ArgumentHelp("With --from: a validator to remove from the council.", valueName: "address"))
     var without: [String] = []
     @Flag(help: "Sign the recovery record with this node's key.")
     var sign = false
+    @OptionGroup var format: FormatOptions
 
     private var leaving: [Address] { without.compactMap { try? Address(hex: $0) } }
 
     func validate() throws {
         guard from == nil || !sign else { throw ValidationError("--from already signs the record: omit --sign") }
-        guard from != nil || without.isEmpty else { throw ValidationError("--without requires --from") }
+        guard from != nil || without.isEmpty else { throw ValidationError("--exclude requires --from") }
         guard leaving.count == without.count else {
-            throw ValidationError("--without: expected an address (0x followed by 40 hex digits)")
+            throw ValidationError("--exclude: expected an address (0x followed by 40 hex digits)")
         }
     }
 
-    func run() async throws {
+    func result() async throws -> JSONTree {
+        try perform()
+        let record: Decision = try DecisionFile(path: decision).read()
+        return [
+            "height": .count(record.recovery.height), "era": .count(record.recovery.era),
+            "signers": .texts(record.seals.map(\.validator)), "applied": .bool(!sign && from == nil),
+        ]
+    }
+
+    private func perform() throws {
         let settings = try configuration.settings()
         let key = try NodeKeyFile.read(settings.keyPath)
         let genesis = try GenesisFile(file: settings.genesisPath).genesis
@@ -82,7 +93,7 @@ struct ContinueCommand: AsyncParsableCommand {
         let council = disk.memory.councils?.council(at: height + 1) ?? disk.chain.genesis.council
         let staying = council.members.filter { !leaving.contains($0.address) }
         guard let next = try? Council(staying, committeeSize: council.committeeSize) else {
-            throw ValidationError("--without: no validator would be left in the council")
+            throw ValidationError("--exclude: no validator would be left in the council")
         }
         return disk.chain.eras.next(
             from: height, head.hash, next, decidedAt: WallClock.milliseconds, keepsTransactions: true)
@@ -93,11 +104,11 @@ struct ContinueCommand: AsyncParsableCommand {
         var eras = disk.chain.eras
         guard eras.latest != recovery else { return say("this node has already applied the recovery record") }
         guard eras.isOutdated(by: recovery), recovery.previous == eras.identity.genesis else {
-            throw ValidationError("--decision: the record does not follow the last one that this node applied")
+            throw ValidationError("--record: the record does not follow the last one that this node applied")
         }
         guard try disk.store.view.head(endingAt: recovery.height)?.hash == recovery.block else {
             throw ValidationError(
-                "--decision: this node does not have the block that the record names: block \(recovery.height), "
+                "--record: this node does not have the block that the record names: block \(recovery.height), "
                     + "\(recovery.block)")
         }
         eras.begin(decision)

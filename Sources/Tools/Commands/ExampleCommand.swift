@@ -14,7 +14,7 @@ struct ExampleCommand: ParsableCommand {
             A single file is printed to standard output. Save a manifest or a scenario, edit it, and pass it to \
             `\(Invocation.testnet("up --manifest FILE"))` or `\(Invocation.testnet("run-scenario NAME.json"))`.
 
-            A sample of several files (bridge, court, shop) is written to a directory of its name. Existing files are \
+            A sample of several files (such as shop) is written to a directory of its name. Existing files are \
             never overwritten.
             """)
 

@@ -6,7 +6,7 @@ import Scenarios
 
 /// The options that define a custom fault.
 struct FaultFileOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("A fault file with block edits and message rules.", valueName: "path"))
+    @Option(help: ArgumentHelp("A fault file with block edits and message rules.", valueName: "file"))
     var file: String?
 
     @Option(

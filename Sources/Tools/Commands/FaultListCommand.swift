@@ -26,6 +26,7 @@ struct FaultListCommand: AsyncParsableCommand {
             valueName: "fault"))
     var expect: [String] = []
     @Option(
+        defaultAsFlag: DurationArgument.defaultWait, parsing: .next,
         help: ArgumentHelp("With --expect: how long to wait for the expected faults, such as 10s.", valueName: "time"))
     var wait: DurationArgument?
     @Option(

@@ -27,6 +27,12 @@ package struct Feature: Sendable {
     package var demos: [Demo]
     /// Completes the options of a new child chain before `up` creates it. It also gets the chain ids that are in use.
     package var beforeCreate: (@Sendable (Up.Wishes, _ takenChainIDs: [UInt64]) async throws -> Up.Wishes)?
+    /// Runs in `up` before the nodes of an existing network start.
+    package var beforeUp: (@Sendable (LocalNetwork) async throws -> Void)?
+    /// The processes that it runs beside a network's nodes.
+    package var services: (@Sendable (LocalNetwork) throws -> [NetworkProcess])?
+    /// The address through which clients use this chain together with others, if the feature gives it one.
+    package var entryPoint: EntryPoint.Source?
     /// Runs in `up` once the network produces blocks.
     package var afterUp: (@Sendable (LocalNetwork, _ isNew: Bool) async throws -> Void)?
     /// Runs before `reset --child` deletes a chain, unless that is forced. If it throws, the chain is kept. Later
@@ -39,7 +45,7 @@ package struct Feature: Sendable {
     /// Fields for each node's object in `status --json`.
     package var statusFields: (@Sendable (LocalNetwork) async -> [String: JSONTree])?
     /// Runs `load` on a network that the feature routes for. It returns nil for any other.
-    package var load: (@Sendable (LocalNetwork, LoadOptions) async throws -> (lines: [String], hasSucceeded: Bool)?)?
+    package var load: (@Sendable (LocalNetwork, LoadOptions) async throws -> LoadSummary?)?
     /// By name, what `simulate --feature` runs. Each loads its contracts, and returns the run of one seed.
     package var simulations: [String: @Sendable () throws -> SimulationRun] = [:]
     /// What `add` does for a new node.
@@ -70,6 +76,7 @@ package struct Feature: Sendable {
     static func install(_ features: [Feature]) {
         list.withLock { $0 = features }
         InstalledFeatures.install(features.compactMap(\.chain))
+        EntryPoint.install(features.compactMap(\.entryPoint))
         PageFile.install(features.flatMap { $0.dashboardFiles })
     }
 

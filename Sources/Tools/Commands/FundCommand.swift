@@ -1,34 +1,57 @@
 import ArgumentParser
 import Chain
-import Crypto
+import ChainAccess
+import ChainClient
+import JSON
 import Launcher
 import Primitives
 
-struct FundCommand: AsyncParsableCommand {
+struct FundCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "fund", abstract: "Send KLAY to an account (the faucet).",
-        discussion: "Example: fund 0x00000000000000000000000000000000000a11ce 500", aliases: ["faucet"])
+        discussion: """
+            Example: fund 0x00000000000000000000000000000000000a11ce 500
 
-    @Argument(help: "The address of the account.")
-    var address: String
-    @Argument(help: "The amount in KLAY, such as 500, 0.25 or 10,000.")
-    var amount: String
+            With shards, the account gets the amount both at the router, from a development account, and on the root chain.
+            """, aliases: ["faucet"])
+
+    @Argument(help: "An address, or the number of a development account.")
+    var account: AccountArgument
+    @Argument(help: ArgumentHelp("The amount, such as 500, 0.25, 1ether or '5 peb'.", valueName: "KLAY"))
+    var amount: KLAYArgument
+    @Flag(help: "With shards: fund the account only on the root chain.")
+    var rootOnly: Bool = false
     @OptionGroup var options: FolderOptions
-
-    private var account: Address? { try? Address(hex: address) }
-    private var peb: UInt256? { UInt256(typedKLAY: amount) }
+    @OptionGroup var format: FormatOptions
 
     func validate() throws {
-        guard account != nil else {
-            throw ValidationError("expected an address (0x followed by 40 hex digits), found \"\(address)\"")
-        }
-        guard peb != nil else { throw ValidationError("expected an amount in KLAY, such as 500, found \"\(amount)\"") }
+        guard !rootOnly || options.child == nil else { throw ValidationError("--root-only conflicts with --child") }
     }
 
-    func run() async throws {
-        guard let account, let peb else { return }
-        let network = try options.network()
-        let balance = try await interruptible { () throws(TestnetError) in try await network.fund(account, with: peb) }
-        say("\(account.checksummed) has \(balance.formattedKLAY)")
+    func result() async throws -> JSONTree {
+        let network: LocalNetwork = try options.network()
+        let (address, peb): (Address, UInt256) = (try account.address(in: network), amount.peb)
+        var fields: [String: JSONTree] = ["address": .string(address.hex)]
+        let entry: EntryPoint? = rootOnly ? nil : try network.entryPoint()
+        if let entry {
+            let balance: UInt256 = try await interruptible { try await pay(address, through: entry, of: network) }
+            say("\(address) has \(balance.formattedKLAY) at the \(entry.name)")
+            for key in ["balance", "\(entry.name)Balance"] { fields[key] = .string(balance.description) }
+            if entry.chains.contains(network.record.chainID) { return .object(fields) }
+        }
+        let balance = try await interruptible { () throws(TestnetError) in try await network.fund(address, with: peb) }
+        say("\(address) has \(balance.formattedKLAY)\(entry == nil ? "" : " on the root chain")")
+        fields["balance"] = .string(balance.description)
+        return .object(fields)
+    }
+
+    private func pay(_ address: Address, through entry: EntryPoint, of network: LocalNetwork) async throws -> UInt256 {
+        let chain: ChainClient = entry.client
+        do throws(TestnetError) { try await Faucet(network, on: chain).pay([(address, amount.peb)]) } catch {
+            guard !Task.isCancelled else { throw error }
+            throw TestnetError.operation(
+                "cannot pay through the \(entry.name) (--root-only leaves it out)", reason: error.description)
+        }
+        return try await chain.balance(of: address)
     }
 }

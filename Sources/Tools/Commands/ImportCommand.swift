@@ -41,7 +41,9 @@ struct ImportCommand: AsyncParsableCommand {
             valueName: "file"))
     var state: String?
 
-    @Option(help: ArgumentHelp("The address to serve JSON-RPC on.", valueName: "host:port"))
+    @Option(
+        name: [.customLong("listen"), .long],
+        help: ArgumentHelp("The address to serve JSON-RPC on.", valueName: "host:port"))
     var rpc = "127.0.0.1:8545"
 
     @Option(

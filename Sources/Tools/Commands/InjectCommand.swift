@@ -24,9 +24,11 @@ struct InjectCommand: AsyncParsableCommand {
             Example: `\(Invocation.testnet("inject wrong-state-root --level P --wait 10s"))`
             """)
 
-    @Argument(help: "The name of the fault (see --list), custom, or random.")
+    @Argument(help: "The name of the fault (see --list), custom, or random.", completion: .faults)
     var fault: String?
-    @Option(help: ArgumentHelp("The faulty node (default: the proposer of the block).", valueName: "name"))
+    @Option(
+        help: ArgumentHelp("The faulty node (default: the proposer of the block).", valueName: "name"),
+        completion: .processes)
     var node: String?
     @Option(help: "A block number, or +N for the Nth block from now (default: +2).")
     var height: HeightArgument?
@@ -34,9 +36,12 @@ struct InjectCommand: AsyncParsableCommand {
     var level: String?
     @Option(help: "The consensus round, at most 4 (default: depends on the fault).")
     var round: UInt64?
-    @Option(help: "Selects a variant of the fault. The same seed gives the same variant.")
+    @Option(
+        help: ArgumentHelp("Selects a variant of the fault. The same seed gives the same variant.", valueName: "number")
+    )
     var seed: UInt64 = 0
     @Option(
+        defaultAsFlag: DurationArgument.defaultWait, parsing: .next,
         help: ArgumentHelp(
             "Wait up to this long after the fault occurs, such as 10s, and report which nodes detected it.",
             valueName: "time"))
@@ -46,11 +51,11 @@ struct InjectCommand: AsyncParsableCommand {
             "With --wait: which honest nodes must detect the fault (default: any, which includes validators).",
             valueName: "nodes"))
     var require: RequirementArgument?
-    @Flag(help: "With --wait or --dry-run: print the result as a JSON object.")
+    @Flag(help: "Print the result as JSON.")
     var json = false
     @Flag(help: "List the faults that can be injected.")
     var list = false
-    @Flag(name: [.long, .customLong("cancel")], help: "Cancel all injected faults that have not started yet.")
+    @Flag(name: [.customLong("cancel"), .long], help: "Cancel all injected faults that have not started yet.")
     var callOff = false
     @OptionGroup var edits: FaultFileOptions
 
@@ -77,18 +82,29 @@ struct InjectCommand: AsyncParsableCommand {
         guard wait.map({ $0.duration > .zero }) ?? true else {
             throw ValidationError("--wait: expected more than 0")
         }
-        guard !json || wait != nil || dryRun else { throw ValidationError("--json requires --wait") }
+
         guard require == nil || wait != nil else { throw ValidationError("--require needs --wait") }
         guard name != nil || wait == nil else { throw ValidationError("--wait requires a fault name") }
     }
 
     func run() async throws {
         if list {
+            guard !json else {
+                return sayJSON(
+                    .array(
+                        Injection.Fault.builtIn.map {
+                            [
+                                "name": .string($0.rawValue), "levels": .texts($0.levels.map(\.rawValue)),
+                                "summary": .string($0.summary),
+                            ]
+                        }))
+            }
             for line in Reports.faultKinds(Injection.Fault.builtIn.map(FaultLab.Kind.init)) { say(line) }
             say("\nFault files, which --print shows:")
             for file in FaultFile.shipped { say("  \(file.name): \(try FaultFile(file).settings["summary"] ?? "")") }
         } else if callOff {
             let count = try await FaultLab(try options.network()).callOff()
+            guard !json else { return sayJSON(["cancelled": .count(count)]) }
             say(count == 0 ? "no pending fault to cancel" : "cancelled \(count.counted("fault"))")
         } else if let name {
             if printsFile {
@@ -109,6 +125,12 @@ struct InjectCommand: AsyncParsableCommand {
         let (fault, order, network, lookout) = try await prepare(name)
         let isIdle = try await network.waitsForTransactions()
         let scheduled = try await FaultLab(network).inject(order)
+        guard !json else {
+            return sayJSON([
+                "fault": .string(name), "level": .string(scheduled.level), "height": .count(scheduled.height),
+                "round": .count(scheduled.round),
+            ])
+        }
         say(Self.announcement(fault, order.custom, scheduled))
         if isIdle, !scheduled.isAtOnce { say("this chain reaches that block only with transactions or evm_mine") }
         let proof =

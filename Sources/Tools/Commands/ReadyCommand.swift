@@ -1,10 +1,11 @@
 import ArgumentParser
 import ChainClient
 import Configuration
+import JSON
 import Launcher
 
 /// `node ready --config FILE`: for whatever looks after containers and services, which knows a node by its command.
-struct ReadyCommand: AsyncParsableCommand {
+struct ReadyCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "ready", abstract: "Check whether a running node is ready to serve clients.",
         discussion:
@@ -12,14 +13,15 @@ struct ReadyCommand: AsyncParsableCommand {
             + "health check.")
 
     @OptionGroup var configuration: ConfigurationOption
+    @OptionGroup var format: FormatOptions
 
-    func run() async throws {
+    func result() async throws -> JSONTree {
         let settings = try configuration.settings()
         let client = RPCClient(settings.rpc)
         defer { client.close() }
         let hindrances = try await client.hindrances()
         for hindrance in hindrances { say(hindrance) }
-        guard hindrances.isEmpty else { throw ExitCode.failure }
-        say("\(settings.name) is ready")
+        if hindrances.isEmpty { say("\(settings.name) is ready") }
+        return try verdict(hindrances.isEmpty, ["reasons": .texts(hindrances)])
     }
 }

@@ -31,7 +31,7 @@ package struct RootCommand: AsyncParsableCommand {
     }
 
     /// The sections that features start, in the order of the feature list.
-    private static var featureGroups: [CommandGroup] {
+    static var featureGroups: [CommandGroup] {
         var names = Set((coreGroups + [otherGroup]).map(\.name))
         return Feature.installed.flatMap(\.commands).map(\.section).filter { names.insert($0).inserted }
             .map { CommandGroup(name: $0, subcommands: Feature.commands(in: $0)) }
@@ -41,7 +41,8 @@ package struct RootCommand: AsyncParsableCommand {
         CommandGroup(
             name: "Other",
             subcommands: [
-                ExampleCommand.self, RunCommand.self, ContinueCommand.self, ReadyCommand.self, ImportCommand.self,
+                ExampleCommand.self, CompletionsCommand.self, RunCommand.self, ContinueCommand.self, ReadyCommand.self,
+                ImportCommand.self,
                 FollowCommand.self, RemoveAfterCommand.self,
             ] + Feature.commands(in: "Other") + [BenchCommand.self, TestnetCommand.self])
     }
@@ -57,7 +58,10 @@ package struct RootCommand: AsyncParsableCommand {
         Invocation.begin(isAnvil ? (try? ThisProgram.path()) : CommandLine.arguments.first)
         OpenFiles.raiseLimit()
         do {
-            let words = try CommandPath.resolve(arguments, from: Self.self)
+            if [[], ["help"], ["--help"], ["-h"]].contains(arguments) { return say(HelpText.overview) }
+            let words: [String] =
+                arguments == ["help", "all"] ? ["--help"] : try CommandPath.resolve(arguments, from: Self.self)
+            try ValueHint.checkWait(in: words)
             try await run(try await asyncParseAsRoot(words))
         } catch let unknown as UnknownCommand {
             Console.complain("Error: \(unknown)\n")
@@ -65,7 +69,11 @@ package struct RootCommand: AsyncParsableCommand {
         } catch {
             let (text, code) = (fullMessage(for: error), exitCode(for: error))
             // Help is what was asked for; all else is a complaint.
-            if !text.isEmpty { code.isSuccess ? Console.print(text) : Console.complain(text + "\n") }
+            if !text.isEmpty {
+                code.isSuccess
+                    ? Console.print(HelpText.withoutOlderSpellings(text))
+                    : Console.complain(ValueHint.added(to: text, about: arguments) + "\n")
+            }
             exit(withError: code)
         }
     }

@@ -96,6 +96,19 @@ extension ServiceFleet {
 
     // MARK: Processes
 
+    /// For `Feature.services`.
+    package static func processes(of network: LocalNetwork) throws -> [NetworkProcess] {
+        try kind.folders(in: network.folder.path).map { node in
+            // Health reports a damaged file, which must not keep anybody from reading the log or stopping the service.
+            NetworkProcess(
+                NodeProcess(node.directoryName, in: network.folder), url: (try? node.endpoints())?.url,
+                isDisabled: node.isDisabled
+            ) {
+                try await Self(network: network, executable: $0).start([node])
+            }
+        }
+    }
+
     /// Returns when they are ready.
     package func start(_ starting: [ServiceFolder]) async throws {
         try network.requireOwnProcesses(to: "start \(Self.kind.noun)s")

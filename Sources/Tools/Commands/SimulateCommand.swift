@@ -10,7 +10,7 @@ import Simulator
 import Synchronization
 
 /// `node simulate --seed N`: runs of the whole network, each drawn from a number.
-struct SimulateCommand: AsyncParsableCommand {
+struct SimulateCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "simulate", abstract: "Run a deterministic simulation of a network and print the result.",
         discussion: """
@@ -21,11 +21,13 @@ struct SimulateCommand: AsyncParsableCommand {
 
     @Option(
         name: .customLong("seed"),
-        help: "Random seed of the run (default: 1, or the scenario's seed).")
+        help: ArgumentHelp("Random seed of the run (default: 1, or the scenario's seed).", valueName: "number"))
     var chosenSeed: UInt64?
     var seed: UInt64 { chosenSeed ?? 1 }
 
-    @Option(help: "Number of consecutive seeds to run, starting at --seed.")
+    @Option(
+        name: [.customLong("seeds"), .long],
+        help: ArgumentHelp("Number of consecutive seeds to run, starting at --seed.", valueName: "count"))
     var count: UInt64 = 1
 
     @Option(help: "Number of seeds to run in parallel, one per thread.")
@@ -94,6 +96,7 @@ struct SimulateCommand: AsyncParsableCommand {
 
     @Flag(help: "Print only failures, progress and the summary.")
     var quiet = false
+    @OptionGroup var format: FormatOptions
 
     /// Blocks of one run with --honest.
     static let blocksPerSeed: UInt64 = 250
@@ -105,7 +108,7 @@ struct SimulateCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard count >= 1, seed.addingReportingOverflow(count - 1).overflow == false else {
-            throw ValidationError("--count must be at least 1, and the last seed must be below 2^64")
+            throw ValidationError("--seeds must be at least 1, and the last seed must be below 2^64")
         }
         guard (1...Self.jobsMax).contains(jobs) else {
             throw ValidationError("--jobs must be between 1 and \(Self.jobsMax)")
@@ -123,12 +126,12 @@ struct SimulateCommand: AsyncParsableCommand {
         ].filter(\.0).map(\.1)
         if let name = protocols.first, others || protocols.count > 1 {
             throw ValidationError(
-                "--\(name) can only be combined with --seed, --count, --jobs, --trace, "
+                "--\(name) can only be combined with --seed, --seeds, --jobs, --trace, "
                     + "--fail-fast and --quiet")
         }
         guard !combined || !(conspiracy || honest || family || !protocols.isEmpty || small || scenario != nil) else {
             throw ValidationError(
-                "--combined can only be used with --seed, --count, --jobs, --trace, --fail-fast, --require-coverage "
+                "--combined can only be used with --seed, --seeds, --jobs, --trace, --fail-fast, --require-coverage "
                     + "and --quiet")
         }
         guard scenario == nil || (count == 1 && blocks == nil && !conspiracy && !honest && !family && !small) else {
@@ -142,7 +145,7 @@ struct SimulateCommand: AsyncParsableCommand {
         guard blocks == nil || honest else { throw ValidationError("--blocks requires --honest") }
     }
 
-    func run() async throws {
+    func result() async throws -> JSONTree {
         if let file = scenario { return try runLab(file) }
         let fault: FaultDefinition? =
             edits.isGiven
@@ -168,14 +171,18 @@ struct SimulateCommand: AsyncParsableCommand {
             say("\(tally)")
             say("\(seconds.rounded(toPlaces: 1)) s, \((Double(tally.seeds) / seconds).rounded(toPlaces: 1)) seeds/s")
         }
-        guard tally.failed.isEmpty else {
+        if !tally.failed.isEmpty {
             say("failed seeds: \(tally.failed.map { "\($0.seed)" }.joined(separator: " "))")
             if !small, !first || mutate, named.isEmpty {
                 try tally.failed.prefix(Self.smallMax).forEach { try explain($0.seed, fault) }
             }
-            throw ExitCode(1)
         }
-        guard !reachAll || tally.isCovered else { throw ExitCode(1) }
+        let failed: [JSONTree] = tally.failed.map {
+            ["seed": .string("\($0.seed)"), "violation": .string("\($0.violation)")]
+        }
+        return try verdict(
+            failed.isEmpty && (!reachAll || tally.isCovered),
+            ["seeds": .count(tally.seeds), "blocks": .count(tally.blocks), "failed": .array(failed)])
     }
 
     /// The names of the simulations that the options select in place of the council's.
@@ -209,7 +216,7 @@ struct SimulateCommand: AsyncParsableCommand {
         say("  run its fault on real processes with: \(Invocation.testnet("inject --file \(path) --seed \(seed)"))")
     }
 
-    private func runLab(_ file: String) throws {
+    private func runLab(_ file: String) throws -> JSONTree {
         var scenario = try Scenario(at: file, vocabulary: Feature.scenarioVocabulary)
         if let chosenSeed { scenario.seed = chosenSeed }
         let (assessment, events) = try Simulation.run(scenario, keepsTrace: trace)
@@ -218,7 +225,8 @@ struct SimulateCommand: AsyncParsableCommand {
         for proof in assessment.proofs { say("proof \(proof.kind) \(proof.rule), \(proof.byteCount.counted("byte"))") }
         assessment.reasons.forEach { say($0) }
         say("\(assessment.scenario.name): \(assessment.isGreen ? "green" : "red")")
-        guard assessment.isGreen else { throw ExitCode(1) }
+        return try verdict(
+            assessment.isGreen, ["scenario": .string(scenario.name), "reasons": .texts(assessment.reasons)])
     }
 
     func scenario(_ seed: Seed, _ fault: FaultDefinition? = nil) -> SimulatedScenario {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Configuration
+import JSON
 import Launcher
 
 struct SnapshotCommand: AsyncParsableCommand {
@@ -8,37 +9,41 @@ struct SnapshotCommand: AsyncParsableCommand {
         subcommands: [SaveSnapshotCommand.self, ListSnapshotsCommand.self, RestoreSnapshotCommand.self])
 }
 
-struct SaveSnapshotCommand: AsyncParsableCommand {
+struct SaveSnapshotCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "save", abstract: "Copy the network to its snapshots directory, without stopping it.")
 
     @Argument(help: "The name of the snapshot.")
     var name: String
     @OptionGroup var options: FolderOptions
+    @OptionGroup var format: FormatOptions
 
-    func run() async throws {
+    func result() async throws -> JSONTree {
         try options.network().requireOwnProcesses(to: "copy the nodes' data")
         try Snapshots.requireRoot(options.folder)
         let entry: Snapshots.Entry = try await options.folder.whileShardsAreLocked {
             try Snapshots(options.folder).save(name)
         }
         say("saved \(name) at block \(entry.height)")
+        return entry.json
     }
 }
 
-struct ListSnapshotsCommand: AsyncParsableCommand {
+struct ListSnapshotsCommand: ResultCommand {
     static let configuration = CommandConfiguration(commandName: "list", abstract: "List the snapshots, oldest first.")
 
     @OptionGroup var options: FolderOptions
+    @OptionGroup var format: FormatOptions
 
-    func run() async throws {
+    func result() async throws -> JSONTree {
         _ = try options.network()
         let entries = try Snapshots(options.folder).list()
         for line in Reports.snapshots(entries.map { ($0.name, $0.height, $0.savedAt) }) { say(line) }
+        return .array(entries.map(\.json))
     }
 }
 
-struct RestoreSnapshotCommand: AsyncParsableCommand {
+struct RestoreSnapshotCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore", abstract: "Restore a snapshot, replacing the network or as a second network.",
         discussion: "All blocks after the snapshot are lost, unless --to names another directory.")
@@ -52,7 +57,10 @@ struct RestoreSnapshotCommand: AsyncParsableCommand {
             "The JSON-RPC port of the first node; 0 picks free ports (default with --to).", valueName: "port"))
     var basePort: Int?
     @OptionGroup var program: ExecutableOptions
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var place: FolderOptions
+    @OptionGroup var format: FormatOptions
+
+    private var options: FolderOptions { place.withoutSearch }
 
     func validate() throws {
         if let basePort, basePort != 0, !(1_024...TestnetManifest.basePortMax).contains(basePort) {
@@ -65,13 +73,13 @@ struct RestoreSnapshotCommand: AsyncParsableCommand {
         }
     }
 
-    func run() async throws {
+    func result() async throws -> JSONTree {
         let target = to.map { NetworkFolder($0) } ?? options.folder
         let height = try await Snapshots(options.folder).restore(name, to: target)
         var wishes = Up.Wishes()
         wishes.basePort = basePort ?? (to == nil ? nil : 0)
         if wishes.basePort == 0 {
-            wishes.basePort = try Up.Wishes.freeBasePort(nodes: target.record().nodes.count)
+            wishes.basePort = try target.freeBasePort(nodes: target.record().nodes.count)
         }
         let (up, wanted) = (Up(target, executable: try program.path()), wishes)
         let network: LocalNetwork
@@ -87,5 +95,10 @@ struct RestoreSnapshotCommand: AsyncParsableCommand {
         for hook in Feature.installed.compactMap(\.afterUp) { try await hook(network, false) }
         try await ChildStarter(executable: try program.path(), movesPorts: to != nil).start(below: network, report: say)
         say("restored \(name) at block \(height): \(network.record.nodes.first?.url ?? "")")
+        return ["name": .string(name), "height": .count(height), "network": try network.overview()]
     }
+}
+
+extension Snapshots.Entry {
+    fileprivate var json: JSONTree { ["name": .string(name), "height": .count(height), "savedAt": .count(savedAt)] }
 }

@@ -37,7 +37,7 @@ struct FaultShowCommand: AsyncParsableCommand {
     }
 }
 
-struct FaultSaveCommand: AsyncParsableCommand {
+struct FaultSaveCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "save",
         abstract: "Save a fault proof to a file that `\(Invocation.name) verify-fault` can check on any machine.")
@@ -49,16 +49,21 @@ struct FaultSaveCommand: AsyncParsableCommand {
     @Flag(help: "Include the genesis, so that the proof can be verified without a genesis file.")
     var bundle = false
     @OptionGroup var options: FolderOptions
+    @OptionGroup var format: FormatOptions
 
-    func run() async throws {
+    func result() async throws -> JSONTree {
         let network = try options.network()
         let (id, evidence) = try await FaultLab(network).evidence(id)
+        let saved: JSONTree = [
+            "id": .string("\(id)"), "file": .string(file), "genesisHash": .string(network.record.genesisHash.hex),
+        ]
         guard bundle else {
             try SettingsFile.write(evidence, to: file)
             say("wrote proof \(id) to \(file) (\(evidence.count.counted("byte")))")
             let genesis = Invocation.quoted(network.folder.genesisPath)
             let check = Invocation.alone("verify-fault \(Invocation.quoted(file)) --genesis \(genesis)")
-            return say("to verify it offline: \(check)")
+            say("to verify it offline: \(check)")
+            return saved
         }
         let genesis = try GenesisFile(file: network.folder.genesisPath).genesis
         var whole = try FaultBundle(checking: evidence)
@@ -72,16 +77,17 @@ struct FaultSaveCommand: AsyncParsableCommand {
                 + "of them for the proof)")
         let check = "verify-fault \(Invocation.quoted(file)) --genesis-hash \(genesis.hash)"
         say("to verify it on any machine: \(Invocation.alone(check))")
+        return saved
     }
 }
 
-struct LoadCommand: AsyncParsableCommand {
+struct LoadCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "load", abstract: "Send transactions at a given rate and measure throughput and latency.")
 
     @Option(help: "Transactions per second, spread over the validators; 0 sends as many as blocks can include.")
     var tps = 500.0
-    @Option(help: "How long to send transactions.")
+    @Option(help: ArgumentHelp("How long to send transactions.", valueName: "time"))
     var duration = DurationArgument(.seconds(30))
     @Option(
         help:
@@ -107,6 +113,7 @@ struct LoadCommand: AsyncParsableCommand {
             valueName: "exponent"))
     var zipf: Double?
     @OptionGroup var options: FolderOptions
+    @OptionGroup var format: FormatOptions
 
     func validate() throws {
         guard tps >= 0, tps <= 1_000_000 else { throw ValidationError("--tps: expected 0 to 1,000,000, found \(tps)") }
@@ -137,23 +144,23 @@ struct LoadCommand: AsyncParsableCommand {
         return LoadOptions.Call(contract, input)
     }
 
-    func run() async throws {
+    func result() async throws -> JSONTree {
         var load = LoadOptions(
             transfersPerSecond: tps > 0 ? tps : nil, duration: duration.duration,
             kind: LoadOptions.Kind(rawValue: kind) ?? .transfer, senders: senders)
         (load.call, load.crossingPercent, load.zipfExponent) = (try call(), crossing, zipf)
+        let summary: LoadSummary = try await send(load)
+        for line in summary.lines { say(line) }
+        return try verdict(summary.hasSucceeded, summary.fields)
+    }
+
+    private func send(_ load: LoadOptions) async throws -> LoadSummary {
         for hook in Feature.installed.compactMap(\.load) {
-            guard let (lines, hasSucceeded) = try await hook(options.network(), load) else { continue }
-            for line in lines { say(line) }
-            guard hasSucceeded else { throw ExitCode.failure }
-            return
+            if let summary = try await hook(options.network(), load) { return summary }
         }
         guard crossing == nil, zipf == nil else {
             throw ValidationError("--crossing and --zipf require a network with shards")
         }
-        let report = try await LoadGenerator(try options.network(), load).run { say($0) }
-        for line in report.lines { say(line) }
-        // A transfer that was taken and never came is the network's failure, and the command's.
-        guard report.included == report.sent, report.failedCount == 0, report.sent > 0 else { throw ExitCode.failure }
+        return LoadSummary(try await LoadGenerator(try options.network(), load).run { say($0) })
     }
 }

@@ -1,8 +1,10 @@
 import ArgumentParser
+import ChainClient
 import Coordination
+import JSON
 import Launcher
 
-struct PartitionCommand: AsyncParsableCommand {
+struct PartitionCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "partition", abstract: "Partition the network by cutting the links between groups of nodes.",
         discussion: """
@@ -16,6 +18,7 @@ struct PartitionCommand: AsyncParsableCommand {
     @Argument(parsing: .remaining, help: "Groups of comma-separated node names, with / between the groups.")
     var sides: [String]
     @OptionGroup var options: FolderOptions
+    @OptionGroup var format: FormatOptions
 
     private var parsed: [[String]] {
         sides.joined(separator: " ").split(separator: "/").map { side in
@@ -29,17 +32,18 @@ struct PartitionCommand: AsyncParsableCommand {
         }
     }
 
-    func run() async throws {
+    func result() async throws -> JSONTree {
         let network = try options.network()
         let cut = try await Links(network).partition(parsed)
         say("cut: \(cut.map(\.description).joined(separator: " "))")
         say(
             "\(network.command("status")) shows which nodes can still seal blocks, and \(network.command("heal")) "
                 + "restores the links")
+        return ["cut": .texts(cut.map(\.description))]
     }
 }
 
-struct DelayCommand: AsyncParsableCommand {
+struct DelayCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "delay", abstract: "Add latency to the links between nodes.",
         discussion: """
@@ -51,13 +55,14 @@ struct DelayCommand: AsyncParsableCommand {
 
     @Argument(help: "One link (cn1-cn2), all links of one node (cn1), or all.")
     var links: LinksArgument
-    @Argument(help: "The delay in each direction, such as 200ms or 1s; at most 60s.")
+    @Argument(help: ArgumentHelp("The delay in each direction, such as 200ms or 1s; at most 60s.", valueName: "time"))
     var delay: DurationArgument
-    @Option(help: "The maximum extra delay, chosen at random for each message.")
+    @Option(help: ArgumentHelp("The maximum extra delay, chosen at random for each message.", valueName: "time"))
     var jitter = DurationArgument(.zero)
-    @Option(help: "The seed for the jitter. The same seed gives the same delays.")
+    @Option(help: ArgumentHelp("The seed for the jitter. The same seed gives the same delays.", valueName: "number"))
     var seed: UInt64 = 0
     @OptionGroup var options: FolderOptions
+    @OptionGroup var format: FormatOptions
 
     func validate() throws {
         guard delay.duration + jitter.duration <= .seconds(60) else {
@@ -65,31 +70,40 @@ struct DelayCommand: AsyncParsableCommand {
         }
     }
 
-    func run() async throws {
+    func result() async throws -> JSONTree {
         let network = try options.network()
         let edges = try await Links(network).delay(
             links.choice, by: delay.duration, jitter: jitter.duration, seed: seed)
         let names = edges.map(\.description).joined(separator: " ")
-        guard delay.duration + jitter.duration > .zero else { return say("no delay on \(names)") }
-        let more = jitter.duration > .zero ? " plus up to \(jitter.defaultValueDescription) of jitter" : ""
+        let result: JSONTree = [
+            "links": .texts(edges.map(\.description)), "delay": .string("\(delay)"), "jitter": .string("\(jitter)"),
+        ]
+        guard delay.duration + jitter.duration > .zero else {
+            say("no delay on \(names)")
+            return result
+        }
+        let more = jitter.duration > .zero ? " plus up to \(jitter) of jitter" : ""
         say(
-            "messages on \(names) are delayed by \(delay.defaultValueDescription)\(more); \(network.command("heal")) "
+            "messages on \(names) are delayed by \(delay)\(more); \(network.command("heal")) "
                 + "removes the delay")
+        return result
     }
 }
 
-struct HealCommand: AsyncParsableCommand {
+struct HealCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "heal", abstract: "Remove all partitions and delays.")
 
     @OptionGroup var options: FolderOptions
+    @OptionGroup var format: FormatOptions
 
-    func run() async throws {
+    func result() async throws -> JSONTree {
         let network: LocalNetwork = try options.network()
         try await Links(network).heal()
         let absent: [Absence] =
             try await interruptible { () throws(TestnetError) in try await network.barrier()?.absent } ?? []
         say("all links are restored" + (absent.isEmpty ? "" : ", except to \(absent.text)"))
+        return ["absent": absent.json]
     }
 }
 

@@ -1,10 +1,11 @@
 import ArgumentParser
 import Chain
 import Configuration
+import JSON
 import Launcher
 import Primitives
 
-struct AddCommand: AsyncParsableCommand {
+struct AddCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "add", abstract: "Add validators or rangers to a running network.",
         discussion: """
@@ -14,9 +15,12 @@ struct AddCommand: AsyncParsableCommand {
 
     enum Role: String, ExpressibleByArgument, CaseIterable {
         case council, validator, ranger
+
+        static let allValueStrings: [String] = ["validator", "ranger"]
+        static let allValueDescriptions: [String: String] = [:]
     }
 
-    @Argument(help: "The role of the node; council and validator mean the same.")
+    @Argument(help: "The role of the node.")
     var role: Role
     @Argument(help: "An existing node to add to the council, such as a ranger.")
     var node: String?
@@ -24,6 +28,7 @@ struct AddCommand: AsyncParsableCommand {
     var count = 1
     @OptionGroup var program: ExecutableOptions
     @OptionGroup var options: FolderOptions
+    @OptionGroup var format: FormatOptions
 
     func validate() throws {
         guard (1...TestnetManifest.councilMax).contains(count) else {
@@ -31,37 +36,42 @@ struct AddCommand: AsyncParsableCommand {
         }
         guard node == nil || (role != .ranger && count == 1) else {
             throw ValidationError(
-                "a node name is allowed only with `add validator` or `add council`, and without --count")
+                "a node name is allowed only with `add validator` , and without --count")
         }
     }
 
-    func run() async throws {
+    func result() async throws -> JSONTree {
         let hooks = Feature.installed.compactMap(\.membership)
         let membership = Membership(try options.network(), executable: try program.path(), hooks: hooks) { say($0) }
-        try await interruptible { () throws(TestnetError) in
-            var membership = membership
+        return try await interruptible { () throws(TestnetError) -> JSONTree in
+            var (membership, all): (Membership, [JSONTree]) = (membership, [])
             for _ in 0..<(node == nil ? count : 1) {
                 let added: NodeRecord =
                     if let node { try await membership.join(node) } else { try await membership.add(NodeRole(role)) }
                 try await LocalNetwork(options.folder).barrier(through: added)
                 say(added.place)
+                all.append(added.json)
             }
+            return ["added": .array(all)]
         }
     }
 }
 
-struct RemoveCommand: AsyncParsableCommand {
+struct RemoveCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove",
         abstract: "Remove nodes from a running network. Validators are voted out first.",
         discussion: "The nodes are stopped, and their directories are deleted, including keys, data and logs.")
 
-    @Argument(help: "Node names, such as cn4 or rn2, or the address of a validator that runs outside this network.")
+    @Argument(
+        help: "Node names, such as cn4 or rn2, or the address of a validator that runs outside this network.",
+        completion: .processes)
     var nodes: [String]
     @OptionGroup var program: ExecutableOptions
     @OptionGroup var options: FolderOptions
+    @OptionGroup var format: FormatOptions
 
-    func run() async throws {
+    func result() async throws -> JSONTree {
         let hooks = Feature.installed.compactMap(\.membership)
         let membership = Membership(try options.network(), executable: try program.path(), hooks: hooks) { say($0) }
         try await interruptible { () throws(TestnetError) in
@@ -70,10 +80,11 @@ struct RemoveCommand: AsyncParsableCommand {
             try membership.check(nodes)
             for node in nodes { try await membership.remove(node) }
         }
+        return ["removed": .texts(nodes)]
     }
 }
 
-struct VoteCommand: AsyncParsableCommand {
+struct VoteCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "vote", abstract: "Change a chain parameter by a council vote.",
         discussion: ChainParameter.allCases.map { "\($0.name): \($0.meaning)." }.joined(separator: "\n\n")
@@ -90,6 +101,7 @@ struct VoteCommand: AsyncParsableCommand {
     var height: HeightArgument?
     @OptionGroup var program: ExecutableOptions
     @OptionGroup var options: FolderOptions
+    @OptionGroup var format: FormatOptions
 
     private var known: ChainParameter? { ChainParameter(name: parameter) }
 
@@ -103,12 +115,17 @@ struct VoteCommand: AsyncParsableCommand {
         }
     }
 
-    func run() async throws {
-        guard let known, let values = known.values(named: value) else { return }
+    func result() async throws -> JSONTree {
+        guard let known, let values = known.values(named: value) else {
+            preconditionFailure("`validate` has checked them")
+        }
         let membership = Membership(try options.network(), executable: try program.path()) { say($0) }
-        try await interruptible { () throws(TestnetError) in
+        let first: Height = try await interruptible { () throws(TestnetError) in
             try await membership.set(known, to: values, from: height?.wish)
         }
+        return [
+            "parameter": .string(known.name), "values": .texts(values), "height": first == 0 ? .null : .count(first),
+        ]
     }
 }
 

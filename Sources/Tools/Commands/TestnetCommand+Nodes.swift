@@ -31,12 +31,24 @@ struct StatusCommand: AsyncParsableCommand {
         let network = try options.network()
         let health = check ? await NetworkHealth.settled(of: network) : await NetworkHealth(of: network)
         let (statuses, condition) = (health.statuses, health.condition)
+        // Processes on other hosts cannot be seen from here.
+        let services: [NetworkProcess] = network.record.hosts == nil ? try network.services() : []
         if json {
-            var fields = ["health": health.report.json]
+            var fields: [String: JSONTree] = [
+                "health": health.report.json, "services": .array(services.map(\.json)),
+                "childChains": .texts(network.folder.descendants.map(\.name)),
+            ]
             for hook in Feature.installed.compactMap(\.statusFields) { fields.merge(await hook(network)) { $1 } }
             sayJSON(.array(statuses.map { $0.json(in: condition, adding: fields) }))
         } else {
             for line in Reports.status(statuses, condition, of: network) { say(line) }
+            var table: Table = Table("SERVICE", "STATE", "PID", "URL")
+            for one in services {
+                table.add(
+                    one.name, one.isDisabled ? "disabled" : one.process.state.rawValue,
+                    one.processID.map(String.init) ?? "-", one.url ?? "-")
+            }
+            if !services.isEmpty { for line in [""] + table.lines + [""] { say(line) } }
             for hook in Feature.installed.compactMap(\.statusLines) {
                 for line in await hook(network) { say(line) }
             }
@@ -60,9 +72,9 @@ struct WatchCommand: AsyncParsableCommand {
 
 struct LogsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "logs", abstract: "Print the last lines of the nodes' logs.")
+        commandName: "logs", abstract: "Print the last lines of the logs of nodes and services.")
 
-    @Argument(help: "The name of a node (default: all nodes).")
+    @Argument(help: "A node or a service, such as cn1, router or alice (default: all).", completion: .processes)
     var node: String?
     @Flag(name: .shortAndLong, help: "Keep printing new lines until Ctrl-C.")
     var follow = false
@@ -77,70 +89,73 @@ struct LogsCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let logs = try LogFollow(try options.network(), names: node.map { [$0] } ?? [])
+        let network: LocalNetwork = try options.network()
+        let logs: LogFollow = LogFollow(
+            network, of: try (node.map(network.processes(named:)) ?? network.processes()).map(\.process))
         await logs.run(lines: lines, follow: follow)
     }
 }
 
-struct StopCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(commandName: "stop", abstract: "Stop a node.")
+struct StopCommand: ResultCommand {
+    static let configuration = CommandConfiguration(commandName: "stop", abstract: "Stop a node or a service.")
 
-    @OptionGroup var target: NodeOptions
+    @OptionGroup var target: ProcessOptions
+    @OptionGroup var format: FormatOptions
 
-    func run() async throws {
-        let (network, node) = try target.resolve()
-        let end = try await network.stop(node)
+    func result() async throws -> JSONTree {
+        let (network, node) = try target.resolve(to: "stop")
+        let end = try await network.stop(node.process)
         guard end != .wasNotRunning else { throw TestnetError.notRunning(node: node.name) }
         say(end.text(node.name))
+        return try target.json()
     }
 }
 
-struct StartCommand: AsyncParsableCommand {
+struct StartCommand: ResultCommand {
     static let configuration = CommandConfiguration(
-        commandName: "start", abstract: "Start a node and wait until it has caught up.")
+        commandName: "start", abstract: "Start a node or a service, and wait until it has caught up.")
 
     @OptionGroup var program: ExecutableOptions
-    @OptionGroup var target: NodeOptions
+    @OptionGroup var target: ProcessOptions
+    @OptionGroup var format: FormatOptions
 
-    func run() async throws {
-        let (network, node) = try target.resolve()
-        let isStarted = try await start(node, of: network, executable: try program.path())
-        guard !isStarted else { return say("\(node.name) is listening at \(node.url)") }
-        let isPaused = network.process(node).state == .paused
+    func result() async throws -> JSONTree {
+        let (network, node) = try target.resolve(to: "start")
+        guard node.process.state != .stopped else { return try await start(target, executable: program.path()) }
+        let isPaused = node.process.state == .paused
         say(
             "\(node.name) is "
                 + (isPaused ? "paused; resume it with \(network.command("resume \(node.name)"))" : "already running"))
+        return try target.json()
     }
 }
 
-struct RestartCommand: AsyncParsableCommand {
+struct RestartCommand: ResultCommand {
     static let configuration = CommandConfiguration(
-        commandName: "restart", abstract: "Restart a node and wait until it has caught up.")
+        commandName: "restart", abstract: "Restart a node or a service, and wait until it has caught up.")
 
     @OptionGroup var program: ExecutableOptions
-    @OptionGroup var target: NodeOptions
+    @OptionGroup var target: ProcessOptions
+    @OptionGroup var format: FormatOptions
 
-    func run() async throws {
-        let (network, node) = try target.resolve()
+    func result() async throws -> JSONTree {
+        let (network, node) = try target.resolve(to: "restart")
         let executable = try program.path()
-        say(try await network.stop(node).text(node.name))
-        _ = try await start(node, of: network, executable: executable)
-        say("\(node.name) is listening at \(node.url)")
+        say(try await network.stop(node.process).text(node.name))
+        return try await start(target, executable: executable)
     }
 }
 
-/// Starts a node, tells of its progress, and says so where it is left starting.
-private func start(_ node: NodeRecord, of network: LocalNetwork, executable: String) async throws -> Bool {
-    try await leavingRunning(node, of: network) { () throws(TestnetError) in
-        let isStarted: Bool = try await network.start(node, executable: executable) { say($0) }
-        if isStarted { try await network.barrier(through: node) }
-        return isStarted
-    }
+private func start(_ options: ProcessOptions, executable: String) async throws -> JSONTree {
+    let (network, target) = try options.resolve(to: "start")
+    try await leavingRunning(in: network) { try await target.start(executable) }
+    let started: JSONTree = try options.json()
+    say("\(target.name) is listening at \(started["url"]?.text ?? "-")")
+    return started
 }
 
-private func leavingRunning<Value: Sendable>(
-    _ node: NodeRecord, of network: LocalNetwork, _ work: @Sendable @escaping () async throws(TestnetError) -> Value
-) async throws -> Value {
+private func leavingRunning(in network: LocalNetwork, _ work: @Sendable @escaping () async throws -> Void) async throws
+{
     do {
         return try await interruptible(work)
     } catch TestnetError.late(let name, let awaited, let after, let log) {
@@ -150,7 +165,7 @@ private func leavingRunning<Value: Sendable>(
     }
 }
 
-struct ResyncCommand: AsyncParsableCommand {
+struct ResyncCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "resync",
         abstract: "Delete a node's data and sync the chain again from its peers.",
@@ -161,59 +176,71 @@ struct ResyncCommand: AsyncParsableCommand {
             """)
 
     @OptionGroup var program: ExecutableOptions
-    @OptionGroup var target: NodeOptions
+    @OptionGroup var target: ProcessOptions
+    @OptionGroup var format: FormatOptions
 
-    func run() async throws {
-        let (network, node) = try target.resolve()
+    func result() async throws -> JSONTree {
+        let network: LocalNetwork = try target.options.network()
+        let node: NodeRecord = try network.record.node(target.node)
         let executable = try program.path()
-        try await leavingRunning(node, of: network) { () throws(TestnetError) in
+        try await leavingRunning(in: network) {
             try await network.resync(node, executable: executable) { say($0) }
         }
         say("\(node.name) is listening at \(node.url) and syncing from its peers")
         if node.role == .council { say("it will resume voting as soon as that is safe") }
         say("to see its progress: \(Invocation.testnet("status", in: network.folder.path))")
+        return try target.json()
     }
 }
 
-struct KillCommand: AsyncParsableCommand {
+struct KillCommand: ResultCommand {
     static let configuration = CommandConfiguration(
-        commandName: "kill", abstract: "Kill a node (SIGKILL) to simulate a crash.")
+        commandName: "kill", abstract: "Kill a node or a service (SIGKILL) to simulate a crash.")
 
-    @OptionGroup var target: NodeOptions
+    @OptionGroup var target: ProcessOptions
+    @OptionGroup var format: FormatOptions
 
-    func run() async throws {
-        let (network, node) = try target.resolve()
-        guard try await network.kill(node) != .wasNotRunning else { throw TestnetError.notRunning(node: node.name) }
+    func result() async throws -> JSONTree {
+        let (network, node) = try target.resolve(to: "kill")
+        guard try await network.kill(node.process) != .wasNotRunning else {
+            throw TestnetError.notRunning(node: node.name)
+        }
         say("\(node.name) killed")
+        return try target.json()
     }
 }
 
-struct PauseCommand: AsyncParsableCommand {
+struct PauseCommand: ResultCommand {
     static let configuration = CommandConfiguration(
-        commandName: "pause", abstract: "Pause a node (SIGSTOP). It keeps its connections but does not respond.")
+        commandName: "pause",
+        abstract: "Pause a node or a service (SIGSTOP). It keeps its connections but does not respond.")
 
-    @OptionGroup var target: NodeOptions
+    @OptionGroup var target: ProcessOptions
+    @OptionGroup var format: FormatOptions
 
-    func run() async throws {
-        let (network, node) = try target.resolve()
-        try network.setPaused(true, node)
+    func result() async throws -> JSONTree {
+        let node: NetworkProcess = try target.resolve(to: "pause").target
+        try node.process.setPaused(true)
         say("\(node.name) paused")
+        return try target.json()
     }
 }
 
-struct ResumeCommand: AsyncParsableCommand {
+struct ResumeCommand: ResultCommand {
     static let configuration = CommandConfiguration(
-        commandName: "resume", abstract: "Resume a paused node (SIGCONT) and wait until it has caught up.")
+        commandName: "resume", abstract: "Resume a paused node or service (SIGCONT) and wait until it has caught up.")
 
-    @OptionGroup var target: NodeOptions
+    @OptionGroup var target: ProcessOptions
+    @OptionGroup var format: FormatOptions
 
-    func run() async throws {
-        let (network, node) = try target.resolve()
-        let wasPaused = network.process(node).state == .paused
+    func result() async throws -> JSONTree {
+        let (network, node) = try target.resolve(to: "resume")
+        let wasPaused = node.process.state == .paused
         try await interruptible { () throws(TestnetError) in
-            try await network.resume(node)
-            try await network.barrier(through: node)
+            if let record = node.node { try await network.resume(record) } else { try node.process.setPaused(false) }
+            try await network.barrier(through: node.node, includingServices: node.node == nil)
         }
         say("\(node.name) \(wasPaused ? "resumed" : "was not paused")")
+        return try target.json()
     }
 }

@@ -1,11 +1,13 @@
 import ArgumentParser
 import Chain
+import ChainClient
 import Configuration
 import Coordination
+import JSON
 import Launcher
 import Primitives
 
-struct RecoverCommand: AsyncParsableCommand {
+struct RecoverCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover",
         abstract: "Recover from an invalid sealed block or a fork by rolling back to the last good block.",
@@ -15,26 +17,28 @@ struct RecoverCommand: AsyncParsableCommand {
             """)
 
     @Flag(
-        name: [.long, .customLong("keep-validators")],
+        name: [.customLong("keep-validators"), .long],
         help: "Keep the guilty validators in the council, for example after an injected fault.")
     var keep = false
     @Flag(help: "Print what would be done, and change nothing.")
     var dryRun = false
     @OptionGroup var options: FolderOptions
+    @OptionGroup var format: FormatOptions
 
-    func run() async throws {
+    func result() async throws -> JSONTree {
         let network = try options.network()
         let way = NetworkRollback(network)
         try way.requireOwnDecision()
         guard let fault = try await way.fault() else {
-            return say("nothing to recover from: no node has halted because of a fault")
+            say("nothing to recover from: no node has halted because of a fault")
+            return ["recovered": false, "height": .null, "removed": .array([])]
         }
         let names = fault.signers.map(\.name).joined(separator: ", ")
         say("\(fault.reason)\(names.isEmpty ? "" : "; signed by \(names)")")
         guard keep || !fault.areAllMembers else {
             throw TestnetError.operation(
                 "no validator would be left in the council",
-                reason: "run \(network.command("recover --keep")) to keep all validators")
+                reason: "run \(network.command("recover --keep-validators")) to keep all validators")
         }
         let guilty = keep ? [] : fault.signers
         say("rolling back to block \(fault.lastGood)\(guilty.isEmpty ? "" : " and removing \(names) from the council")")
@@ -43,30 +47,33 @@ struct RecoverCommand: AsyncParsableCommand {
                 "warning: the child chain \(name) has the rules of an older version, and will receive no more "
                     + "messages. Withdraw its funds afterwards with \(Invocation.testnet("reset", in: child.path))\n")
         }
-        guard !dryRun else { return }
+        let removed: JSONTree = .texts(guilty.map(\.name))
+        guard !dryRun else { return ["recovered": false, "height": .count(fault.lastGood), "removed": removed] }
         let outcome = try await interruptible { () throws(TestnetError) in
             try await way.rollBack(from: fault.lastGood, without: guilty, keepsTransactions: true)
         }
         say("block \(outcome.height + 1) reached \(outcome.nodes) after \(outcome.duration.seconds(digits: 2)) s")
         outcome.tellOfTransactions()
         for node in guilty {
-            say("to add \(node.name) to the council again: \(network.command("add council \(node.name)"))")
+            say("to add \(node.name) to the council again: \(network.command("add validator \(node.name)"))")
         }
+        return .object(outcome.fields.merging(["recovered": true, "removed": removed]) { $1 })
     }
 }
 
-struct RollbackCommand: AsyncParsableCommand {
+struct RollbackCommand: ResultCommand {
     static let configuration = CommandConfiguration(
-        commandName: "rewind", abstract: "Roll back the chain to an earlier block and continue from there.",
-        discussion: "Stopped nodes roll back when they start again.", aliases: ["rollback"])
+        commandName: "rollback", abstract: "Roll back the chain to an earlier block and continue from there.",
+        discussion: "Stopped nodes roll back when they start again.", aliases: ["rewind"])
 
     @Argument(help: "The last block to keep.")
     var height: UInt64
     @Flag(help: "Return the transactions of the discarded blocks to the transaction pool.")
     var keepTransactions = false
     @OptionGroup var options: FolderOptions
+    @OptionGroup var format: FormatOptions
 
-    func run() async throws {
+    func result() async throws -> JSONTree {
         let way = NetworkRollback(try options.network())
         let (height, keeps) = (height, keepTransactions)
         let outcome = try await interruptible { () throws(TestnetError) in
@@ -75,10 +82,15 @@ struct RollbackCommand: AsyncParsableCommand {
         say(
             "rolled back to block \(outcome.height) on \(outcome.nodes) in \(outcome.duration.seconds(digits: 2)) s")
         outcome.tellOfTransactions()
+        return .object(outcome.fields)
     }
 }
 
 extension NetworkRollback.Outcome {
+    fileprivate var fields: [String: JSONTree] {
+        ["height": .count(height), "absent": absent.json, "keptTransactions": .count(transactions.1)]
+    }
+
     fileprivate var nodes: String {
         absent.isEmpty ? "every running node" : "every node except \(absent.text)"
     }

@@ -1,9 +1,10 @@
 import ArgumentParser
 import Configuration
+import JSON
 import Launcher
 import Primitives
 
-struct PrepareCommand: ParsableCommand {
+struct PrepareCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "prepare",
         abstract: "Create a network's directory without starting it, for containers and process supervisors.",
@@ -26,27 +27,32 @@ struct PrepareCommand: ParsableCommand {
     var kubernetes: String?
     @Option(help: ArgumentHelp("The container image that Kubernetes runs (default: firetower).", valueName: "name"))
     var image: String?
-    @OptionGroup var options: FolderOptions
+    @OptionGroup var genesis: GenesisOptions
+    @OptionGroup var place: FolderOptions
+    @OptionGroup var format: FormatOptions
+
+    private var options: FolderOptions { place.withoutSearch }
 
     func validate() throws {
         try checkShardCount(shards)
         guard image == nil || kubernetes != nil else { throw ValidationError("--image requires --kubernetes") }
     }
 
-    func run() throws {
+    func result() async throws -> JSONTree {
         var wishes = Up.Wishes()
         wishes.manifest = try manifest.map { try TestnetManifest(file: $0) }
-        wishes.shards = shards.map(UInt8.init)
+        (wishes.shards, wishes.genesis) = (shards.map(UInt8.init), genesis.choices)
         if containers || (kubernetes != nil && wishes.merged.shards != nil) {
             (wishes.hosts, wishes.rpcHost) = (.byName, Container.rpcHost)
         }
         let up = Up(options.folder, executable: try ThisProgram.path(), deadline: .zero)
         let network = try up.prepare(wishes) { say($0) }
         for line in Reports.nodes(network) { say(line) }
-        guard let kubernetes else { return }
+        guard let kubernetes else { return try network.overview() }
         let text = try Kubernetes(network, image: image ?? "firetower").yaml()
         try SettingsFile.write(Bytes(text.utf8), to: kubernetes, mode: 0o600)
         say("\nto start it in a cluster: kubectl apply --server-side -f \(Invocation.quoted(kubernetes))")
         say("\(kubernetes) contains the nodes' private keys: do not share it")
+        return try network.overview()
     }
 }

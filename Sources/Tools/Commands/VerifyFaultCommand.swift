@@ -5,13 +5,14 @@ import Configuration
 import Crypto
 import FaultProofs
 import Follower
+import JSON
 import Launcher
 import Platform
 import Primitives
 import SystemContracts
 
 /// `node verify-fault FILE [--genesis FILE | --genesis-hash 0x…]`: checks a fault proof with nothing but the genesis.
-struct VerifyFaultCommand: ParsableCommand {
+struct VerifyFaultCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "verify-fault", abstract: "Verify a fault proof offline, on any machine.",
         discussion: """
@@ -25,13 +26,14 @@ struct VerifyFaultCommand: ParsableCommand {
     @Argument(help: "The file that `\(Invocation.testnet("faults save"))` writes: raw bytes, or hex with 0x.")
     var file: String
 
-    @Option(help: "The genesis file of the chain that the proof is about.")
+    @Option(help: ArgumentHelp("The genesis file of the chain that the proof is about.", valueName: "file"))
     var genesis: String?
 
     @Option(help: "The hash of block 0 of that chain, if the file includes its genesis.")
     var genesisHash: String?
 
     @OptionGroup var client: ClientOption
+    @OptionGroup var format: FormatOptions
 
     func validate() throws {
         guard genesis == nil || genesisHash == nil else {
@@ -39,7 +41,7 @@ struct VerifyFaultCommand: ParsableCommand {
         }
     }
 
-    func run() throws {
+    func result() async throws -> JSONTree {
         let input = try Self.reading { try Self.content(of: file) }
         if BlockBundle.isBundle(input) { return try verifyBlock(input) }
         let known = try Self.reading { try genesis.map { try GenesisFile(file: $0).genesis } }
@@ -54,9 +56,17 @@ struct VerifyFaultCommand: ParsableCommand {
             let fault = try verify(bundle, genesis: known, spec: { _ in chain }, scheme: P256())
             report(fault, bundle.proof, input, took: clock.now - start)
             say("genesis:  \(source)")
+            return try verdict(
+                true,
+                [
+                    "kind": .string(fault.kind.name), "rule": .string("\(fault.rule)"), "height": .count(fault.height),
+                    "block": .string("\(fault.block)"), "sealed": .bool(fault.isSealed), "guilty": .texts(fault.guilty),
+                    "genesisHash": .string(genesis.hash.hex),
+                    "genesisTrusted": .bool(known != nil || expectedHash != nil),
+                ])
         } catch let rejection as ProofRejection {
             say("refused: \(rejection)")
-            throw ExitCode(1)
+            return try verdict(false, ["reason": .string("\(rejection)")])
         }
     }
 

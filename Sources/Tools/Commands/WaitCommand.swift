@@ -12,7 +12,10 @@ struct WaitCommand: AsyncParsableCommand {
             Stopped, paused and partitioned ones are named. If another one is late, the exit code is 1.
             """)
 
-    @Option(help: "The longest time to wait, such as 10s (default: as long as the late nodes make progress).")
+    @Option(
+        help: ArgumentHelp(
+            "The longest time to wait, such as 10s (default: as long as the late nodes make progress).",
+            valueName: "time"))
     var timeout: DurationArgument?
     @Flag(help: "Print a JSON object with the fields \"position\" and \"absent\".")
     var json: Bool = false

@@ -102,7 +102,9 @@ public struct FaultAnswer: Sendable {
         }
         for proof in assessment.proofs {
             let check = proof.verifying.map { ", verified in \(Duration.decimal($0.inMilliseconds, digits: 1)) ms" }
-            lines.append("Proof: \(proof.kind) \(proof.rule), \(proof.byteCount.counted("byte"))\(check ?? "").")
+            lines.append(
+                "Proof: \(Reports.proofName(kind: proof.kind, rule: proof.rule)), \(proof.byteCount.counted("byte"))\(check ?? "")."
+            )
         }
         if let first = assessment.proofs.first {
             let show = network.command("faults show \(first.id.hex.prefix(10))")

@@ -44,11 +44,15 @@ package struct Faucet: Sendable {
         var transfers = [[ContractCall]](repeating: [], count: payers.count)
         for payment in payments {
             // The richest account pays, so that none runs out before the others.
-            let payer = balances.indices.max { balances[$0] < balances[$1] } ?? 0
-            guard balances[payer] >= payment.amount, balances[payer] - payment.amount >= fee else {
+            let others: [Int] = payers.indices.filter { payers[$0].address != payment.to }
+            guard let payer = others.max(by: { balances[$0] < balances[$1] }), balances[payer] >= payment.amount,
+                balances[payer] - payment.amount >= fee
+            else {
                 throw .operation(
                     "cannot fund accounts",
-                    reason: "the development accounts have insufficient funds; \(network.wayToMoney)")
+                    reason: "the development accounts have insufficient funds: the richest has "
+                        + "\((others.map { balances[$0] }.max() ?? 0).formattedKLAY). Ask for less, or \(network.wayToMoney)"
+                )
             }
             balances[payer] = balances[payer] - payment.amount - fee
             transfers[payer].append(ContractCall(to: payment.to, value: payment.amount))

@@ -115,19 +115,23 @@ public struct LocalNetwork: Sendable {
     }
 
     /// Ends a node's process with SIGTERM, and with SIGKILL after `NodeProcess.stopDeadline`.
-    public func stop(_ node: NodeRecord) async throws(TestnetError) -> NodeProcess.End {
+    public func stop(_ node: NodeRecord) async throws(TestnetError) -> NodeProcess.End { try await stop(process(node)) }
+
+    package func stop(_ node: NodeProcess) async throws(TestnetError) -> NodeProcess.End {
         try requireOwnProcesses(to: "stop \(node.name)")
         let lock = try FolderLock(folder)
         defer { _ = lock }
-        return try await process(node).stop()
+        return try await node.stop()
     }
 
     /// Ends a node's process with SIGKILL, as a crash would.
-    public func kill(_ node: NodeRecord) async throws(TestnetError) -> NodeProcess.End {
+    public func kill(_ node: NodeRecord) async throws(TestnetError) -> NodeProcess.End { try await kill(process(node)) }
+
+    package func kill(_ node: NodeProcess) async throws(TestnetError) -> NodeProcess.End {
         try requireOwnProcesses(to: "kill \(node.name)")
         let lock = try FolderLock(folder)
         defer { _ = lock }
-        return try await process(node).kill()
+        return try await node.kill()
     }
 
     /// Freezes a node with SIGSTOP, or lets it go on.

@@ -7,13 +7,9 @@ internal import Waiting
 /// `logs`: the last lines of nodes, and what they append from then on.
 public struct LogFollow: Sendable {
     let network: LocalNetwork
-    let nodes: [NodeRecord]
+    let nodes: [NodeProcess]
 
-    /// - Parameter names: All nodes if empty.
-    public init(_ network: LocalNetwork, names: [String]) throws(TestnetError) {
-        self.network = network
-        nodes = try network.nodes(names)
-    }
+    public init(_ network: LocalNetwork, of nodes: [NodeProcess]) { (self.network, self.nodes) = (network, nodes) }
 
     /// Prints the last `lines` of each node, prefixed with its name if there are several.
     ///
@@ -33,7 +29,7 @@ public struct LogFollow: Sendable {
     }
 
     /// A line for people: with the names of nodes, and without the module that logs.
-    private func show(_ line: String, of node: NodeRecord) {
+    private func show(_ line: String, of node: NodeProcess) {
         let prefix = nodes.count > 1 ? "\(node.name) | " : ""
         let named = network.record.nodes.reduce(network.record.nodes.naming(line)) { line, node in
             line.replacing(node.address.checksummed, with: node.name)

@@ -25,6 +25,7 @@ extension LocalNetwork {
         }
         let changed = try network.reconfigured(demand, genesis, report)
         try changed.grantDecisions()
+        try configured { () throws(ConfigurationError) in try changed.completeEnvironment() }
         if let manifest = wishes.manifest {
             try configured { () throws(ConfigurationError) in try manifest.remember(in: folder) }
         }
@@ -127,7 +128,7 @@ struct Demand {
 
     init(_ wishes: Up.Wishes, after last: [String: JSONTree]) {
         manifest = wishes.merged
-        var options: Set<String> = []
+        var options: Set<String> = Set(wishes.genesis.keys)
         if wishes.council != nil { options.insert("council") }
         if wishes.rangers != nil { options.insert("rangers") }
         if wishes.blockTime != nil { options.insert("blockTime") }

@@ -1,7 +1,7 @@
 internal import Chain
 public import Configuration
 internal import Crypto
-internal import JSON
+package import JSON
 public import Primitives
 
 /// `network.json`: what is in a network's folder, read by every command and by scripts.
@@ -75,8 +75,14 @@ extension NetworkRecord {
 
     /// Writes `network.json` and `.env`, for their owner alone: they hold the keys of the accounts.
     func write(to folder: NetworkFolder) throws(ConfigurationError) {
-        try SettingsFile.write(Bytes(environment.utf8), to: folder.environmentPath, mode: 0o600)
+        try writeEnvironment(to: folder)
         try SettingsFile.write(json.json(pretty: true), to: folder.recordPath, mode: 0o600)
+    }
+
+    private func writeEnvironment(to folder: NetworkFolder) throws(ConfigurationError) {
+        let entry: [String] = try LocalNetwork(folder: folder, record: self).ownEntryPoint()?.assignments ?? []
+        try SettingsFile.write(
+            Bytes((environment + entry.map { $0 + "\n" }.joined()).utf8), to: folder.environmentPath, mode: 0o600)
     }
 
     /// The network's facts as assignments that sh, bash and dotenv readers take.
@@ -169,7 +175,7 @@ extension NetworkRecord {
 }
 
 extension NodeRecord {
-    var json: JSONTree {
+    package var json: JSONTree {
         [
             "name": .string(name), "role": .string(role.rawValue), "address": .string(address.hex),
             "rewardAddress": rewardAddress.map { .string($0.hex) } ?? .null, "rpcUrl": .string(url),

@@ -117,7 +117,7 @@ public struct NodeProcess: Sendable {
     }
 
     /// Freezes the node (SIGSTOP), or lets it go on (SIGCONT).
-    func setPaused(_ paused: Bool) throws(TestnetError) {
+    package func setPaused(_ paused: Bool) throws(TestnetError) {
         guard let identity, identity.send(paused ? SIGSTOP : SIGCONT) else { throw .notRunning(node: name) }
     }
 

@@ -75,7 +75,7 @@ public struct NodeStatus: Sendable {
     /// One word or, where the node has stopped, what has happened: for people.
     var stateText: String {
         if trouble != nil { return "silent" }
-        if let stopped { return "stopped at \(stopped.lastGoodHeight): \(stopped.reason)" }
+        if let stopped { return "halted at \(stopped.lastGoodHeight): \(stopped.reason)" }
         if let halted { return "halted: \(halted)" }
         return state.rawValue
     }
@@ -83,13 +83,14 @@ public struct NodeStatus: Sendable {
     /// A word or two beside other nodes. What has happened, and what to do, is in the sentence below the table.
     public func stateText(in condition: ChainCondition) -> String {
         if trouble != nil { return "silent" }
-        if let stopped { return "stopped at \(stopped.lastGoodHeight)" }
+        if let stopped { return "halted at \(stopped.lastGoodHeight)" }
         if halted != nil { return "halted" }
         return condition.states[node.name] ?? state.rawValue
     }
 
     /// The value of "condition" in `status --json`. Scripts compare it, so it keeps its released spelling.
     private func conditionValue(in condition: ChainCondition) -> String {
+        if trouble == nil, let stopped { return "stopped at \(stopped.lastGoodHeight)" }
         let text = stateText(in: condition)
         return text == ConditionWords.notInCouncil ? "no seat" : text
     }

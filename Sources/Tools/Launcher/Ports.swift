@@ -1,4 +1,4 @@
-internal import Configuration
+package import Configuration
 internal import Platform
 package import Primitives
 
@@ -72,17 +72,26 @@ extension Ports {
 
     /// A base port for `nodes` nodes at whose ports nobody listens, below those that the system gives to outgoing
     /// connections. Nobody else is given any of these ports until this process exits or releases them.
-    package static func freeBase(nodes: Int) throws(TestnetError) -> Int {
+    package static func freeBase(nodes: Int, avoiding taken: Set<Int> = []) throws(TestnetError) -> Int {
         let allowed: ClosedRange<Int> = try range(ProcessInfo.processInfo.environment[rangeVariable])
         // In random order, so that launchers that start together do not compete for the same ports.
         for base in candidates(nodes: nodes, in: allowed).shuffled() {
             let blocks: StrideTo<Int> = stride(from: base, to: base + max(1, nodes), by: blockSize)
-            if Ports(base: base).areFree(nodes: nodes), blocks.allSatisfy(System.claim(port:)) { return base }
+            if taken.isDisjoint(with: Ports(base: base).reserved(nodes: nodes)),
+                Ports(base: base - 1).areFree(nodes: nodes + 1), blocks.allSatisfy(System.claim(port:))
+            {
+                return base
+            }
         }
         throw .operation(
             "cannot start a network",
             reason:
                 "cannot find \((3 * nodes).counted("free port")) from \(allowed.lowerBound) to \(allowed.upperBound)")
+    }
+
+    /// The ports of so many nodes, and those that `add` takes next.
+    func reserved(nodes: Int) -> [Int] {
+        (0..<(max(1, nodes) + Self.blockSize - 1) / Self.blockSize * Self.blockSize).flatMap(all).map(\.port)
     }
 
     /// The first block is left out, because a shard router listens one port below its network.
@@ -95,5 +104,21 @@ extension Ports {
     /// Lets `freeBase` give out the ports of a network again, once that is deleted.
     package static func release(base: Int, nodes: Int) {
         for block in stride(from: base, to: base + max(1, nodes), by: blockSize) { System.release(port: block) }
+    }
+}
+
+extension NetworkFolder {
+    /// Ports for a chain in this folder that no other chain of its tree has, whether or not that is running.
+    ///
+    /// - Parameter planned: This folder's chain, if the ports are for a child that is written before it.
+    package func freeBasePort(nodes: Int, besides planned: TestnetManifest? = nil) throws(TestnetError) -> Int {
+        // A chain whose record is damaged cannot start.
+        let records: [NetworkRecord] = ([top] + top.descendants.map(\.folder)).compactMap { try? $0.record() }
+        let chains: [(base: Int, nodes: Int)] =
+            records.map { ($0.basePort, $0.nodes.count) }
+            + (planned.map { [($0.basePort, $0.council + $0.rangers)] } ?? [])
+        return try Ports.freeBase(
+            nodes: nodes,
+            avoiding: Set(chains.flatMap { Ports(base: $0.base).reserved(nodes: $0.nodes) + [$0.base - 1] }))
     }
 }

@@ -55,6 +55,17 @@ extension Reports {
         return table.lines + [""] + levels
     }
 
+    private static let proofKinds: [String: String] = [
+        "PAIR": "conflicting votes", "HEADER": "invalid header", "BODY": "invalid body", "EXEC": "wrong execution",
+        "JUSTIFICATION": "unjustified proposal", "FORK": "two sealed blocks",
+    ]
+
+    /// Words before codes: "wrong execution (EXEC stateRoot)". A rule that only repeats the kind is left out.
+    package static func proofName(kind: String, rule: String) -> String {
+        let code: String = kind.lowercased() == rule.lowercased() ? kind : "\(kind) \(rule)"
+        return proofKinds[kind].map { "\($0) (\(code))" } ?? code
+    }
+
     /// What the levels of faults mean, one line each.
     public static let levels = [
         "S  sealed: a quorum signs the block; honest nodes halt before it",
@@ -66,6 +77,5 @@ extension Reports {
 }
 
 extension FaultLab.Flag {
-    /// "EXEC stateRoot"; a rule that only repeats the kind is left out.
-    var proofName: String { kind.lowercased() == rule.lowercased() ? kind : "\(kind) \(rule)" }
+    var proofName: String { Reports.proofName(kind: kind, rule: rule) }
 }

@@ -10,7 +10,8 @@ public enum Reports {
         var table = Table("NODE", "ROLE", "ADDRESS", "JSON-RPC", "WEBSOCKET", "LOG")
         for node in network.record.nodes {
             table.add(
-                node.name, node.role.rawValue, node.address.checksummed, node.url, node.webSocketURL ?? "-",
+                node.name, node.role == .council ? "validator" : node.role.rawValue, node.address.checksummed, node.url,
+                node.webSocketURL ?? "-",
                 network.folder.logPath(of: node.name))
         }
         return table.lines

@@ -26,6 +26,7 @@ public struct Up: Sendable {
         public var blockTime: Duration?
         /// 0 finds free ports for a new network, and leaves an old one its own.
         public var basePort: Int?
+        package var genesis: GenesisChoices = GenesisChoices()
         /// Nodes sign for nobody, whatever the manifest says.
         public var locksAccounts = false
         /// Members have stakes, with the usual numbers unless the manifest has others.
@@ -47,13 +48,6 @@ public struct Up: Sendable {
 
         public init() {}
 
-        func freeBasePort() throws(TestnetError) -> Int {
-            try Ports.freeBase(nodes: merged.council + merged.rangers)
-        }
-
-        /// Free ports for a network that has others.
-        public static func freeBasePort(nodes: Int) throws(TestnetError) -> Int { try Ports.freeBase(nodes: nodes) }
-
         /// The manifest of a new network.
         public var merged: TestnetManifest {
             var merged = manifest ?? TestnetManifest()
@@ -66,6 +60,7 @@ public struct Up: Sendable {
             if canHaveChildren { merged.children = true }
             merged.shards = shards ?? merged.shards
             if let parent { merged.stand(below: parent) }
+            genesis.apply(to: &merged)
             merged.parentNode = parentNode ?? merged.parentNode
             merged.hosts = hosts ?? merged.hosts
             merged.rpcHost = rpcHost ?? merged.rpcHost
@@ -134,7 +129,11 @@ public struct Up: Sendable {
         _ wishes: Wishes, _ report: @Sendable @escaping (String) -> Void
     ) async throws(TestnetError) -> (network: LocalNetwork, outcome: Outcome) {
         var wishes = wishes
-        if wishes.basePort == 0 { wishes.basePort = try folder.holdsNetwork() ? nil : wishes.freeBasePort() }
+        if wishes.basePort == 0 {
+            wishes.basePort =
+                try folder.holdsNetwork()
+                ? nil : folder.freeBasePort(nodes: wishes.merged.council + wishes.merged.rangers)
+        }
         if try !folder.holdsNetwork() {
             guard wishes.merged.hosts == nil else {
                 throw .operation(

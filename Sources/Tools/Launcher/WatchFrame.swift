@@ -44,7 +44,7 @@ package struct WatchFrame {
     }
 
     func flagLine(_ flag: FaultLab.Flag) -> String {
-        "\(flag.ranger)  \(record.nodes.naming(flag.summary)) (\(flag.proofName))"
+        "\(flag.ranger)  \(record.nodes.naming(flag.summary)) : \(flag.proofName)"
     }
 
     /// The frame in at most `rows` lines of at most `columns` characters, with ANSI colours.
@@ -130,7 +130,7 @@ package struct WatchFrame {
     ///
     /// Some of it comes from nodes that may lie: nothing in it may reach the terminal as a command.
     package static func cut(_ text: String, _ columns: Int, _ style: Style? = nil) -> String {
-        let plain = String(text.unicodeScalars.map { $0.properties.generalCategory == .control ? " " : Character($0) })
+        let plain = String(text.unicodeScalars.map { $0.isControl ? " " : Character($0) })
         let short = plain.count > columns ? String(plain.prefix(max(0, columns - 1))) + "…" : plain
         return style.map { "\u{1B}[\($0.rawValue)m\(short)\u{1B}[0m" } ?? short
     }

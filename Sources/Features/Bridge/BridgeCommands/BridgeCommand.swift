@@ -110,8 +110,8 @@ struct BridgeSendCommand: AsyncParsableCommand {
     var id: String?
     @Option(help: ArgumentHelp("The destination chain: parent or child.", valueName: "chain"))
     var to: String
-    @Option(help: ArgumentHelp("The account that receives the tokens (default: the sender).", valueName: "address"))
-    var recipient: String?
+    @Option(help: ArgumentHelp("The account that receives the tokens (default: the sender).", valueName: "account"))
+    var recipient: AccountArgument?
     @OptionGroup var sender: BridgeSenderOptions
     @OptionGroup var options: BridgeOptions
 
@@ -142,7 +142,7 @@ struct BridgeSendCommand: AsyncParsableCommand {
         }
         return TransferOrder(
             token: try Self.address(token, "<token>"), quantity: try quantity(), destination: destination,
-            recipient: try recipient.map { try Self.address($0, "--recipient") } ?? sender)
+            recipient: try recipient?.address(in: LocalNetwork(options.place.folder.top)) ?? sender)
     }
 
     private func quantity() throws -> TransferOrder.Quantity {

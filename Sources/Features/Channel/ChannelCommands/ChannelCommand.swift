@@ -51,7 +51,9 @@ struct ChannelUpCommand: AsyncParsableCommand {
             nodes that exist.
             """)
 
-    @Option(help: ArgumentHelp("The settlement timeout, in blocks and in seconds (default: 80).", valueName: "number"))
+    @Option(
+        name: [.customLong("settlement-timeout"), .long],
+        help: ArgumentHelp("The settlement timeout, in blocks and in seconds (default: 80).", valueName: "number"))
     var timeout: UInt64?
     @Flag(help: "Start only the watchtower. Use `channel add` and `channel open` to build your own topology.")
     var empty = false
@@ -59,7 +61,7 @@ struct ChannelUpCommand: AsyncParsableCommand {
     var force = false
     @OptionGroup var options: ServiceOptions
 
-    func validate() throws { try checkOption(timeout, ChannelContracts.timeouts, "timeout") }
+    func validate() throws { try checkOption(timeout, ChannelContracts.timeouts, "settlement-timeout") }
 
     func run() async throws {
         let fleet = try options.fleet()
@@ -72,7 +74,8 @@ struct ChannelUpCommand: AsyncParsableCommand {
     private func start(_ fleet: ChannelFleet) async throws {
         let existing = try fleet.settlementTimeout()
         if let existing, let timeout, existing != timeout {
-            throw ValidationError("--timeout: the existing channel nodes have \(existing), which cannot be changed")
+            throw ValidationError(
+                "--settlement-timeout: the existing channel nodes have \(existing), which cannot be changed")
         }
         let chosen: UInt64 = existing ?? timeout ?? ChannelContracts.defaultTimeout
         if existing == nil || fleet.defaultTower.isUnfinished, !empty {

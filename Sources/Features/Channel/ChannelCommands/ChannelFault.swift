@@ -261,8 +261,11 @@ struct ChannelInjectCommand: AsyncParsableCommand {
     var hub = "hub1"
     @Option(help: ArgumentHelp("The node that is paid.", valueName: "node"))
     var target = "bob"
-    @Flag(help: "Wait for the outcome, report who noticed and what it cost whom, and restore the hub.")
-    var wait = false
+    @Option(
+        defaultAsFlag: DurationArgument.longestWait, parsing: .next,
+        help: ArgumentHelp(
+            "Wait for the outcome, report who noticed and what it cost whom, and restore the hub.", valueName: "time"))
+    var wait: DurationArgument?
     @OptionGroup var options: ServiceOptions
 
     func run() async throws {
@@ -270,10 +273,12 @@ struct ChannelInjectCommand: AsyncParsableCommand {
             var run = ChannelFaultRun(fault, in: try options.fleet())
             (run.payer, run.hub, run.target) = (payer, hub, target)
             let deed = try await run.inject()
-            if !options.json || !wait {
+            if !options.json || wait == nil {
                 options.print(["fault": .string(fault.rawValue), "culprit": .string(run.culprit)], or: deed)
             }
-            return wait ? try await run.awaitOutcome() : nil
+            return try await wait?.limit { [run] in
+                try await run.awaitOutcome()
+            }
         }
         guard let outcome else { return }
         options.print(outcome.json, or: outcome.lines.joined(separator: "\n"))

@@ -29,6 +29,7 @@ extension Feature {
                     try await ChannelDemo($0).run()
                 }
             ])
+        feature.services = { try ChannelFleet.processes(of: $0) }
         feature.afterUp = { network, _ in
             try await ChannelFleet(network: network, executable: try ThisProgram.path()).resume()
         }

@@ -6,10 +6,11 @@ import ChildChainAgents
 import ChildChainContracts
 import Commands
 import Configuration
+import JSON
 import Launcher
 import Primitives
 
-struct RegisterCommand: AsyncParsableCommand {
+struct RegisterCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "register", abstract: "Register a chain as a child chain of another chain.",
         discussion: """
@@ -24,13 +25,13 @@ struct RegisterCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("A file with the private key of the paying account.", valueName: "file"))
     var key: String
     @Option(
-        name: [.long, .customLong("stake")],
-        help: ArgumentHelp("The stake of the child chain's council, in KLAY.", valueName: "amount"))
-    var bond = "400"
+        name: [.customLong("stake"), .long],
+        help: ArgumentHelp("The stake of the child chain's council.", valueName: "KLAY"))
+    var bond: KLAYArgument = KLAYArgument(UInt64(400).klay)
     @Option(
-        name: [.long, .customLong("challenge-period")],
+        name: [.customLong("challenge-period"), .long],
         help: ArgumentHelp(
-            "The number of parent chain blocks after which a checkpoint is finalized.", valueName: "blocks"))
+            "The number of parent chain blocks after which a checkpoint is finalized.", valueName: "number"))
     var window: UInt64 = 2
     @Option(
         name: .customLong("ranger"),
@@ -38,14 +39,9 @@ struct RegisterCommand: AsyncParsableCommand {
             "The relayer account of a ranger. A checkpoint then needs the endorsement of one. Can be repeated.",
             valueName: "address"))
     var rangers: [String] = []
+    @OptionGroup var format: FormatOptions
 
-    func validate() throws {
-        guard peb != nil else { throw ValidationError("--bond: expected an amount in KLAY, found \(bond)") }
-    }
-
-    private var peb: UInt256? { UInt256(typedKLAY: bond) }
-
-    func run() async throws {
+    func result() async throws -> JSONTree {
         let (chain, account) = (try GenesisFile(file: genesis).genesis, try NodeKeyFile.readAccount(key))
         let data = RegistryCall.register(chain, window: window, rangers: try rangers.map(Address.init(argument:)))
         let client = try await ChainClient.forCommand(at: [RPCAddress(option: "parent", parent)])
@@ -53,7 +49,8 @@ struct RegisterCommand: AsyncParsableCommand {
             throw ChainError.failed(
                 "cannot register rangers", reason: "the parent chain was created without the chainTree amendment")
         }
-        try await client.send(.registry(data, value: peb ?? 0), from: account)
+        try await client.send(.registry(data, value: bond.peb), from: account)
         say("registered chain \(chain.rules.chainID) as a child chain of the chain at \(parent)")
+        return ["chainId": .count(chain.rules.chainID), "parentChainId": .count(client.chainID)]
     }
 }

@@ -20,12 +20,14 @@ struct RelayCommand: AsyncParsableCommand {
 
     @Option(help: ArgumentHelp("The JSON-RPC URL of a parent chain node.", valueName: "url"))
     var parent: String
-    @Option(help: ArgumentHelp("The JSON-RPC URL of a child chain node.", valueName: "url"))
+    @Option(
+        name: [.customLong("child-url"), .long],
+        help: ArgumentHelp("The JSON-RPC URL of a child chain node.", valueName: "url"))
     var child: String
     @Option(help: ArgumentHelp("A file with the relayer's private key: 0x and 64 hex digits.", valueName: "file"))
     var key: String
     @Option(
-        name: [.long, .customLong("checkpoint-interval")],
+        name: [.customLong("checkpoint-interval"), .long],
         help: ArgumentHelp("The number of child chain blocks between checkpoints.", valueName: "blocks"))
     var period: UInt64 = 10
 
@@ -38,7 +40,7 @@ struct RelayCommand: AsyncParsableCommand {
         // The child is read from the given node only, because its nodes may disagree about it.
         let chains = try await ChainLineage(
             ancestors: ChainClient.ofNetwork(at: [RPCAddress(option: "parent", parent)]).withAncestors(),
-            child: ChainClient([RPCAddress(option: "child", child)]))
+            child: ChainClient([RPCAddress(option: "child-url", child)]))
         let genesis = try await LineageGenesis(of: chains)
         try await interruptible {
             // The key may be one that its owner also uses otherwise, so the relayer cancels no other transaction.

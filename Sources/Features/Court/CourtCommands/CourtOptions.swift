@@ -15,18 +15,20 @@ import Wasm
 struct CourtPlaceOptions: ParsableArguments {
     @OptionGroup var folder: FolderOptions
     @Option(
+        name: [.customLong("rpc-url"), .long],
         help: ArgumentHelp(
             "The JSON-RPC URL of a node, instead of --dir. Repeat it to add fallback nodes.", valueName: "url"))
     var rpc: [String] = []
 
     func validate() throws {
-        guard rpc.isEmpty || (folder.directory == Invocation.usualDirectory && folder.child == nil) else {
-            throw ValidationError("--rpc cannot be combined with --dir or --child")
+        guard rpc.isEmpty || ([nil, Invocation.usualDirectory].contains(folder.givenDirectory) && folder.child == nil)
+        else {
+            throw ValidationError("--rpc-url cannot be combined with --dir or --child")
         }
     }
 
     func nodes() throws -> [RPCAddress] {
-        guard rpc.isEmpty else { return try rpc.map { try RPCAddress(option: "rpc", $0) } }
+        guard rpc.isEmpty else { return try rpc.map { try RPCAddress(option: "rpc-url", $0) } }
         let network = try folder.network()
         guard network.record.nodes.contains(where: network.isRunning) else { throw network.isDown }
         return network.record.nodes.map { RPCAddress($0.rpc) }
@@ -35,7 +37,7 @@ struct CourtPlaceOptions: ParsableArguments {
     /// A command line for the same chain.
     func command(_ arguments: String) -> String {
         guard let url = rpc.first else { return Invocation.testnet(arguments, in: folder.folder.path) }
-        return Invocation.alone("\(arguments) --rpc \(url)")
+        return Invocation.alone("\(arguments) --rpc-url \(url)")
     }
 
     /// - Throws: If no node responds, the chain has sealed an invalid block, or it has no court.
@@ -92,11 +94,11 @@ struct CourtAccountOptions: ParsableArguments {
 
 struct StepLimitOptions: ParsableArguments {
     @Option(
-        name: [.long, .customLong("max-steps")],
+        name: [.customLong("max-steps"), .long],
         help: ArgumentHelp("The maximum number of steps to execute.", valueName: "steps"))
     var stepsMax: UInt64 = CourtAgentSettings.defaultStepsMax
 
-    func validate() throws { try require(stepsMax, of: "steps-max", in: 1...CourtMove.stepsMax) }
+    func validate() throws { try require(stepsMax, of: "max-steps", in: 1...CourtMove.stepsMax) }
 }
 
 /// A program and its input.

@@ -71,7 +71,7 @@ struct TaskPostCommand: AsyncParsableCommand {
             valueName: "KLAY"))
     var deposit: KLAYArgument?
     @Option(
-        name: [.long, .customLong("challenge-period")],
+        name: [.customLong("challenge-period"), .long],
         help: ArgumentHelp(
             "A claim or move can be challenged for this many blocks, and for at least this many seconds.",
             valueName: "number"))
@@ -79,10 +79,12 @@ struct TaskPostCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Accept solutions for this many blocks from now.", valueName: "blocks"))
     var deadline: UInt64 = TaskTerms().deadline
     @Option(
-        name: [.long, .customLong("checkpoint-interval")],
+        name: [.customLong("checkpoint-interval"), .long],
         help: ArgumentHelp("The number of steps between the checkpoints of a claim.", valueName: "steps"))
     var stride: UInt64 = TaskTerms().stride
-    @Option(help: ArgumentHelp("Wait for the result, with this timeout (for example 60s).", valueName: "time"))
+    @Option(
+        defaultAsFlag: DurationArgument.defaultWait, parsing: .next,
+        help: ArgumentHelp("Wait for the result, with this timeout (for example 60s).", valueName: "time"))
     var wait: DurationArgument?
     @Flag(help: "Run a solver and a challenger for this task, on spare development accounts, and wait for the result.")
     var solve = false
@@ -159,7 +161,7 @@ struct TaskListCommand: AsyncParsableCommand {
     }
 }
 
-struct TaskCloseCommand: AsyncParsableCommand {
+struct TaskCloseCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "close", abstract: "Pay the solver of a solved task, or refund the reward of an expired task."
     )
@@ -168,19 +170,26 @@ struct TaskCloseCommand: AsyncParsableCommand {
     var task: UInt64
     @OptionGroup var output: ResultFormatOptions
     @OptionGroup var chain: CourtAccountOptions
+    @OptionGroup var format: FormatOptions
 
-    func run() async throws { say(try await chain.market().close(task).summary(format: output.format)) }
+    func result() async throws -> JSONTree {
+        let closed: MarketTask = try await chain.market().close(task)
+        say(closed.summary(format: output.format))
+        return closed.json
+    }
 }
 
-struct TaskMarketCommand: AsyncParsableCommand {
+struct TaskMarketCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "market", abstract: "Print the address of the task market, deploying it first if necessary.")
 
     @OptionGroup var chain: CourtAccountOptions
+    @OptionGroup var format: FormatOptions
 
-    func run() async throws {
+    func result() async throws -> JSONTree {
         let client = try await chain.market()
         try await client.deploy()
         say(client.market.address.hex)
+        return ["address": .string(client.market.address.hex)]
     }
 }

@@ -5,10 +5,11 @@ import Commands
 import Configuration
 import CourtAgents
 import CourtContracts
+import JSON
 import Launcher
 import Primitives
 
-struct TaskDisputeCommand: AsyncParsableCommand {
+struct TaskDisputeCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "dispute", abstract: "Play a bisection game about a sample task on the running network.",
         discussion: """
@@ -20,13 +21,14 @@ struct TaskDisputeCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The number of parts per round (2 to 64).", valueName: "parts"))
     var bisect: UInt64 = 16
     @OptionGroup var chain: CourtAccountOptions
+    @OptionGroup var format: FormatOptions
 
     func validate() throws { try require(bisect, of: "bisect", in: CourtMove.partsAllowed) }
 
-    func run() async throws {
-        guard let problem = try await answering({ try await play() }) else { return }
-        Console.complain("\(problem)\n")
-        throw ExitCode.failure
+    func result() async throws -> JSONTree {
+        let problem: String? = try await answering { try await play() }
+        if let problem { Console.complain("\(problem)\n") }
+        return try verdict(problem == nil, ["reason": problem.map(JSONTree.string) ?? .null])
     }
 
     /// - Returns: Why the task has not ended with the correct result; nil if it has.

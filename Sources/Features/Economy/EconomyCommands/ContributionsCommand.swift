@@ -2,6 +2,7 @@ import ArgumentParser
 import Chain
 import Commands
 import Configuration
+import JSON
 import Launcher
 import NativeCalls
 import Platform
@@ -10,7 +11,7 @@ import Storage
 import SystemContracts
 import Validation
 
-struct ContributionsCommand: ParsableCommand {
+struct ContributionsCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "contributions", abstract: "Show the contribution rewards of an epoch, from a node's database.",
         discussion: """
@@ -24,8 +25,9 @@ struct ContributionsCommand: ParsableCommand {
     @Option(help: ArgumentHelp("The node whose database is read (default: the first node).", valueName: "name"))
     var node: String?
     @OptionGroup var options: FolderOptions
+    @OptionGroup var format: FormatOptions
 
-    func run() throws {
+    func result() async throws -> JSONTree {
         let network = try options.network()
         let record = try node.map { try network.record.node($0) } ?? network.record.nodes[0]
         let settings = try NodeConfiguration(file: network.folder.configPath(of: record.name))
@@ -47,7 +49,7 @@ struct ContributionsCommand: ParsableCommand {
                 "the database of \(record.name) does not contain the end of that epoch", reason: gap.text)
         case .success(let account):
             for line in account.lines(naming: network.record) { say(line) }
-            guard account.isConfirmed else { throw ExitCode.failure }
+            return try verdict(account.isConfirmed, account.fields)
         }
     }
 }

@@ -1,8 +1,9 @@
 import ArgumentParser
 import Commands
+import JSON
 import Launcher
 
-struct DrillCommand: AsyncParsableCommand {
+struct DrillCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "drill",
         abstract: "Make a validator send an invalid block to the rangers, and report which of them flag it.",
@@ -15,14 +16,15 @@ struct DrillCommand: AsyncParsableCommand {
     @Argument(help: "The name of the validator (default: the first running validator).")
     var node: String?
     @OptionGroup var options: FolderOptions
+    @OptionGroup var format: FormatOptions
 
-    func run() async throws {
+    func result() async throws -> JSONTree {
         let network = try options.network()
         let name = node
         let result = try await interruptible { () throws(TestnetError) in
             try await FireDrill(network).run(by: name) { say($0) }
         }
         say(result.text)
-        guard result.isFlagged else { throw ExitCode.failure }
+        return try verdict(result.isFlagged, ["flaggedBy": .texts(result.rangers)])
     }
 }

@@ -2,6 +2,7 @@ import Calls
 import Chain
 import EVM
 import EconomyContracts
+import JSON
 import Launcher
 import NodeHost
 import Primitives
@@ -69,6 +70,19 @@ struct EpochAccount: Sendable {
             // Who was silent in a drill has contributed and is paid for nothing.
             return told.allSatisfy { counted[$0] == $1 } && (group == .rangers || counted.count == told.count)
         }
+    }
+
+    var fields: [String: JSONTree] {
+        let groups: [JSONTree] = zip(EpochPayments.Group.allCases, pots).map { group, pot in
+            let paid: [JSONTree] = (payments[group] ?? []).map {
+                ["account": .string($0.account.hex), "amount": .string($0.amount.description)]
+            }
+            return ["name": .string("\(group)"), "budget": .string(pot.description), "payments": .array(paid)]
+        }
+        return [
+            "epoch": .count(epoch), "firstBlock": .count(heights.lowerBound), "lastBlock": .count(heights.upperBound),
+            "groups": .array(groups),
+        ]
     }
 
     func lines(naming record: NetworkRecord) -> [String] {

@@ -14,7 +14,8 @@ struct FireDrill: Sendable {
     init(_ network: LocalNetwork) { self.network = network }
 
     struct Result: Sendable {
-        let isFlagged: Bool
+        let rangers: [String]
+        var isFlagged: Bool { !rangers.isEmpty }
         let text: String
     }
 
@@ -63,7 +64,7 @@ struct FireDrill: Sendable {
                 + 8 * economy.claimDelay
             guard opened.at > 0 || head <= last else {
                 return Result(
-                    isFlagged: false,
+                    rangers: [],
                     text: "\(author.name) did not complete the drill: it sent no block, or did not reveal it")
             }
             guard !Task.isCancelled else { throw .waitGivenUp }
@@ -80,7 +81,7 @@ struct FireDrill: Sendable {
             network.record.nodes.first { $0.rewardAddress == ranger }?.name ?? ranger.short
         }
         return Result(
-            isFlagged: !rangers.isEmpty,
+            rangers: names.sorted(),
             text: rangers.isEmpty
                 ? "No ranger flagged the block." : "Flagged by \(names.sorted().joined(separator: " and ")).")
     }

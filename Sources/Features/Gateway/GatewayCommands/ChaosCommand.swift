@@ -9,11 +9,12 @@ struct ChaosCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "chaos", abstract: "Run your tests against a new network, behind a gateway with faults.",
         discussion: """
-            The command gets RPC_URL and WS_URL of the gateway, NODE_RPC_URL of a node, CHAOS_SEED, and the other \
-            variables of a network's .env. The exit code is the command's, or \(setupFailure) if the network could not start.
+            The command gets RPC_URL and WS_URL of the gateway, NODE_RPC_URL of a node, CHAOS_SEED, CHAOS_DIR, and the \
+            other variables of a network's .env. The exit code is the command's, or \(setupFailure) if the network could not start.
             """)
 
     @OptionGroup var faults: ProviderFaultOptions
+    @OptionGroup var entry: EntryPointOptions
     @Option(help: ArgumentHelp("Run so many seeds, from --seed on, until one fails.", valueName: "count"))
     var seeds: Int = 1
     @Flag(help: "After a failure, find the smallest set of faults with which the command still fails.")
@@ -37,7 +38,7 @@ struct ChaosCommand: AsyncParsableCommand {
         let code: Int32 = await untilInterrupted { [self] in
             do {
                 let options: [String] = up.flatMap { $0.split(separator: " ") }.map { String($0) }
-                return try await run(ChaosRun(command, upOptions: options), rules, from: first)
+                return try await run(ChaosRun(command, upOptions: options, entry: entry), rules, from: first)
             } catch {
                 guard !Task.isCancelled else { return 130 }
                 tellUser(error.readableDescription)

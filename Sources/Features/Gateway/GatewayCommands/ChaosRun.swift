@@ -16,10 +16,12 @@ struct ChaosRun: Sendable {
 
     private let command: [String]
     private let upOptions: [String]
+    private let entry: EntryPointOptions
     private let executable: String
     private let network: TemporaryNetwork
 
-    init(_ command: [String], upOptions: [String]) async throws {
+    init(_ command: [String], upOptions: [String], entry: EntryPointOptions) async throws {
+        self.entry = entry
         // A lag and finality are measured in blocks, so blocks must come by themselves.
         let hasOwnTime: Bool = upOptions.contains { ["--manifest", "--like"].contains(where: $0.hasPrefix) }
         (self.command, self.upOptions) = (command, (hasOwnTime ? [] : ["--block-time", "200ms"]) + upOptions)
@@ -47,18 +49,23 @@ struct ChaosRun: Sendable {
             throw TestnetError.operation(
                 "cannot start a network", reason: String(decoding: try SettingsFile.read(log), as: UTF8.self))
         }
+        let served: EntryPoint? = try entry.chosen(in: LocalNetwork(network.folder))
         let settings = Gateway.Settings(
-            for: try LocalNetwork(network.folder), listen: Endpoint(host: "127.0.0.1", port: 0))
+            for: try LocalNetwork(network.folder), through: served, listen: Endpoint(host: "127.0.0.1", port: 0))
         let gateway = Gateway(settings, rules: rules, seed: seed) { line in
             if showsOutput, line.hasPrefix("cannot") { tellUser(line) }
         }
         let variables: [String: String] = try networkVariables()
         let code: Int32 = try await gateway.serving(for: path) { [command] url in
-            let own: [String: String] = [
+            var own: [String: String] = [
                 "RPC_URL": url, "WS_URL": "ws" + url.dropFirst("http".count),
                 "NODE_RPC_URL": variables["RPC_URL"] ?? "",
                 "CHAOS_SEED": String(seed), "CHAOS_DIR": path,
             ]
+            if let served {
+                (own["NODE_RPC_URL"], own["CHAIN_ID"]) = (served.url, String(served.chainID))
+                for name in ["RPC_URL", "WS_URL"] { own[served.prefix + name] = own[name] }
+            }
             return try await Spawn.run(
                 command, adding: variables.merging(own) { $1 }, log: showsOutput ? nil : "/dev/null")
         }

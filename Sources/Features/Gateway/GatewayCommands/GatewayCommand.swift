@@ -39,6 +39,7 @@ struct GatewayRunCommand: AsyncParsableCommand {
         help: ArgumentHelp(
             "How often to look for new blocks (default: 50ms, and 1s for an https upstream).", valueName: "time"))
     var poll: String?
+    @OptionGroup var entry: EntryPointOptions
     @OptionGroup var folder: FolderOptions
 
     private static let upstreamsMax: Int = 256
@@ -72,6 +73,7 @@ struct GatewayRunCommand: AsyncParsableCommand {
         guard upstream.count <= Self.upstreamsMax else {
             throw ValidationError("--upstream: expected at most \(Self.upstreamsMax)")
         }
+        guard upstream.isEmpty || !entry.router else { throw ValidationError("--router conflicts with --upstream") }
         let addresses: [RPCAddress] = try upstream.map { url in
             do { return try RPCAddress(parsing: url) } catch { throw ValidationError("--upstream: \(error)") }
         }
@@ -81,7 +83,8 @@ struct GatewayRunCommand: AsyncParsableCommand {
         )
         var settings: Gateway.Settings =
             given.isEmpty
-            ? Gateway.Settings(for: try folder.network(), listen: listen)
+            ? Gateway.Settings(
+                for: try folder.network(), through: try entry.chosen(in: folder.network()), listen: listen)
             : Gateway.Settings(upstreams: given, listen: listen)
         settings.hostNames = allowHost
         if addresses.contains(where: \.isSecure) { settings.pollInterval = Self.remotePollInterval }
@@ -184,24 +187,30 @@ struct GatewayFeeSpikeCommand: AsyncParsableCommand {
     }
 }
 
-struct GatewayFaultsCommand: ParsableCommand {
+struct GatewayFaultsCommand: ResultCommand {
     static let configuration = CommandConfiguration(
         commandName: "faults", abstract: "List the faults, or print a built-in profile as a file to start from.")
 
     @Argument(help: "A built-in profile.")
     var profile: String?
+    @OptionGroup var format: FormatOptions
 
-    func run() throws {
+    func result() async throws -> JSONTree {
         let names: String = GatewayProfile.builtIn.map(\.key).joined(separator: ", ")
         if let profile {
             guard let text = GatewayProfile.text(ofProfile: profile) else {
                 throw ValidationError("expected \(names), found \(profile)")
             }
-            return say(text)
+            say(text)
+            return .texts(try GatewayProfile.rules(in: text))
         }
         var table = Table("FAULT", "DEFAULTS", "EFFECT")
         for fault in GatewayFault.allCases { table.add(fault.rawValue, fault.defaults, fault.summary) }
         let common: String = "Further settings: rate=30% methods=eth_call,eth_get* after=5s duration=10s at=3,17"
         say((table.lines + ["", common, "Profiles: \(names)"]).joined(separator: "\n"))
+        return .array(
+            GatewayFault.allCases.map {
+                ["name": .string($0.rawValue), "defaults": .string($0.defaults), "summary": .string($0.summary)]
+            })
     }
 }

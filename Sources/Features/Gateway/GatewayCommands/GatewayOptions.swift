@@ -74,10 +74,32 @@ struct RunningGatewayOptions: ParsableArguments {
     }
 }
 
+/// Whether a gateway serves a root chain or its entry point.
+struct EntryPointOptions: ParsableArguments {
+    @Flag(help: "With shards: serve their router instead of the root chain.")
+    var router: Bool = false
+
+    func chosen(in network: LocalNetwork) throws -> EntryPoint? {
+        let entry: EntryPoint? = try network.entryPoint()
+        guard router else {
+            if entry != nil { Console.complain("note: the gateway serves the shards' router only with --router\n") }
+            return nil
+        }
+        guard let entry else {
+            throw TestnetError.operation("cannot use --router", reason: "the network has no shards")
+        }
+        return entry
+    }
+}
+
 extension Gateway.Settings {
-    init(for network: LocalNetwork, listen: Endpoint) {
-        let upstreams: [Upstream] = (network.record.rangers + network.record.council).map {
+    /// - Parameter entry: The upstream to use in place of the network's nodes.
+    init(for network: LocalNetwork, through entry: EntryPoint?, listen: Endpoint) {
+        var upstreams: [Upstream] = (network.record.rangers + network.record.council).map {
             Upstream(name: $0.name, address: RPCAddress($0.rpc), isPreferred: $0.role == .ranger)
+        }
+        if let entry {
+            upstreams = [Upstream(name: entry.name, address: RPCAddress(entry.endpoint), isPreferred: true)]
         }
         self.init(upstreams: upstreams, listen: listen)
         self.network = System.absolute(network.folder.path)

@@ -20,6 +20,7 @@ extension Feature {
         var feature = Feature(
             node: { plasmaMonitor(in: $0) }, commands: [FeatureCommand(PlasmaCommand.self, in: "Plasma")],
             demos: [Demo("plasma", summary: summary) { try await PlasmaDemo($0).run() }])
+        feature.services = { try PlasmaFleet.processes(of: $0) }
         feature.afterUp = { network, _ in
             try await PlasmaFleet(network: network, executable: try ThisProgram.path()).resume()
         }

@@ -26,18 +26,24 @@ struct PlasmaInjectCommand: AsyncParsableCommand {
     var thief = "alice"
     @Option(help: ArgumentHelp("The wallet that is paid.", valueName: "wallet"))
     var victim = "bob"
-    @Flag(help: "Wait for the outcome, explain it, and have the operator release withheld blocks.")
-    var wait = false
+    @Option(
+        defaultAsFlag: DurationArgument.longestWait, parsing: .next,
+        help: ArgumentHelp(
+            "Wait for the outcome, explain it, and have the operator release withheld blocks.", valueName: "time"))
+    var wait: DurationArgument?
     @OptionGroup var options: ServiceOptions
 
     func run() async throws {
         let outcome: PlasmaFaultOutcome? = try await answering {
             var run = try PlasmaFaultRun(fault, in: options.plasma(), thief: thief, victim: victim)
             let action = try await run.inject()
-            if !options.json || !wait {
+            if !options.json || wait == nil {
                 options.print(["fault": .string(fault.rawValue), "coin": .string(run.coin.coinText)], or: action)
             }
-            return wait ? try await run.awaitOutcome() : nil
+            return try await wait?.limit { [run] in
+                var run: PlasmaFaultRun = run
+                return try await run.awaitOutcome()
+            }
         }
         guard let outcome else { return }
         options.print(outcome.json, or: outcome.lines.joined(separator: "\n"))

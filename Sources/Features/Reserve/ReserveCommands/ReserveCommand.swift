@@ -95,8 +95,11 @@ struct ReservePayCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "pay", abstract: "Transfer coins. If the sender has no KLAY, a fee payer pays the fee.")
 
-    @Argument(help: "The recipient: an address, or the number of a development account. Those from 10 on have no KLAY.")
-    var recipient: String
+    @Argument(
+        help: ArgumentHelp(
+            "The recipient: an address, or the number of a development account. Those from 10 on have no KLAY.",
+            valueName: "account"))
+    var recipient: AccountArgument
     @Argument(help: ArgumentHelp("The amount.", valueName: "RSV"))
     var amount: ReserveAmount
     @Option(help: ArgumentHelp("The development account that sends (default: 0).", valueName: "number"))
@@ -117,10 +120,7 @@ struct ReservePayCommand: AsyncParsableCommand {
     func run() async throws {
         let network = try options.folder.network()
         let (reserve, sender) = (try ReserveClient(network), try network.signer(account: account ?? 0, keyFile: key))
-        let numbered: AccountKey? = try UInt16(recipient).map { try network.signer(account: $0, keyFile: nil) }
-        guard let receiver = numbered?.address ?? (try? Address(hex: recipient)) else {
-            throw ValidationError("expected an address or an account's number as the recipient")
-        }
+        let receiver: Address = try recipient.address(in: network)
         try await reserve.requireDeployment()
         let needsPayer: Bool = try await reserve.chain.balance(of: sender.address).isZero
         let payer: AccountKey? = try (feePayer ?? (needsPayer ? 0 : nil)).map {

@@ -166,7 +166,7 @@ package struct ShardAgent: Sendable {
         guard reserve != .zero, rootHeight > progress + ShardRegistryABI.stallBlocks else { return nil }
         return RelayAction(
             duty: callReserve, position: progress, call: .registry(ShardRegistryABI.replaceCommittee.data(id)),
-            logLine: "the committee of chain \(id) has stalled: handed the shard to its reserve")
+            logLine: "the committee of chain \(id) has stalled: handed the shard to its standby committee")
     }
 
     /// Keeps `block.number` current on a shard that receives no messages.

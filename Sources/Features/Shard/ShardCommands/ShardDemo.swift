@@ -75,7 +75,7 @@ struct ShardDemo {
         let (shard, root) = (try network.shard(Self.attackedShard), network.root.chainClient())
         let order = FaultOrder(fault: "hidden-mint", level: "S", node: nil, height: .ahead(4), round: nil, seed: 1)
         let height: Height = try await FaultLab(shard).inject(order).height
-        try await network.wait(for: "the reserve committee to take over") {
+        try await network.wait(for: "the standby committee to take over") {
             let shards: [JSONTree] = try await network.ask(.shardStatus)["shards"]?.items ?? []
             return shards.dropFirst(Int(Self.attackedShard) - 1).first?["finalHeight"]?.unsigned.map { $0 > height }
                 == true
@@ -87,7 +87,7 @@ struct ShardDemo {
         narrator.say(
             "The committee sealed block \(height), which creates KLAY out of nothing. No ranger endorsed it, so nothing in it "
                 + "reached another shard. A ranger proved the fault on the root, which slashed \(verdict?.guilty.count ?? 0) "
-                + "validators and called the reserve: \(names.joined(separator: ", ")) continue from block "
+                + "validators and called the standby committee: \(names.joined(separator: ", ")) continue from block "
                 + "\(verdict?.recovery.height ?? 0).")
     }
 }

@@ -1,6 +1,7 @@
 import Chain
 package import Commands
 import Launcher
+import Load
 import NativeCalls
 import ShardContracts
 import ShardService
@@ -15,6 +16,29 @@ extension Feature {
             chain: .shards, node: { try shardExtension(in: $0) },
             commands: [FeatureCommand(ShardsCommand.self, in: "Shard")],
             demos: [Demo("shards", summary: summary) { try await ShardDemo($0).run() }])
+        feature.beforeUp = { network in
+            // The shard's next block may need its reserve committee, which only the router starts.
+            if try network.isShard() {
+                try await ShardNetwork(around: network)?.startRouter(executable: ThisProgram.path())
+            }
+        }
+        feature.services = { network in
+            guard System.exists(network.folder.directory(of: NetworkFolder.routerName)),
+                let shards = try ShardNetwork(around: network)
+            else { return [] }
+            let router: NetworkProcess = NetworkProcess(shards.routerProcess, url: shards.routerURL) { executable in
+                guard !network.runningNodes.isEmpty else { throw network.isDown }
+                try await shards.startRouter(executable: executable)
+                try await shards.waitUntilReady(shards.rules.count)
+            }
+            return [router]
+        }
+        feature.entryPoint = { network, rules in
+            guard rules.parent == nil, let shards = rules.shards else { return nil }
+            return EntryPoint(
+                "router", at: network.routerEndpoint, chainID: shards.chainID,
+                chains: shards.numbers.map(shards.chainID(ofShard:)))
+        }
         feature.afterUp = { network, _ in try await startRouter(of: network) }
         feature.beforeChildReset = { folder in
             guard try LocalNetwork(folder).isShard() else { return }
@@ -34,7 +58,10 @@ extension Feature {
             let report = try await ShardLoad(shards, options, from: network.genesis().rules.shard?.number).run {
                 say($0)
             }
-            return (report.lines, report.hasSucceeded)
+            return LoadSummary(
+                lines: report.lines, hasSucceeded: report.hasSucceeded,
+                counts: (report.sent, report.included, report.failed), elapsed: report.elapsed,
+                latencies: Percentiles(report.latencies.local + report.latencies.across))
         }
         feature.addDashboardFiles()
         feature.simulations["shards"] = { { await Simulation.runShards(seed: $0, keepsTrace: $1) } }

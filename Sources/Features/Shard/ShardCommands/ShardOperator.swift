@@ -113,7 +113,7 @@ struct ShardOperator: Sendable {
         if !calls.isEmpty { try await root.sendAll(calls, from: key, gasLimit: Self.gas) }
         if let number = exhausted.first {
             throw TestnetError.operation(
-                "shard \(number) has no reserve committee", reason: "its standby validators have taken over")
+                "shard \(number) has no standby committee", reason: "its standby validators have taken over")
         }
     }
 

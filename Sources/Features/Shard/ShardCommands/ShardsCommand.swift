@@ -40,17 +40,12 @@ struct ShardsStatusCommand: AsyncParsableCommand {
 /// An account on the command line: an address, or the number of a development account.
 struct ShardAccountOptions: ParsableArguments {
     @Argument(help: "An address, or the number of a development account. A contract stands for its whole group.")
-    var account: String
+    var account: AccountArgument
     @OptionGroup var service: ServiceOptions
 
     func resolve() async throws -> (network: ShardNetwork, location: ShardNetwork.Location) {
         let network = try ShardNetwork(service.folder)
-        let accounts: [Address] = network.root.record.accounts.map(\.address)
-        let numbered: Address? = Int(account).flatMap { accounts.indices.contains($0) ? accounts[$0] : nil }
-        guard let address = numbered ?? (try? Address(hex: account)) else {
-            throw ValidationError("expected an address or a number from 0 to \(accounts.count - 1), found \(account)")
-        }
-        return (network, try await network.locate(address))
+        return (network, try await network.locate(account.address(in: network.root)))
     }
 
     /// Prints where the group is now.
@@ -139,7 +134,8 @@ struct ShardsBalancerCommand: AsyncParsableCommand {
 
 struct ShardsKillRouterCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "kill-router", abstract: "End the router at once, as a crash would. `up` starts it again.")
+        commandName: "kill-router", abstract: "End the router at once, as a crash would. `up` starts it again.",
+        shouldDisplay: false)
 
     @OptionGroup var options: ServiceOptions
 
@@ -159,6 +155,7 @@ struct ShardsRunCommand: AsyncParsableCommand {
             "The router's configuration: shards-router/config.json in the network's directory.", valueName: "file"))
     var config: String
     @Option(
+        name: [.customLong("data-dir"), .long],
         help: ArgumentHelp(
             "Where to keep accepted transactions (default: beside the configuration).", valueName: "directory"))
     var data: String?

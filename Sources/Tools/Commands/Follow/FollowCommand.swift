@@ -45,6 +45,7 @@ struct FollowCommand: AsyncParsableCommand {
     var last: UInt64?
 
     @Option(
+        name: [.customLong("listen"), .long],
         help: ArgumentHelp("Where to serve the verified chain by JSON-RPC, or none.", valueName: "host:port"))
     var rpc = "127.0.0.1:8645"
 

@@ -2,12 +2,13 @@ import ArgumentParser
 import ClientProfiles
 import EthereumChain
 import Follower
+import JSON
 import Launcher
 import Primitives
 
 extension VerifyFaultCommand {
     /// Checks what `node follow` saved about a block of another network.
-    func verifyBlock(_ input: Bytes) throws {
+    func verifyBlock(_ input: Bytes) throws -> JSONTree {
         let (bundle, network) = try readBlock(input)
         do throws(BundleRejection) {
             let verdict = try bundle.verify(of: network)
@@ -20,14 +21,20 @@ extension VerifyFaultCommand {
             }
             say("expected: \(verdict.fault.expected)")
             say("found:    \(verdict.fault.found)")
-            guard verdict.known.isEmpty else { return }
-            say("*** The genesis lists none of these signers. Check that they were validators at this height. ***")
+            if verdict.known.isEmpty {
+                say("*** The genesis lists none of these signers. Check that they were validators at this height. ***")
+            }
+            return [
+                "success": true, "rule": .string(verdict.fault.rule.rawValue), "height": .count(verdict.height),
+                "block": .string("\(verdict.hash)"), "signers": .texts(verdict.sealers),
+                "genesisSigners": .texts(verdict.sealers.filter(verdict.known.contains)),
+            ]
         } catch .doubtful(let doubt) {
             say("\(doubt)")
             throw ExitCode(2)
         } catch {
             say("refused: \(error)")
-            throw ExitCode(1)
+            return try verdict(false, ["reason": .string("\(error)")])
         }
     }
 

@@ -41,12 +41,13 @@ struct TraceCommand: AsyncParsableCommand {
         for path in abi { try ABIFiles.add(path, to: &catalog) }
         let network = try options.network()
         guard network.record.nodes.contains(where: network.isRunning) else { throw network.isDown }
-        let chain = network.chainClient()
+        let (name, home): (String?, LocalNetwork) = try await locate(below: network)
+        let chain: ChainClient = home.chainClient()
         let answers = try await chain.request([
             .transaction(Hash32(hex: hash)), .receipt(Hash32(hex: hash)), .councilContracts,
         ])
         guard !answers[1].isNull else {
-            throw failure(answers[0].isNull ? "this chain has no such transaction" : "it is still pending")
+            throw failure(answers[0].isNull ? "the running chains have no such transaction" : "it is still pending")
         }
         for contract in try answers[2].elements() {
             guard let document = try ABIDocument(contract), let name = contract["name"]?.text else { continue }
@@ -54,7 +55,27 @@ struct TraceCommand: AsyncParsableCommand {
         }
         let logs = try answers[1].field("logs").elements().map { JSONValue($0) }
         let tree = try CallTree(trace: await trace(from: chain.address), receiptLogs: logs, catalog: catalog)
-        show(tree, try answers[1].chainReceipt())
+        var (receipt, place): (ChainReceipt, String) = (try answers[1].chainReceipt(), name.map { " of \($0)" } ?? "")
+        // A call to another shard succeeds on the sender's, whatever becomes of it.
+        if let name, let entry = try home.entryPoint() {
+            guard let final = try await entry.client.request(.receipt(receipt.transaction)).nonNull else {
+                throw failure("it is still pending at the \(entry.name)")
+            }
+            (receipt, place) = (try final.chainReceipt(), " of the \(entry.name)")
+            if !json { say("The part that ran on \(name):") }
+        }
+        show(tree, receipt, on: name, place)
+    }
+
+    /// The chain that has the transaction: this one, or else a descendant that is running.
+    private func locate(below network: LocalNetwork) async throws -> (name: String?, network: LocalNetwork) {
+        let descendants: [(String?, LocalNetwork)] = try network.folder.descendants.map {
+            ($0.name, try LocalNetwork($0.folder))
+        }
+        for (name, one) in [(nil, network)] + descendants where one.record.nodes.contains(where: one.isRunning) {
+            if try await !one.chainClient().request(.transaction(Hash32(hex: hash))).isNull { return (name, one) }
+        }
+        return (nil, network)
     }
 
     private func failure(_ reason: String) -> TestnetError { .operation("cannot trace \(hash)", reason: reason) }
@@ -76,12 +97,13 @@ struct TraceCommand: AsyncParsableCommand {
         return result
     }
 
-    private func show(_ tree: CallTree, _ receipt: ChainReceipt) {
+    private func show(_ tree: CallTree, _ receipt: ChainReceipt, on child: String?, _ place: String) {
         guard json else {
             tree.writeLines(say)
             let outcome = receipt.succeeded ? "succeeded" : "failed"
             return say(
-                "\nThe transaction \(outcome) in block \(receipt.height) and used \(receipt.gasUsed.grouped) gas.")
+                "\nThe transaction \(outcome) in block \(receipt.height)\(place) and used \(receipt.gasUsed.grouped) gas."
+            )
         }
         let summary: [JSONObject.Member] = [
             .init("transactionHash", .string(receipt.transaction.hex)),
@@ -89,7 +111,8 @@ struct TraceCommand: AsyncParsableCommand {
             .init("gasUsed", .number(String(receipt.gasUsed))),
         ]
         var writer = JSONWriter()
-        writer.value(.object(JSONObject(summary + tree.jsonFields)))
+        writer.value(
+            .object(JSONObject(summary + (child.map { [.init("child", .string($0))] } ?? []) + tree.jsonFields)))
         say(String(buffer: writer.finish()))
     }
 }

@@ -136,7 +136,7 @@ extension Provision {
                 parent: terms, chainID: rules.chainID(ofShard: number), treeRoot: tree,
                 parentFeatures: root.rules.features))
         guard let hosts = manifest.hosts else {
-            shard.basePort = try Ports.freeBase(nodes: shard.council + shard.rangers)
+            shard.basePort = try folder.freeBasePort(nodes: shard.council + shard.rangers, besides: manifest)
             return shard
         }
         // Nobody could start the reserve on other machines when it is needed, so it runs from the beginning.

@@ -136,9 +136,12 @@ public struct Membership: Sendable {
     // MARK: Votes
 
     /// Lets all members vote that `parameter` has these values, from a height on; from the next one where it is nil.
-    public func set(
-        _ parameter: ChainParameter, to values: [UInt256], from wish: HeightWish?
-    ) async throws(TestnetError) {
+    ///
+    /// - Returns: The first block with the new value, or 0 if it applies at once.
+    @discardableResult
+    public func set(_ parameter: ChainParameter, to values: [UInt256], from wish: HeightWish?)
+        async throws(TestnetError) -> Height
+    {
         guard try network.genesis().rules.hasParameterVotes else {
             throw .operation(
                 "the council cannot vote on \(parameter.name)",
@@ -152,6 +155,7 @@ public struct Membership: Sendable {
         report(
             "\(parameter.name) is \(values.map(\.description).joined(separator: "/")) from "
                 + (height == 0 ? "now on" : "block \(height) on"))
+        return height
     }
 
     private func requireVotes() throws(TestnetError) {

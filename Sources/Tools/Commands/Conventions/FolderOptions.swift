@@ -1,0 +1,77 @@
+package import ArgumentParser
+import ChainClient
+import Configuration
+package import Launcher
+import Platform
+import Primitives
+
+/// Where the network is.
+package struct FolderOptions: ParsableArguments {
+    @Option(
+        name: .customLong("dir"),
+        help: ArgumentHelp("The network's directory (default: .testnet).", valueName: "directory"),
+        completion: .directory)
+    package var givenDirectory: String?
+    @Option(
+        help: ArgumentHelp(
+            "Use a child chain of the network, such as shop, or shop/till for a child of that chain.",
+            valueName: "name"))
+    package var child: String?
+
+    package init() {}
+
+    private var directory: String { givenDirectory ?? Self.nearestDirectory }
+
+    /// For commands that create, replace or delete a network. They never act on one in a parent directory.
+    var withoutSearch: FolderOptions {
+        var options: FolderOptions = self
+        options.givenDirectory = givenDirectory ?? Invocation.usualDirectory
+        return options
+    }
+
+    /// Searches upwards, as git does. It passes over another user's network, which may be in a shared directory.
+    static var nearestDirectory: String {
+        let name: String = Invocation.usualDirectory
+        guard !System.exists(name) else { return name }
+        let depth: Int = FileManager.default.currentDirectoryPath.split(separator: "/").count
+        return (0..<depth).lazy.map { String(repeating: "../", count: $0 + 1) + name }.first { path in
+            (try? FileManager.default.attributesOfItem(atPath: path))?[.ownerAccountID] as? UInt == UInt(geteuid())
+        } ?? name
+    }
+
+    package func validate() throws {
+        // As a shell leaves it of a variable that is not set.
+        guard !directory.isEmpty else { throw ValidationError("--dir: expected a directory, found an empty string") }
+        do {
+            _ = try child.map(NetworkFolder(directory).child)
+        } catch {
+            throw ValidationError("--child: \(error.readableDescription)")
+        }
+    }
+
+    package var folder: NetworkFolder {
+        let own = NetworkFolder(directory)
+        // It was read before, by `validate`.
+        return child.flatMap { try? own.child($0) } ?? own
+    }
+
+    /// The network above the child; nil where none was asked for.
+    package var above: NetworkFolder? {
+        guard let child else { return nil }
+        let names = child.split(separator: "/").dropLast()
+        let own = NetworkFolder(directory)
+        return names.isEmpty ? own : try? own.child(names.joined(separator: "/"))
+    }
+
+    /// JSON-RPC of a node of the network above the child; nil where none was asked for.
+    ///
+    /// - Throws: Where there is no such network, or none of its nodes runs.
+    func parentNode() throws -> String? {
+        guard let above else { return nil }
+        let parent = try LocalNetwork(above)
+        guard let node = parent.record.nodes.first(where: parent.isRunning) else { throw parent.isDown }
+        return node.url
+    }
+
+    package func network() throws -> LocalNetwork { try LocalNetwork(folder) }
+}

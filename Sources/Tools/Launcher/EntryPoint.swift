@@ -1,0 +1,73 @@
+package import Chain
+package import ChainClient
+import Configuration
+package import JSON
+package import Primitives
+import Synchronization
+
+/// One JSON-RPC address that presents several chains of a tree as one, such as the router of shards.
+package struct EntryPoint: Sendable {
+    /// Gets a root chain and its rules.
+    package typealias Source = @Sendable (LocalNetwork, ChainRules) -> EntryPoint?
+
+    package let name: String
+    package let endpoint: Endpoint
+    package let chainID: UInt64
+    /// The ids of the chains behind it.
+    package let chains: [UInt64]
+
+    package init(_ name: String, at endpoint: Endpoint, chainID: UInt64, chains: [UInt64]) {
+        (self.name, self.endpoint, self.chainID, self.chains) = (name, endpoint, chainID, chains)
+    }
+
+    fileprivate static let sources: Mutex<[Source]> = Mutex([])
+
+    package static func install(_ all: [Source]) { sources.withLock { $0 = all } }
+
+    package var url: String { "http://\(endpoint)" }
+    package var client: ChainClient { ChainClient([RPCAddress(endpoint)], chainID: chainID) }
+    /// Of its variables in `.env`.
+    package var prefix: String { name.uppercased() + "_" }
+
+    var assignments: [String] {
+        ["\(prefix)RPC_URL=\(url)", "\(prefix)WS_URL=ws://\(endpoint)", "\(prefix)CHAIN_ID=\(chainID)"]
+    }
+}
+
+extension LocalNetwork {
+    /// The entry point of this root chain.
+    func ownEntryPoint() throws(ConfigurationError) -> EntryPoint? {
+        let sources: [EntryPoint.Source] = EntryPoint.sources.withLock { $0 }
+        guard !sources.isEmpty, !folder.children.isEmpty else { return nil }
+        let rules: ChainRules = try GenesisFile(file: folder.genesisPath).genesis.rules
+        return sources.compactMap { $0(self, rules) }.first
+    }
+
+    /// The entry point of this root chain, or the one that this chain is behind.
+    package func entryPoint() throws(TestnetError) -> EntryPoint? {
+        let root: LocalNetwork = try LocalNetwork(folder.top)
+        let found: EntryPoint? = try configured { () throws(ConfigurationError) in try root.ownEntryPoint() }
+        return root.folder == folder || found?.chains.contains(record.chainID) == true ? found : nil
+    }
+
+    /// Adds the entry point to the `.env` of an earlier version, which its user may have extended.
+    func completeEnvironment() throws(ConfigurationError) {
+        guard let entry = try ownEntryPoint(), System.exists(folder.environmentPath) else { return }
+        let text: String = String(decoding: try SettingsFile.read(folder.environmentPath), as: UTF8.self)
+        guard !text.contains("\(entry.prefix)RPC_URL=") else { return }
+        try SettingsFile.write(
+            Array(([text] + entry.assignments + [""]).joined(separator: "\n").utf8), to: folder.environmentPath,
+            mode: 0o600)
+    }
+
+    /// What `up --json` prints: network.json, with the entry point and the descendants.
+    package func overview() throws(TestnetError) -> JSONTree {
+        guard case .object(var fields) = record.json else { return record.json }
+        fields["directory"] = .string(folder.path)
+        fields["childChains"] = .texts(folder.descendants.map(\.name))
+        if let entry = try entryPoint() {
+            fields[entry.name] = ["rpcUrl": .string(entry.url), "chainId": .count(entry.chainID)]
+        }
+        return .object(fields)
+    }
+}
