@@ -14,6 +14,7 @@ FEATURES = {
     ],
     "cheat-codes": ["anvil", "overrides"],
     "chain-trees": ["ProcessTests.Processes/`A chain tree`"],
+    "commands": ["command-conventions", "everyday-commands"],
     "coordination": ["SimulatorTests.CoordinationTests", "NodeTests.NetworkOperationTests", "barriers"],
     "consensus": [
         "ConsensusTests", "NodeTests", "SimulatorTests.ChangingCouncilTests", "SimulatorTests.HealingTests",

@@ -35,7 +35,8 @@ class Network:
     """A network that runs in `folder`.
 
     `url` and `ws_url` are the first node's JSON-RPC endpoints, `nodes` maps each node's name (cn1, rn1) to its URL, and
-    `accounts` are the funded development accounts, each with its address and private key.
+    `accounts` are the funded development accounts, each with its address and private key. With shards, `router_url`,
+    `router_ws_url` and `router_chain_id` are those of the router; otherwise they are None.
     """
 
     def __init__(self, folder: pathlib.Path):
@@ -43,10 +44,20 @@ class Network:
         words = shlex.split((folder / ".env").read_text(encoding="utf-8"), comments=True)
         facts = dict(word.split("=", 1) for word in words)
         self.url, self.ws_url, self.chain_id = facts["RPC_URL"], facts["WS_URL"], int(facts["CHAIN_ID"])
+        self.router_url: str | None = facts.get("ROUTER_RPC_URL")
+        self.router_ws_url: str | None = facts.get("ROUTER_WS_URL")
+        self.router_chain_id: int | None = int(facts["ROUTER_CHAIN_ID"]) if self.router_url else None
         names = f"{facts['COUNCIL']} {facts['RANGERS']}".split()
         self.nodes = {name: facts[f"{name.upper()}_RPC_URL"] for name in names}
         numbers = [name.removeprefix("ACCOUNT_") for name in facts if name.startswith("ACCOUNT_")]
         self.accounts = [Account(facts[f"ACCOUNT_{number}"], facts[f"PRIVATE_KEY_{number}"]) for number in numbers]
+
+    def child(self, name: str) -> Network:
+        """An existing child chain or shard, such as "shop", "shop/till" or "shard1"."""
+        folder = self.folder.joinpath(*(f"children/{part}" for part in name.split("/")))
+        if not (folder / ".env").exists():
+            raise FiretowerError(f'there is no child chain {name}; create it with run("up", "--child", "{name}")')
+        return Network(folder)
 
     def run(self, *command: str) -> str:
         """Runs a command for this network, such as `run("inject", "fork")`, and returns what it prints."""
@@ -61,10 +72,11 @@ class Network:
         return done.stdout
 
     def rpc(self, method: str, *parameters: Any, node: str | None = None) -> Any:
-        """Calls a JSON-RPC method on `node`, by default the first one, and returns the result."""
+        """Calls a JSON-RPC method on `node` or "router", by default on the first node, and returns the result."""
         __tracebackhide__ = True
         body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters}).encode()
-        url = self.url if node is None else self.nodes[node]
+        urls = self.nodes | ({"router": self.router_url} if self.router_url else {})
+        url = self.url if node is None else urls[node]
         request = urllib.request.Request(url, body, {"content-type": "application/json"})
         try:
             # The nodes are local, so a proxy in the environment does not apply.
@@ -111,7 +123,7 @@ class Network:
 
     @contextlib.contextmanager
     def isolated(self) -> Iterator[Network]:
-        """Takes a snapshot. On exit, restarts stopped and paused nodes, heals the links, and reverts to the snapshot."""
+        """Takes a snapshot. On exit, restarts stopped and paused processes, heals the links, and reverts to the snapshot."""
         snapshot = self.rpc("evm_snapshot")
         try:
             yield self
@@ -121,12 +133,21 @@ class Network:
                 raise FiretowerError("cannot revert to the snapshot: the chain was rolled back to an earlier block")
 
     def _repair(self) -> None:
-        for node in json.loads(self.run("status", "--json")):
-            command = {"stopped": "start", "paused": "resume"}.get(node["state"])
-            if command:
-                self.run(command, node["name"])
+        nodes = json.loads(self.run("status", "--json"))
+        self._restart(nodes)
         if self.rpc("testnet_network")["links"]:
             self.run("heal")
+        for name in nodes[0]["childChains"]:
+            if "/" not in name:
+                self.child(name)._repair()
+        # Last, because a service is ready only once its chains are.
+        self._restart([service for service in nodes[0]["services"] if not service["disabled"]])
+
+    def _restart(self, processes: list[dict[str, Any]]) -> None:
+        for process in processes:
+            command = {"stopped": "start", "paused": "resume"}.get(process["state"])
+            if command:
+                self.run(command, process["name"])
 
 
 def program() -> str:
@@ -159,8 +180,10 @@ def running(folder: str | os.PathLike[str], *options: str) -> Iterator[Network]:
     `options` are passed to `firetower up`. By default, a block is made as soon as there is a transaction.
     """
     folder = pathlib.Path(folder).resolve()
+    # Shards need blocks at a fixed interval.
+    block_time = "500ms" if any(option.startswith("--shards") for option in options) else "0"
     keeper = subprocess.Popen(
-        ["/bin/sh", "-c", _KEEPER, "firetower", program(), str(folder), "--base-port", "0", "--block-time", "0", *options],
+        ["/bin/sh", "-c", _KEEPER, "firetower", program(), str(folder), "--base-port", "0", "--block-time", block_time, *options],
         stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8",
         # Ctrl-C is for pytest, which then ends this in order.
         start_new_session=True)
