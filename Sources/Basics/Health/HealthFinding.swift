@@ -1,4 +1,4 @@
-/// Something that a health check has found (docs/health.md).
+/// Something that a health check has found (health.md).
 package struct HealthFinding: Hashable, Sendable {
     /// What kind of finding it is, such as "ranger.down". Programs compare codes, so a released one never changes.
     ///

@@ -1,6 +1,6 @@
 extension FeatureEntry {
     /// The amendment with which the Rangers contract slashes neither for a drill that was never revealed, nor for a
-    /// fault that a rollback has undone, nor twice for one fault (docs/economy.md).
+    /// fault that a rollback has undone, nor twice for one fault (economy.md).
     package static let safeSlashing = FeatureEntry(name: "safeSlashing")
     /// The amendment with which Rangers and ChainRegistry accept a fault proof in several transactions.
     package static let stagedProofs = FeatureEntry(name: "stagedProofs")

@@ -2,7 +2,7 @@ public import Chain
 public import FaultProofs
 public import Primitives
 
-/// How nodes reconcile their fault proofs (docs/faults.md).
+/// How nodes reconcile their fault proofs (faults.md).
 ///
 /// On the wire it is an access list of the zero hash. Earlier releases ignore that, and would reject a new kind.
 public enum EvidenceMessage: Sendable, Hashable {

@@ -3,7 +3,7 @@ import Consensus
 public import Primitives
 import Validation
 
-// Cheat codes that wait for the next block: how they reach all nodes (docs/cheat-codes.md).
+// Cheat codes that wait for the next block: how they reach all nodes (cheat-codes.md).
 extension Node {
     /// How long a peer is waited for until it confirms overrides.
     public static var overrideTimeout: Duration { OverrideGossip.timeout }

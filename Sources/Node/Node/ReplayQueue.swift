@@ -2,7 +2,7 @@ public import Chain
 public import Primitives
 import Validation
 
-/// The transactions and cheat codes that a rollback has kept, in their original order (docs/rollback.md).
+/// The transactions and cheat codes that a rollback has kept, in their original order (rollback.md).
 ///
 /// Proposers build from this queue instead of the pool until it is empty. Each discarded block becomes one new block.
 public struct ReplayQueue: Sendable {

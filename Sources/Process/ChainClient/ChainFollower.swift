@@ -31,7 +31,7 @@ package struct StepOutcome: Sendable {
     }
 }
 
-/// Runs the steps of a service when its chains change, and answers barriers for it (docs/coordination.md).
+/// Runs the steps of a service when its chains change, and answers barriers for it (coordination.md).
 package final class ChainFollower: Sendable {
     private struct State {
         var gate: StepGate = StepGate()

@@ -3,7 +3,7 @@ package import Coordination
 package import JSON
 import Primitives
 
-// The messages of docs/coordination.md as JSON.
+// The messages of coordination.md as JSON.
 extension Position {
     package init(_ json: JSONTree) throws(ChainError) {
         try self.init(

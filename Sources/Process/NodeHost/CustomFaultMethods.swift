@@ -14,7 +14,7 @@ import Validation
 import Waiting
 
 extension Coordinator {
-    /// For blocks that a client edits (docs/custom-faults.md).
+    /// For blocks that a client edits (custom-faults.md).
     func customFaultMethods(_ context: RPCContext) -> [RPCMethod] {
         [
             RPCMethod(

@@ -22,7 +22,7 @@ package enum ChainCommitment: Sendable {
     case deposit(Address, UInt256)
 }
 
-/// Keeps a rollback from taking away what was paid off chain (docs/rollback.md).
+/// Keeps a rollback from taking away what was paid off chain (rollback.md).
 ///
 /// It refuses unless the senders of all discarded commitments can send them again, and then waits until they have.
 package final class RollbackGuard: Sendable {

@@ -8,7 +8,7 @@ extension LocalNetwork {
     /// How much longer than its own timeout a coordinator may take to respond.
     private static let responseMargin: Duration = .seconds(5)
 
-    /// Returns once every reachable node has all that any of them had, and they are connected (docs/coordination.md).
+    /// Returns once every reachable node has all that any of them had, and they are connected (coordination.md).
     ///
     /// - Parameters:
     ///   - node: The coordinator. By default, one on the side of a partition that has the most validators.

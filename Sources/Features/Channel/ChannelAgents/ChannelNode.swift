@@ -2,7 +2,7 @@ import ChainAccess
 package import OffChain
 package import Primitives
 
-/// A user, hub or watchtower (docs/channels.md), as a state machine without I/O.
+/// A user, hub or watchtower (channels.md), as a state machine without I/O.
 ///
 /// Its host passes it messages, requests, the time and what a `ChannelChainAgent` has read. After any number of these,
 /// the host performs `takeEffects`.

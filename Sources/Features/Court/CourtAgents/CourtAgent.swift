@@ -3,7 +3,7 @@ package import ChainAccess
 import CourtContracts
 package import Primitives
 
-/// A solver or a challenger (docs/tasks.md).
+/// A solver or a challenger (tasks.md).
 ///
 /// It reads everything from the chain or computes it again, so it may be killed at any time. A step waits neither for a
 /// block nor for a computation.

@@ -30,7 +30,7 @@ package struct TaskTerms: Sendable {
     }
 }
 
-/// Reads the task market (docs/tasks.md), and builds the calls to it.
+/// Reads the task market (tasks.md), and builds the calls to it.
 package struct TaskMarket: Sendable {
     package let address: Address
 

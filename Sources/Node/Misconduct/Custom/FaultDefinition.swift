@@ -3,7 +3,7 @@ import FaultProofs
 public import Primitives
 import Validation
 
-/// A checked fault file: edits of one block, and rules for the messages of its height (docs/custom-faults.md).
+/// A checked fault file: edits of one block, and rules for the messages of its height (custom-faults.md).
 public struct FaultDefinition: Hashable, Sendable {
     private static let rulesMax: Int = 64
 

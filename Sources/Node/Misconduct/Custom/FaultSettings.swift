@@ -1,6 +1,6 @@
 import Primitives
 
-/// A fault file as the values of its key paths, such as "state.0.balance": "+5" (docs/custom-faults.md).
+/// A fault file as the values of its key paths, such as "state.0.balance": "+5" (custom-faults.md).
 public typealias FaultSettings = [String: String]
 
 public struct FaultFileError: Error, Hashable, Sendable, CustomStringConvertible {
