@@ -2,7 +2,7 @@
 import PackageDescription
 
 // The architecture: the folders of Sources in the order of a block's way, and in each its modules with all that they
-// import. A module uses only modules declared above it. Tests/TidyTests holds the code to this file.
+// import. A module uses only modules declared above it. Tests/Tools/TidyTests holds the code to this file.
 //
 // `pure` modules are deterministic: no I/O, no clock, no randomness, no Foundation.
 // `shell` modules may wait, read and write.
@@ -485,24 +485,24 @@ let sampleFeature: [Target] = [
 // Other people's tests, fuzzing and measurements: programs of their own, since they only make sense in release.
 let trials: [Target] = [
     program(
-        "conformance", in: "Tests/Conformance",
+        "conformance", in: "Tests/Programs/Conformance",
         uses: ["Primitives", "Crypto", "Trie", "EVM", "Chain", "Validation", "EthereumChain", "Fixtures", .arguments]),
     program(
-        "conversations", in: "Tests/Conversations",
+        "conversations", in: "Tests/Programs/Conversations",
         uses: ["Primitives", "JSON", "Configuration", "ChainClient", "Launcher", "Fixtures", .arguments]),
     program(
-        "fuzz", in: "Tests/Fuzz",
+        "fuzz", in: "Tests/Programs/Fuzz",
         uses: [
             "Platform", "Primitives", "EVM", "FuzzCases", "MessageCases", "CourtCases", "ProofCases", "RPCCases",
             .arguments,
         ],
         exclude: ["compare.py", "specs_oracle.py", "requirements.txt"]),
     program(
-        "wasm-trial", in: "Tests/WasmTrial", uses: ["Primitives", "Crypto", "Wasm", "WasmCases"],
+        "wasm-trial", in: "Tests/Programs/WasmTrial", uses: ["Primitives", "Crypto", "Wasm", "WasmCases"],
         exclude: ["bench.py", "compare.py", "requirements.txt"]),
-    .target(name: "CAllocationCount", path: "Tests/Benchmarks/CAllocationCount"),
+    .target(name: "CAllocationCount", path: "Tests/Programs/Benchmarks/CAllocationCount"),
     program(
-        "benchmarks", in: "Tests/Benchmarks/Benchmarks",
+        "benchmarks", in: "Tests/Programs/Benchmarks/Benchmarks",
         uses: [
             "Primitives", "Crypto", "Curves", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "FaultProofs",
             "NativeCalls", "EconomyContracts", "SystemContracts", "Node", "Misconduct", "Storage", "Launcher", "Load",
@@ -510,11 +510,16 @@ let trials: [Target] = [
         ]),
 ]
 
-let tests: [Target] = [
+// Grouped like Sources.
+let basicsTests: [Target] = [
     tests("PrimitivesTests", uses: ["Primitives"]),
     tests("CryptoTests", uses: ["Primitives", "Permutations", "Crypto"]),
     tests("TrieTests", uses: ["Primitives", "Crypto", "Trie"]),
     tests("CurvesTests", uses: ["Primitives", "Curves"]),
+    tests("HealthTests", uses: ["Primitives", "Health", "Chain", "EconomyAgents", "ChildChainAgents", "CourtAgents"]),
+]
+
+let blocksTests: [Target] = [
     tests("EVMTests", uses: ["Primitives", "Crypto", "EVM", "FuzzCases"]),
     tests("ChainTests", uses: ["Primitives", "Crypto", "Trie", "Chain", "Validation"]),
     tests(
@@ -530,6 +535,9 @@ let tests: [Target] = [
     tests(
         "ConformanceTests",
         uses: ["Primitives", "Crypto", "EVM", "Chain", "EthereumChain", "Launcher", "conformance"]),
+]
+
+let contractsTests: [Target] = [
     tests(
         "FaultProofsTests",
         uses: [
@@ -544,6 +552,9 @@ let tests: [Target] = [
             "Governance", "ChildChainContracts", "CourtContracts", "SystemContracts", "Misconduct", "SampleChain",
             "ContractCases",
         ]),
+]
+
+let featuresTests: [Target] = [
     tests(
         "EconomyTests",
         uses: [
@@ -581,7 +592,9 @@ let tests: [Target] = [
             "ChildChainContracts", "ChildChainAgents", "ShardContracts", "ShardAgents", "SystemContracts", "Simulator",
             "ShardSimulator", "MessageCases",
         ]),
-    tests("HealthTests", uses: ["Primitives", "Health", "Chain", "EconomyAgents", "ChildChainAgents", "CourtAgents"]),
+]
+
+let nodeTests: [Target] = [
     tests("ConsensusTests", uses: ["Primitives", "Crypto", "Chain", "Consensus"]),
     tests(
         "NodeTests",
@@ -589,6 +602,15 @@ let tests: [Target] = [
             "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts", "Coordination",
             "Consensus", "Ranger", "Node", "Misconduct", "SampleChain",
         ]),
+    tests(
+        "MisconductTests",
+        uses: [
+            "Primitives", "Crypto", "EVM", "Chain", "Validation", "SystemContracts", "Consensus", "Node", "Misconduct",
+            "SampleChain",
+        ]),
+]
+
+let processTests: [Target] = [
     tests("NetworkTests", uses: ["Primitives", "Crypto", "Network", .nio, .nioPosix, .nioEmbedded]),
     tests(
         "StorageTests",
@@ -616,13 +638,10 @@ let tests: [Target] = [
         uses: [
             "Primitives", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess", "OffChain", "Node", "ChainClient",
         ]),
+]
+
+let toolsTests: [Target] = [
     tests("LabTests", uses: ["Primitives", "JSON", "Configuration", "Lab", "Scenarios"]),
-    tests(
-        "MisconductTests",
-        uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Validation", "SystemContracts", "Consensus", "Node", "Misconduct",
-            "SampleChain",
-        ]),
     tests(
         "SimulatorTests",
         uses: [
@@ -663,9 +682,11 @@ let package = Package(
         folder("Sources/Basics", basics), folder("Sources/Blocks", blocks), folder("Sources/Contracts", contracts),
         features(featureRules), folder("Sources/Contracts", assembly), folder("Sources/Node", node),
         folder("Sources/Process", process), features(featureServices), folder("Sources/Tools", tools),
-        features(featureSimulators), features(featureCommands), executable, folder("Tests", samples),
-        folder("Tests/SampleFeature", sampleFeature),
-        trials, tests,
+        features(featureSimulators), features(featureCommands), executable, folder("Tests/Support", samples),
+        folder("Tests/Support/SampleFeature", sampleFeature),
+        trials, folder("Tests/Basics", basicsTests), folder("Tests/Blocks", blocksTests),
+        folder("Tests/Contracts", contractsTests), folder("Tests/Features", featuresTests),
+        folder("Tests/Node", nodeTests), folder("Tests/Process", processTests), folder("Tests/Tools", toolsTests),
     ].flatMap { $0 },
     swiftLanguageModes: [.v6]
 )

@@ -21,7 +21,7 @@ from firetower.fee_delegation import sign_as_fee_payer, sign_as_sender
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 FIXTURE = pathlib.Path(os.environ.get("FIRETOWER_FIXTURES", REPOSITORY / "../shared/fixtures")) / "klaytn/tx_types.json.gz"
 KEY, ADDRESS = "0x" + "11" * 32, "0x" + "22" * 20
-# The published signing hashes of the types with a shared fee, as in Tests/ChainTests/KlaytnVectorTests.swift.
+# The published signing hashes of the types with a shared fee, as in Tests/Blocks/ChainTests/KlaytnVectorTests.swift.
 SHARED_HASHES = {
     0x0A: "0f7d520cd00034299b36004c21b571263dbb9a77edbd5920c4136f7f74050d9d",
     0x12: "50eef45abe0743dce17e40db185d1d85607245a545f7517a52b90f3673aff689",

@@ -173,7 +173,7 @@ class PlanTests(unittest.TestCase):
         for entry in filter(plan.is_swift, entries + plan.SOCKET_MODULES + plan.PROCESS_MODULES):
             with self.subTest(entry):
                 module, *suites = re.split("[./]", entry)
-                source = "".join(file.read_text("utf-8") for file in (REPOSITORY / "Tests" / module).rglob("*.swift"))
+                source = "".join(file.read_text("utf-8") for file in REPOSITORY.glob(f"Tests/*/{module}/**/*.swift"))
                 self.assertTrue(source, "no such module")
                 for suite in suites:
                     self.assertTrue(re.search(rf"(struct|enum|class) {re.escape(suite)}[ :]", source), "no such suite")

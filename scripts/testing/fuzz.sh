@@ -70,10 +70,10 @@ fuzz_failed() {
 # The same cases on somebody else's EVM: revm has Cancun, the executable specification what we have.
 compare_fuzz() {
     local reason
-    reason=$(prepare_python Tests/Fuzz/requirements.txt) || die "cannot install the reference implementation: $reason"
+    reason=$(prepare_python Tests/Programs/Fuzz/requirements.txt) || die "cannot install the reference implementation: $reason"
     local rules=(--fork Cancun)
     [ "$1" = revm ] || rules=(--fork Osaka --gas-max 100000)
     .build/release/fuzz --seed "$2" --emit "$3" "${rules[@]}" >"$fuzz_directory/cases"
     say "comparing $(counted "$3" case) from seed $2 with $1"
-    .venv/bin/python Tests/Fuzz/compare.py "$fuzz_directory/cases" --with "$1"
+    .venv/bin/python Tests/Programs/Fuzz/compare.py "$fuzz_directory/cases" --with "$1"
 }

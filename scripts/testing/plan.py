@@ -196,7 +196,7 @@ class Plan:
             client("bridge-deployment", *with_program(bridge, "Deployment", "InvalidBlocks")),
             client("klaytn-rpc", STEPS, "run_clients", "{}", "klaytn_rpc"),
             client("court-market", STEPS, "run_court_client", "market"),
-            client("follow-recordings", *with_program("Tests/Follow/recordings.py")),
+            client("follow-recordings", *with_program("Tests/Clients/recordings.py")),
             client("tour", PYTHON, "Tests/Scripts/tour.py"),
             client("court-files", PYTHON, "Tests/Clients/court_files.py"),
             client("klaytn-signing", PYTHON, "Tests/Clients/klaytn_signing.py"),
@@ -240,16 +240,16 @@ class Plan:
         tools = ".build/release" if self._is_full else ".build/debug"
         simulations = SIMULATIONS_FULL if self._is_full else SIMULATIONS_SAMPLE
         wasm_programs = WASM_PROGRAMS_FULL if self._is_full else WASM_PROGRAMS_SAMPLE
-        wasmtime = [PYTHON, "Tests/WasmTrial/compare.py", "--ours", f"{tools}/wasm-trial", str(wasm_programs)]
+        wasmtime = [PYTHON, "Tests/Programs/WasmTrial/compare.py", "--ours", f"{tools}/wasm-trial", str(wasm_programs)]
         soak_step = [
             "scripts/soak", "--combined", "--node", self._program, "--seed", "1", "--features", "economy,child,klaytn",
             "--only", "revert", "--steps", "1", "--block-time", "250ms"]
         return [
             Part("lint", Lane.CPU, ["scripts/lint"], installs=linters),
             Part("lint-checks", Lane.CPU, ["python3", "Tests/Scripts/linters.py"], installs=linters),
-            Part("mutant-list", Lane.CPU, ["python3", "Tests/Mutants/mutants.py", "--check"]),
-            Part("soak-checks", Lane.CPU, [PYTHON, "Tests/Soak/test_verdict.py"], installs=[CLIENT_PACKAGES]),
-            Part("soak-invariants", Lane.CPU, [PYTHON, "Tests/Soak/test_invariants.py"], installs=[CLIENT_PACKAGES]),
+            Part("mutant-list", Lane.CPU, ["python3", "Tests/Programs/Mutants/mutants.py", "--check"]),
+            Part("soak-checks", Lane.CPU, [PYTHON, "Tests/Programs/Soak/test_verdict.py"], installs=[CLIENT_PACKAGES]),
+            Part("soak-invariants", Lane.CPU, [PYTHON, "Tests/Programs/Soak/test_invariants.py"], installs=[CLIENT_PACKAGES]),
             Part("soak-step", Lane.TIMED, soak_step, needs=program, installs=[CLIENT_PACKAGES]),
             Part("toolchain", Lane.TIMED, ["python3", "Tests/Scripts/toolchain.py"]),
             Part("build-scripts", Lane.CPU, ["python3", "Tests/Scripts/builds.py"]),
@@ -264,7 +264,7 @@ class Plan:
             Part("evm-conformance", Lane.TIMED, [f"{tools}/conformance"], needs=self._build_of("conformance")),
             Part(
                 "wasmtime", Lane.CPU, wasmtime, needs=self._build_of("wasm-trial"),
-                installs=["Tests/WasmTrial/requirements.txt"]),
+                installs=["Tests/Programs/WasmTrial/requirements.txt"]),
             Part(
                 "simulated-networks", Lane.CPU, [STEPS, "run_simulations", self._program, str(simulations)],
                 needs=program),
