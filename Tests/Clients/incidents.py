@@ -130,7 +130,7 @@ def sealed_fault(page, network):
     last_good = str(int(fault["height"], 16) - 1)
     heights = page.attribute("#health", "data-height"), page.text(".hub .height")
     expect(heights == (last_good, last_good), f"expected the last valid block {last_good}, found {heights}")
-    page.act("recover --keep")
+    page.act("recover --keep-validators")
     expect_incident(page, network, "recovery", "invalid-block", "resolved", guilty, "healthy")
 
 

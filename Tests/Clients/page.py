@@ -308,7 +308,7 @@ def stall_keeps_its_age(page, honest, faulty):
 
 def chain_is_recovered(page, nodes):
     """First with all validators, and after a second fault without its signers."""
-    page.act("recover --keep")
+    page.act("recover --keep-validators")
     page.find(".timeline [data-kind=invalid-block][data-state=resolved]")
     wait_until_healthy(page)
     blocks_appear(page)

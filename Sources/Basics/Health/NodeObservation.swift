@@ -36,7 +36,7 @@ package struct NodeObservation: Sendable {
         let advice = "Run `firetower status` for the cause and the remedy."
         var findings: [HealthFinding] = []
         if let fault {
-            let message = "stopped at \(fault.lastGood): \(fault.reason)"
+            let message = "halted at \(fault.lastGood): \(fault.reason)"
             findings.append(HealthFinding(.chainFault, .critical, subject: chain, message, advice: advice))
         }
         if let halt {

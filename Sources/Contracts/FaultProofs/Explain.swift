@@ -133,7 +133,7 @@ struct ExplanationDraft {
         }
         return [
             "Run `firetower recover` to roll the chain back to block \(lastGoodHeight) and remove the convicted "
-                + "validators from the council (--keep keeps them, --dry-run only shows the plan). If the nodes run "
+                + "validators from the council (see `recover --help` for its options). If the nodes run "
                 + "on separate machines, their operators use the `apply-recovery` command: see docs/guides/rollback.md."
         ]
     }

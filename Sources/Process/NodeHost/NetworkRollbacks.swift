@@ -70,7 +70,7 @@ struct NetworkRollbacks: RollbackService {
             !request.without.contains($0.address) && existing?.contains($0.address) != false
         }
         guard let next = try? Council(staying, committeeSize: council.committeeSize) else {
-            throw .server("the council would be empty: use `recover --keep` to keep all validators")
+            throw .server("the council would be empty: use `recover --keep-validators` to keep all validators")
         }
         let record: RecoveryRecord = eras.next(
             from: request.height, request.block, next, decidedAt: request.decidedAt ?? WallClock.milliseconds,

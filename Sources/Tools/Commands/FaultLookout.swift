@@ -38,7 +38,7 @@ struct FaultLookout {
                 "no node would detect \(fault.rawValue)",
                 reason:
                     "\(names) stopped validating new blocks because \(first.reason). To roll back to the last good "
-                    + "block, run \(network.command("recover --keep"))")
+                    + "block, run \(network.command("recover --keep-validators"))")
         }
         rangers = watchmen.watching
         caution = "\(names) stopped validating new blocks and will not detect the fault, because \(first.reason)"

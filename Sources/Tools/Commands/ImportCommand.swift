@@ -48,7 +48,8 @@ struct ImportCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "An additional address for WebSocket. The --rpc address also accepts WebSocket.", valueName: "host:port"))
+            "An additional address for WebSocket. The --listen address also accepts WebSocket.", valueName: "host:port")
+    )
     var ws: String?
 
     @OptionGroup var client: ClientOption

@@ -33,7 +33,7 @@ package struct NetworkChecks {
     private var chain: [HealthFinding] {
         var findings = statuses.compactMap(\.stopped).map {
             HealthFinding(
-                .chainFault, .critical, subject: subject, "stopped at \($0.lastGoodHeight): \($0.reason)",
+                .chainFault, .critical, subject: subject, "halted at \($0.lastGoodHeight): \($0.reason)",
                 advice: $0.advice)
         }
         if !condition.goesOn {

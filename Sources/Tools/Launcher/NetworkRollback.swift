@@ -175,7 +175,7 @@ public struct NetworkRollback: Sendable {
 extension NetworkRollback.Fault {
     /// - Parameter command: Turns arguments into a command that the user can paste.
     func recoveryAdvice(command: (String) -> String) -> String {
-        let (start, keep) = ("To roll back to block \(lastGood)", command("recover --keep"))
+        let (start, keep) = ("To roll back to block \(lastGood)", command("recover --keep-validators"))
         guard !areAllMembers else { return "\(start), run \(keep). All validators are guilty, so none can be removed." }
         guard !signers.isEmpty else { return "\(start), run \(command("recover"))." }
         return "\(start) and remove \(signers.map(\.name).enumeration) from the council, run \(command("recover")).\n"

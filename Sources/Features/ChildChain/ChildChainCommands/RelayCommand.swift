@@ -32,7 +32,7 @@ struct RelayCommand: AsyncParsableCommand {
     var period: UInt64 = 10
 
     func validate() throws {
-        guard period > 0 else { throw ValidationError("--period: expected at least 1 block, found 0") }
+        guard period > 0 else { throw ValidationError("--checkpoint-interval: expected at least 1 block, found 0") }
     }
 
     func run() async throws {

@@ -33,7 +33,7 @@ extension CombinedSimulation {
         }
     }
 
-    /// `recover`, `recover --keep`, or a rollback to before the invalid block.
+    /// `recover`, `recover --keep-validators`, or a rollback to before the invalid block.
     private mutating func recoverRoot() {
         guard let machine = worlds[0].stoppedMachines.first,
             let (height, stop) = worlds[0].machines[machine].node?.standstill

@@ -66,7 +66,7 @@ struct ChallengerCommand: AsyncParsableCommand {
     var game: UInt64?
     @OptionGroup var options: PartyOptions
 
-    func validate() throws { try require(game, of: "game", in: CourtMove.partsAllowed) }
+    func validate() throws { try require(game, of: "bisect", in: CourtMove.partsAllowed) }
 
     func run() async throws { try await options.work(as: .challenger, parts: game) }
 }

@@ -94,8 +94,8 @@ struct TaskPostCommand: AsyncParsableCommand {
     @OptionGroup var chain: CourtAccountOptions
 
     func validate() throws {
-        try require(window, of: "window", in: CourtMove.windows)
-        try require(stride, of: "stride", in: 1...CourtMove.stepsMax)
+        try require(window, of: "challenge-period", in: CourtMove.windows)
+        try require(stride, of: "checkpoint-interval", in: 1...CourtMove.stepsMax)
         if let wait, wait.duration <= .seconds(window) {
             throw ValidationError(
                 "--wait: expected more than the challenge period of \(window.counted("second")), found "

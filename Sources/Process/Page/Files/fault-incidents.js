@@ -139,7 +139,7 @@ export function recoverAction(keepsValidators) {
   const signers = halt?.signers ?? [];
   const isAnyLeft = [...network.council.keys()].some((address) => !signers.includes(address));
   return {
-    id: keepsValidators ? "recover --keep" : "recover",
+    id: keepsValidators ? "recover --keep-validators" : "recover",
     label: keepsValidators ? "Recover and keep them" : "Recover without them",
     command: `firetower recover${keepsValidators ? " --keep" : ""}`,
     obstacle: !halt ? "No node has halted." : !keepsValidators && !isAnyLeft && "No validator would be left.",

@@ -88,7 +88,7 @@ struct FollowCommand: AsyncParsableCommand {
         guard !urls.isEmpty else { throw ValidationError("give the URL of at least one node") }
         guard (1...64).contains(requestsMax) else { throw ValidationError("--requests must be from 1 to 64") }
         guard rpc == "none" || (try? Endpoint(parsing: rpc)) != nil else {
-            throw ValidationError("--rpc: expected host:port or none, found \(rpc)")
+            throw ValidationError("--listen: expected host:port or none, found \(rpc)")
         }
         for (number, url) in urls.enumerated() { try check(url, named: "URL \(number + 1)") }
         if let webhook { try check(webhook, named: "--webhook") }
