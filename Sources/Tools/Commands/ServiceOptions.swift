@@ -1,4 +1,5 @@
 package import ArgumentParser
+import Chain
 import ChainAccess
 package import ChainClient
 import Configuration
@@ -49,6 +50,7 @@ package struct ServiceLaunch: Sendable {
     package let folder: ServiceFolder
     package let network: LocalNetwork
     package let allowsFaults: Bool
+    package let contractChainID: UInt64
 
     /// A node that takes longer is replaced by another, because a deadline may be near.
     private static let requestTimeout = Duration.seconds(2)
@@ -59,6 +61,7 @@ package struct ServiceLaunch: Sendable {
         }
         let network = try LocalNetwork(NetworkFolder(folder.network))
         (self.folder, self.network) = (folder, network)
+        contractChainID = try network.genesis().rules.contractChainID
         allowsFaults = try network.record.nodes.allSatisfy {
             try NodeConfiguration(file: network.folder.configPath(of: $0.name)).allowFaultInjection
         }

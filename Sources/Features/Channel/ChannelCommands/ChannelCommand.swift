@@ -171,7 +171,8 @@ struct ChannelRunCommand: AsyncParsableCommand {
         let genesisHash = try launch.network.genesis().hash
         try await interruptible {
             try await ChannelHost.run(
-                launch.folder, on: launch.chain, genesisHash: genesisHash, allowsFaults: launch.allowsFaults
+                launch.folder, on: launch.chain, genesisHash: genesisHash, contractChainID: launch.contractChainID,
+                allowsFaults: launch.allowsFaults
             ) { launch.log($0) }
         }
     }

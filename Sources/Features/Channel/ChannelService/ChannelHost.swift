@@ -57,10 +57,11 @@ package actor ChannelHost {
     ///
     /// - Throws: If it cannot start, or cannot continue safely.
     package static func run(
-        _ folder: ServiceFolder, on chain: ChainClient, genesisHash: Hash32, allowsFaults: Bool,
+        _ folder: ServiceFolder, on chain: ChainClient, genesisHash: Hash32, contractChainID: UInt64,
+        allowsFaults: Bool,
         log: @escaping @Sendable (String) -> Void
     ) async throws {
-        let settings = try folder.channelSettings(chainID: chain.chainID)
+        let settings = try folder.channelSettings(chainID: contractChainID)
         let host = try ChannelHost(folder, settings, allowsFaults: allowsFaults, log: log)
         let earlier = try folder.endpoints()
         // Nodes of other chains or token networks fail the TLS handshake.

@@ -198,7 +198,10 @@ struct PlasmaRunCommand: AsyncParsableCommand {
     func run() async throws {
         let launch = try ServiceLaunch(.plasma, config: config)
         try await interruptible {
-            try await PlasmaHost.run(launch.folder, on: launch.chain, allowsFaults: launch.allowsFaults) {
+            try await PlasmaHost.run(
+                launch.folder, on: launch.chain, contractChainID: launch.contractChainID,
+                allowsFaults: launch.allowsFaults
+            ) {
                 launch.log($0)
             }
         }

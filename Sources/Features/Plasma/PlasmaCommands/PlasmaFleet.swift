@@ -30,7 +30,8 @@ struct PlasmaFleet: ServiceFleet {
     func configuration() throws -> PlasmaNodeConfiguration? { try nodes.first.map(PlasmaNodeConfiguration.init) }
 
     func contract() throws -> PlasmaContract {
-        try PlasmaNodeConfiguration(of: node(Self.operatorName)).contract(chainID: network.record.chainID)
+        try PlasmaNodeConfiguration(of: node(Self.operatorName)).contract(
+            chainID: network.genesis().rules.contractChainID)
     }
 
     /// - Parameter period: Only for the operator, which must be the first node.

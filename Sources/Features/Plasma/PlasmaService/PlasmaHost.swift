@@ -70,10 +70,11 @@ package final class PlasmaHost: Sendable {
     ///
     /// - Throws: If it cannot start, or its store fails.
     package static func run(
-        _ folder: ServiceFolder, on chain: ChainClient, allowsFaults: Bool, log: @escaping @Sendable (String) -> Void
+        _ folder: ServiceFolder, on chain: ChainClient, contractChainID: UInt64, allowsFaults: Bool,
+        log: @escaping @Sendable (String) -> Void
     ) async throws {
         let (configuration, key) = (try PlasmaNodeConfiguration(of: folder), try folder.key())
-        let contract = try configuration.contract(chainID: chain.chainID)
+        let contract = try configuration.contract(chainID: contractChainID)
         let records = try RecordFile(
             path: folder.path(PlasmaNodeConfiguration.recordsFile), lossRecord: plasmaLossRecord)
         let identity: [String: JSONTree] = [

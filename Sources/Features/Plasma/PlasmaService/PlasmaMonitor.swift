@@ -13,7 +13,7 @@ import Validation
 
 /// What a chain node does for the Plasma nodes that run beside it.
 package func plasmaMonitor(in node: NodeContext) -> NodeExtension {
-    let chainID: UInt64 = node.chain.rules.chainID
+    let chainID: UInt64 = node.chain.rules.contractChainID
     return ServiceMonitor.nodeExtension(
         for: .plasma, checkName: "plasma", in: node, methods: { [historyMethod(in: $0)] },
         terms: { folder in
