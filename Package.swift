@@ -301,8 +301,8 @@ let tools: [Target] = [
     shell(
         "LabRunner",
         uses: [
-            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "Misconduct", "Network",
-            "Configuration", "ChainClient", "Lab", "Scenarios", "Launcher", "Load", .nioPosix,
+            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "Coordination", "Misconduct",
+            "Network", "Configuration", "ChainClient", "Lab", "Scenarios", "Launcher", "Load", .nioPosix,
         ]),
     // The sample programs and contracts that `firetower example` gives.
     shell("Examples", uses: ["Platform", "EmbeddedFiles"]),

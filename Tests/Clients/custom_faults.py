@@ -145,5 +145,19 @@ class Detection(Case):
         self.assertEqual((self.network.folder / "rn1/log").read_text("utf-8").count("no client requested"), 1)
 
 
+class EarlierEras(unittest.TestCase):
+    def test_a_proof_that_a_node_learns_late_is_no_false_accusation(self):
+        with Network(rangers=2, blockTime="250ms") as network:
+            network.run("partition", "cn1,cn2,cn3,cn4,rn1", "/", "rn2")
+            network.run("inject", "double-commit", "--node", "cn4", "--height", "+4")
+            wait_until("it is proven", network.faults)
+            network.run("rollback", 1)
+            with network.start("inject", "double-commit", "--node", "cn1", "--height", "+20", "--wait") as trial:
+                trial.stdout.readline()
+                network.run("heal")
+                output = trial.communicate()
+            self.assertEqual(trial.returncode, 0, output)
+
+
 if __name__ == "__main__":
     main(__doc__)

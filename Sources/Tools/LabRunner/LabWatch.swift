@@ -1,6 +1,7 @@
 internal import ChainAccess
 internal import ChainClient
 internal import Configuration
+internal import Coordination
 internal import JSON
 internal import Lab
 internal import Launcher
@@ -38,8 +39,10 @@ struct LabWatch: Sendable {
 
     /// Watches every node until the task is cancelled.
     func run() async {
+        let era: UInt64? =
+            skipsPast ? await network.positions(of: nodes, timeout: Self.patience).compactMap { $0?.era }.max() : nil
         await withTaskGroup(of: Void.self) { group in
-            for node in nodes { group.addTask { await self.watch(node) } }
+            for node in nodes { group.addTask { await self.watch(node, from: era) } }
         }
     }
 
@@ -47,6 +50,8 @@ struct LabWatch: Sendable {
     private struct Known {
         /// Nothing is told of blocks up to here.
         var past: Height = 0
+        /// Nor of faults from earlier eras, which a node may prove long after the rollback.
+        var era: UInt64?
         var head: Height = 0
         var faults: UInt64 = 0
         /// How often the node had been started again when `faults` was counted.
@@ -57,7 +62,7 @@ struct LabWatch: Sendable {
         var partialLine = Bytes()
     }
 
-    private func watch(_ node: NodeRecord) async {
+    private func watch(_ node: NodeRecord, from era: UInt64?) async {
         let client = RPCClient(node.rpc, timeout: Self.patience)
         defer { client.close() }
         var known = Known()
@@ -72,7 +77,7 @@ struct LabWatch: Sendable {
                 (known.head, known.rollbacks) = (min(known.head, rollback.height), known.rollbacks + 1)
             }
             do throws(RPCClientError) {
-                if !isBegun { known = try await past(of: node, client) }
+                if !isBegun { known = try await past(of: node, client, in: era) }
                 isBegun = true
                 try await readChain(node, client, &known)
                 if round % Self.slowEvery == 0 { try await readCounts(node, client) }
@@ -94,11 +99,12 @@ struct LabWatch: Sendable {
     }
 
     /// What the node has seen before the watch began.
-    private func past(of node: NodeRecord, _ client: RPCClient) async throws(RPCClientError) -> Known {
+    private func past(of node: NodeRecord, _ client: RPCClient, in era: UInt64?) async throws(RPCClientError) -> Known {
         let answers = try await client.batch([RPCRequest.blockNumber, RPCRequest.rangerStatus])
         var known = Known()
         known.head = try client.number(answers[0].value(), "a block number")
         known.past = known.head
+        known.era = era
         known.faults = try client.number(answers[1].value()["faults"], "a number of faults")
         known.logOffset = LogReader.size(network.folder.logPath(of: node.name)) ?? 0
         return known
@@ -113,7 +119,7 @@ struct LabWatch: Sendable {
         let answers = try await client.batch(calls)
         if let awaited, let summary = try? answers[2].get() { readRounds(summary, at: awaited) }
         if let faults = try answers[1].value().items {
-            tellFaults(faults, node, above: known.past)
+            tellFaults(faults, node, after: known)
             known.faults += UInt64(faults.count)
         }
         if let head = try answers[0].value().unsigned {
@@ -135,7 +141,7 @@ struct LabWatch: Sendable {
         notebook.reached(height, round: round, isOver: summary["sealed"] == .bool(true))
     }
 
-    private func tellFaults(_ faults: [JSONTree], _ node: NodeRecord, above past: Height) {
+    private func tellFaults(_ faults: [JSONTree], _ node: NodeRecord, after known: Known) {
         notebook.tell { seen in
             for fault in faults {
                 guard let id = fault["id"]?.hash, let height = fault["height"]?.unsigned else {
@@ -143,7 +149,8 @@ struct LabWatch: Sendable {
                     continue
                 }
                 // A node that has just come back is told old ones again.
-                guard height > past else { continue }
+                guard height > known.past else { continue }
+                if let first = known.era, let era = fault["era"]?.unsigned, era < first { continue }
                 seen.tell(
                     Observations.Flag(
                         node: node.name, at: seen.now, id: id, kind: fault["kind"]?.text ?? "?",

@@ -2,7 +2,7 @@ internal import Chain
 internal import ChainAccess
 internal import ChainClient
 internal import Configuration
-internal import Coordination
+package import Coordination
 internal import JSON
 package import Primitives
 internal import Waiting
@@ -117,14 +117,22 @@ extension RPCClient {
 }
 
 extension LocalNetwork {
+    /// Nil for a node that does not respond, or whose version reports none.
+    package func positions(of nodes: [NodeRecord], timeout: Duration = .seconds(5)) async -> [Position?] {
+        let asked: [Task<Position?, Never>] = nodes.map { node in
+            Task { await client(node, timeout: timeout).reportOrFailure(on: PositionRequest()).position }
+        }
+        var positions: [Position?] = []
+        for answer in asked { positions.append(await answer.value) }
+        return positions
+    }
+
     /// The block that resumed nodes must reach. The head of a node that has missed a rollback does not count, because the
     /// chain may never be that long again.
     func heightToAwait(afterStarting started: [NodeRecord], newBlocks: Height) async throws(TestnetError) -> Height {
         let running: [NodeRecord] = record.nodes.filter { started.contains($0) || isRunning($0) }
-        // Older versions report no position, and the barrier that follows reports a node that does not respond.
-        let positions: [Position?] = try await together(running) { node in
-            await client(node).reportOrFailure(on: PositionRequest()).position
-        }
+        // The barrier that follows reports a node that does not respond.
+        let positions: [Position?] = await positions(of: running)
         let latest: Position? = positions.compactMap { $0 }.max { $1.isInLaterEra(than: $0) }
         let current: [NodeRecord] = zip(running, positions)
             .filter { started.contains($0) && ($1 == nil || $1?.eraID == latest?.eraID) }.map(\.0)
