@@ -81,6 +81,18 @@ class Shards(unittest.TestCase):
         self.assertEqual(len(set(ports)), 200 + 16 * 7)
 
 
+class PlasmaOnShard(unittest.TestCase):
+    def test_a_coin_that_was_paid_can_exit(self):
+        with ShardedNetwork(shards=2, council=1, rangers=1, **REAL_TIME) as network:
+            network.run("shards", "balancer", "off")
+            for line in ("up --force", "deposit alice 2", "pay alice bob 2"):
+                network.run("plasma", *line.split(), "--child", "shard1")
+            shard, contract = Client(network.ranger(1).url), network.json("plasma", "status", "--child", "shard1")[0]["status"]["contract"]
+            wait_until("the contract holds the coin", lambda: shard("eth_getBalance", contract, "latest") == hex(2 * KLAY))
+            network.run("plasma", "exit", "bob", "--all", "--no-wait", "--child", "shard1")
+            wait_until("the contract has paid", lambda: shard("eth_getBalance", contract, "latest") == "0x0")
+
+
 class ChildAndServices(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -95,6 +107,11 @@ class ChildAndServices(unittest.TestCase):
         self.network.run("stop", "plasma-alice")
         self.assertEqual([name for name, state in services(self.network).items() if state != "running"], ["plasma-alice"])
         self.assertEqual(self.network.json("start", "plasma-alice")["state"], "running")
+
+    def test_a_child_with_a_used_chain_id_is_not_created(self):
+        for used in (1337, 1338):
+            self.network.json("up", "--child", "twin", "--chain-id", used, code=1)
+        self.assertEqual(self.network.json("status")[0]["childChains"], ["shop"])
 
     def test_a_childs_transaction_is_traced_from_the_root(self):
         shop = through_package(self.network).child("shop")

@@ -27,7 +27,12 @@ extension LocalNetwork {
             let needsBlock = try await genesis().rules.hasOverrides ? miningMode() != "byHand" : false
             return try await onChain { () throws(ChainError) in
                 let minted = try await chain.requestOnce(mint, thenRead: [balance])[1].uint256()
-                if needsBlock { _ = try await chain.requestOnce(.mine) }
+                do throws(ChainError) { if needsBlock { _ = try await chain.requestOnce(.mine) } } catch {
+                    guard error != .cancelled else { throw error }
+                    throw .failed(
+                        "\(address) was funded and has \(minted.formattedKLAY), but no block confirms that yet",
+                        reason: error.description)
+                }
                 return minted
             }
         }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Chain
 import ChainAccess
 import ChainClient
 import ChildChainService
@@ -74,6 +75,14 @@ private func place(_ wishes: Up.Wishes, besides taken: [UInt64]) async throws ->
     try await ChainClient.requireSoundChain(at: parent.addresses)
     wishes.parent = try await parent.placement(besides: taken)
     try wishes.merged.requireMoneyFromAbove()
+    // The registry would refuse it only after its nodes have started.
+    let used: [UInt64] =
+        try await taken + parent.withAncestors().map(\.chainID)
+        + [parent.genesis().rules.shards?.chainID].compactMap { $0 }
+    guard !used.contains(wishes.merged.chainID) else {
+        throw TestnetError.operation(
+            "cannot create a child with chain id \(wishes.merged.chainID)", reason: "another chain of the tree has it")
+    }
     return wishes
 }
 
