@@ -52,7 +52,7 @@ import Testing
             let stopped = try await get("/ready", world)
             #expect(stopped.status == 503)
             #expect(
-                try stopped.json()["reasons"] == .array([.string("stopped at 3: two blocks are sealed at height 4")]))
+                try stopped.json()["reasons"] == .array([.string("halted at 3: two blocks are sealed at height 4")]))
             #expect(try await get("/health", world).status == 200)
         }
     }

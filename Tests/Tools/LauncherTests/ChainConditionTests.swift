@@ -192,7 +192,7 @@ struct `The condition of a chain` {
                     lastGoodHeight: 12, reason: "two blocks are sealed at height 13", fault: nil, advice: "")
             }
         }
-        #expect(!condition.goesOn && condition.cause == .fault && states[0] == "stopped at 12")
+        #expect(!condition.goesOn && condition.cause == .fault && states[0] == "halted at 12")
         #expect(condition.text.contains("halted after block 12: two blocks are sealed at height 13."))
     }
 

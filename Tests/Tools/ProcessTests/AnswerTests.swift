@@ -36,7 +36,7 @@ extension Processes {
                     network, "inject", "wrong-transactions-root", "--height", "+8", "--wait", "10s")
                 for (run, words) in [
                     (try await silence, "silence cannot be proven"),
-                    (try await proposal, "Proof: BODY transactionsRoot"),
+                    (try await proposal, "BODY transactionsRoot"),
                 ] {
                     #expect(run.status == 0 && run.output.contains("Detected by rn"), "\(run.testDescription)")
                     #expect(run.output.contains(words), "\(run.testDescription)")

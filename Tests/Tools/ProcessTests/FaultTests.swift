@@ -86,7 +86,7 @@ extension Processes {
                 condition.text.contains("block \(height) was sealed, but its state root does not match"),
                 "\(condition.text)")
             for status in statuses where status.node.role == .ranger {
-                #expect(status.stateText(in: condition) == "stopped at \(height - 1)")
+                #expect(status.stateText(in: condition) == "halted at \(height - 1)")
                 #expect(status.stopped?.fault != nil)
             }
             let id = try #require(flags[0]["id"]?.text)
