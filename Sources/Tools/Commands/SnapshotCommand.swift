@@ -74,6 +74,7 @@ struct RestoreSnapshotCommand: ResultCommand {
     }
 
     func result() async throws -> JSONTree {
+        place.noteSkippedNetwork()
         let target = to.map { NetworkFolder($0) } ?? options.folder
         let height = try await Snapshots(options.folder).restore(name, to: target)
         var wishes = Up.Wishes()

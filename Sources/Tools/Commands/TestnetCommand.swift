@@ -74,6 +74,7 @@ struct ResetCommand: ResultCommand {
     private var options: FolderOptions { place.withoutSearch }
 
     func result() async throws -> JSONTree {
+        place.noteSkippedNetwork()
         if options.child != nil, !now, try options.folder.holdsNetwork() {
             for hook in Feature.installed.compactMap(\.beforeChildReset).reversed() { try await hook(options.folder) }
         }

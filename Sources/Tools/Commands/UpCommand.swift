@@ -86,6 +86,7 @@ struct UpCommand: ResultCommand {
     }
 
     func result() async throws -> JSONTree {
+        place.noteSkippedNetwork()
         var wishes = Up.Wishes()
         wishes.manifest = try manifest.map { try TestnetManifest(file: $0) }
         (wishes.council, wishes.genesis) = (council, genesis.choices)

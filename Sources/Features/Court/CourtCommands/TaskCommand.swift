@@ -83,7 +83,7 @@ struct TaskPostCommand: AsyncParsableCommand {
         help: ArgumentHelp("The number of steps between the checkpoints of a claim.", valueName: "steps"))
     var stride: UInt64 = TaskTerms().stride
     @Option(
-        defaultAsFlag: DurationArgument.defaultWait, parsing: .next,
+        defaultAsFlag: DurationArgument.longestWait, parsing: .next,
         help: ArgumentHelp("Wait for the result, with this timeout (for example 60s).", valueName: "time"))
     var wait: DurationArgument?
     @Flag(help: "Run a solver and a challenger for this task, on spare development accounts, and wait for the result.")

@@ -29,6 +29,12 @@ package struct FolderOptions: ParsableArguments {
         return options
     }
 
+    /// Tells the user about a network that other commands find, and this one does not.
+    func noteSkippedNetwork() {
+        guard givenDirectory == nil, directory != Invocation.usualDirectory else { return }
+        Console.complain("note: this command acts on the network in \(directory) only with --dir \(directory)\n")
+    }
+
     /// Searches upwards, as git does. It passes over another user's network, which may be in a shared directory.
     static var nearestDirectory: String {
         let name: String = Invocation.usualDirectory
