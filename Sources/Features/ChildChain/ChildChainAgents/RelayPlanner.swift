@@ -85,11 +85,12 @@ struct RelayPlanner<View: ChainView> {
     /// Requests a block that this node lacks, publishes one that another node lacks, or freezes a child that withholds
     /// it.
     func blockPublication(
-        noticing gap: inout MissingBlockDetector, at now: Duration
+        noticing gap: inout MissingBlockDetector, isFrozen: Bool, at now: Duration
     ) async throws(ChainError) -> RelayAction? {
         let output = try await parent.call(SystemAddress.chainRegistry, RegistryCall.demanded(id))
         guard let demand = RegistryCall.demanded(in: output) else {
-            guard let height = try await gap.missingHeight(on: chains, at: now), try await child.haltProof() == nil,
+            guard !isFrozen, let height = try await gap.missingHeight(on: chains, at: now),
+                try await child.haltProof() == nil,
                 try await parent.publishedBlock(height, of: id) == nil
             else { return nil }
             // A finalized block can no longer be refuted, so there is time to get it from peers.

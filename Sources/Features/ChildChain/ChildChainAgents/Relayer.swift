@@ -29,8 +29,9 @@ package struct Relayer: Sendable {
             Duty(rank: builtIn.count + number, isOnParent: isOnParent)
         }
 
-        /// What is in the last good checkpoint of a frozen chain must still become final and be delivered.
-        var outlastsFreeze: Bool { self == .checkpoint || self == .endorse || self == .deliverToParent }
+        /// What is in the last good checkpoint of a frozen chain must still become final and be delivered. An
+        /// unanswered request for a block would prevent that.
+        var outlastsFreeze: Bool { [.publishBlocks, .checkpoint, .endorse, .deliverToParent].contains(self) }
         /// After a failure. A refutation races against the challenge period.
         var retryDelay: Duration { self == .refute ? .milliseconds(200) : .seconds(1) }
     }
@@ -189,7 +190,8 @@ package struct Relayer: Sendable {
         // A shard's own agent submits and endorses its checkpoints, and its blocks cannot be demanded.
         case .publishBlocks where genesis.isShard, .endorse where genesis.isShard: return nil
         case .refute: return try await planner.refutation(by: parentSender.account)
-        case .publishBlocks: return try await planner.blockPublication(noticing: &gap, at: now)
+        case .publishBlocks:
+            return try await planner.blockPublication(noticing: &gap, isFrozen: registration.isFrozen, at: now)
         case .endorse: return isRanger ? try await planner.endorsement(by: parentSender.account) : nil
         case .checkpoint:
             if let action = try await planner.resumption(after: registration.era, isFrozen: registration.isFrozen) {
