@@ -251,10 +251,13 @@ extension ChannelBook {
 
     /// Whether the node gives up a received lock from a discarded future, which a settled channel holds in escrow.
     func waives(_ lock: HashLock, in index: Int) -> Bool {
-        channels[index].received.locks.contains {
-            $0.lock == lock
-                && (isReleasable($0) || $0.state == .refused && facts.isDiscarded(lock.expiration, margin: margin))
-        }
+        guard facts.isDiscarded(lock.expiration, margin: margin),
+            let held = channels[index].received.locks.first(where: { $0.lock == lock })
+        else { return false }
+        if held.state == .open || held.state == .refused || isReleasable(held) { return true }
+        // A forwarded lock stays in the log of a channel that has been paid out, but nobody can claim it there.
+        let onward: ChannelFacts? = held.counterpart.flatMap { facts.channels[$0] }
+        return onward?.isFinished == true && !held.hasSecret && facts.secrets[lock.secrethash] == .absent
     }
 
     /// Pays or removes the sent locks that are due. Call it after `reviewReceivedLocks` for all channels.
