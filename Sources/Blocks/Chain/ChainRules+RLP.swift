@@ -34,7 +34,7 @@ extension ChainRules: RLPEncodable, RLPDecodable {
         var list = try decoder.list()
         let version = try list.uint64()
         guard version >= Self.versions.lowerBound, version <= min(versionMax, Self.featureListVersion) else {
-            // Tests/RevertTexts pins the first literal.
+            // Tests/Support/RevertTexts pins the first literal.
             throw .invalidValue(
                 at: start,
                 "chain rules of version \(version), expected \(ChainRules.versions.lowerBound) to " + "\(versionMax)")
