@@ -11,6 +11,8 @@ struct OffenceRecord: Sendable {
         let era: UInt64
         let height: Height
         let offenders: [Address]
+        /// Whether no ranger claims it any more, but a kept transaction may repeat an earlier claim.
+        var isOptional: Bool = false
     }
 
     /// Those that no rollback has undone.
@@ -30,7 +32,12 @@ struct OffenceRecord: Sendable {
             && root.oracle.faults.contains {
                 $0.fault.isSealed && ($0.fault.era, $0.fault.height) == (era, next.height + 1)
             }
-        offences.removeAll { $0.height > next.height && !(isRecovery && ($0.era, $0.height) == (era, next.height + 1)) }
+        offences.removeAll {
+            $0.height > next.height && !(next.keepsTransactions && ($0.era, $0.height) == (era, next.height + 1))
+        }
+        for index in offences.indices where offences[index].height > next.height && !isRecovery {
+            offences[index].isOptional = true
+        }
         lastRecovery = next
     }
 
@@ -48,7 +55,7 @@ struct OffenceRecord: Sendable {
         guard root.genesis.rules.economy != nil else { return nil }
         let sight = root.sight()
         for (_, fault) in root.machines[root.ranger].disk.faults {
-            let offence = offences.first { ($0.era, $0.height) == (fault.era, fault.height) }
+            let offence = offences.first { !$0.isOptional && ($0.era, $0.height) == (fault.era, fault.height) }
             for member in fault.guilty.compactMap(root.genesis.council.member)
             where offence?.offenders.contains(member.address) == true {
                 let arguments = (member.address, member.rewardAddress, fault.height)
