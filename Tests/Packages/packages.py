@@ -161,7 +161,7 @@ class Packages(UserSession):
         home = self.user_folder()
         (home / "test_one.py").write_text(SUITE)
         output, _ = self.pytest(home, "-o", "firetower_options=--council 0").communicate()
-        self.assertIn("--council: expected 1 to 100, found 0", output)
+        self.assertIn("--validators: expected 1 to 100, found 0", output)
         self.assertNotIn("Traceback", output)
 
     def test_a_network_ends_with_a_pytest_that_is_killed(self):

@@ -18,7 +18,7 @@ extension Processes {
         }
 
         @Test(arguments: [
-            (["--council", "0"], "--council: expected 1 to 100, found 0"),
+            (["--council", "0"], "--validators: expected 1 to 100, found 0"),
             (["--block-time", "soon"], "soon"),
             (["--base-port", "80"], "--base-port: expected"),
             (["--sharks", "3"], "--sharks"),
