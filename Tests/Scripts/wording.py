@@ -16,7 +16,7 @@ import unittest
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 README = REPOSITORY / "README.md"
 INDEX = REPOSITORY / "docs/README.md"
-PAGES = [README, *sorted((REPOSITORY / "docs").rglob("*.md")), REPOSITORY / "packaging/python/README.md"]
+PAGES = [README, *sorted((REPOSITORY / "docs").rglob("*.md")), *sorted(REPOSITORY.glob("packaging/*/README.md"))]
 # $FIRETOWER_NODE selects another build of the program.
 PROGRAM = pathlib.Path(os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/debug/node"))
 
