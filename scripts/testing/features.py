@@ -77,7 +77,7 @@ GROUPS = {
     ],
     "demos": ["dashboard-court", "dashboard-demos", "plasma-demo", "shard-demo"],
     "frameworks": ["brownie", "ape", "wake"],
-    "packages": ["wheel-and-deb", "install"],
+    "packages": ["wheel-and-deb", "npm-package", "install"],
 }
 
 # These parts run with `all`, and when they or their group are named.

@@ -220,6 +220,9 @@ class Plan:
                 "wheel-and-deb", Lane.TIMED, [*packages, "Packages"], needs=["build-packages"],
                 environment={"FIRETOWER_PACKAGES": self._dist}, skip_reason=unless_debian()),
             Part(
+                "npm-package", Lane.TIMED, ["python3", "Tests/Packages/npm.py", "--package", self._dist],
+                needs=["build-packages"], installs=["npm", "tsc"], skip_reason=unless_debian()),
+            Part(
                 "container-image", Lane.TIMED, [PYTHON, "Tests/Packages/images.py", "--package", self._dist],
                 needs=["build-packages"], skip_reason=no_images,
                 installs=["buildah", "debootstrap", "ip", CONTAINER_PACKAGES]),
