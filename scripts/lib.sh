@@ -121,7 +121,7 @@ prepare_python() {
     cp "$wanted" "$installed"
 }
 
-# Installs the missing ones among these programs: chromium, eslint, tsc, ip, ensurepip (for venv), or a package's name.
+# Installs the missing ones among these programs: chromium, eslint, tsc, ip, postgres, ensurepip (for venv), or a package's name.
 install_programs() {
     local name missing=()
     for name; do
@@ -129,6 +129,7 @@ install_programs() {
         chromium) [ "$(uname -s)" != Linux ] || has_command google-chrome || has_command chromium || missing+=(chromium) ;;
         ensurepip) python3 -c 'import ensurepip' 2>/dev/null || missing+=(python3-venv) ;;
         ip) has_command ip || missing+=(iproute2) ;;
+        postgres) has_command postgres || compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null || missing+=(postgresql) ;;
         tsc) has_command tsc || missing+=(node-typescript) ;;
         *) has_command "$name" || missing+=("$name") ;;
         esac

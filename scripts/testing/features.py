@@ -77,6 +77,7 @@ GROUPS = {
     ],
     "demos": ["dashboard-court", "dashboard-demos", "plasma-demo", "shard-demo"],
     "frameworks": ["brownie", "ape", "wake"],
+    "upstream-suites": ["ape-foundry", "ape-hardhat", "moccasin", "safe-eth-py"],
     "packages": ["wheel-and-deb", "npm-package", "install"],
 }
 
@@ -84,7 +85,7 @@ GROUPS = {
 SECOND_TIER: list[str] = [
     *GROUPS["packages"], "container-image", "container-manifests", *GROUPS["demos"],
     # Third-party frameworks and contracts.
-    *GROUPS["frameworks"], "klaytn-tools", "channel-contracts", "differential",
+    *GROUPS["frameworks"], *GROUPS["upstream-suites"], "klaytn-tools", "channel-contracts", "differential",
     # Long runs with a browser.
     "dashboard-incidents", "web3-clients", "court-tasks", "shard-clients",
     # Searches, load and long scenarios. Each of these features has other tests on real processes in the first tier.

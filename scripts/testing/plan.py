@@ -143,7 +143,7 @@ class Plan:
         return Part(f"swift-processes-{name}", Lane.TIMED, command, needs=["build-tests", "build-program"])
 
     def _scripts(self) -> list[Part]:
-        return self._client_scripts() + self._package_scripts() + self._other_scripts()
+        return self._client_scripts() + self._upstream_suites() + self._package_scripts() + self._other_scripts()
 
     def _client_scripts(self) -> list[Part]:
         def client(name: str, *command: str, installs: Sequence[str] = (), is_large: bool = False) -> Part:
@@ -210,6 +210,16 @@ class Plan:
             client("wake", *with_program(frameworks, "wake")),
             client("traces", *with_program("Tests/Clients/traces.py")),
             client("examples", *with_program("Tests/Clients/examples.py")),
+        ]
+
+    def _upstream_suites(self) -> list[Part]:
+        command = [PYTHON, "Tests/Clients/upstream_suites.py", "--program", self._program]
+        servers = {"safe-eth-py": ["postgres"]}
+        return [
+            Part(
+                suite, Lane.TIMED, [*command, suite], needs=["build-program"],
+                installs=[CLIENT_PACKAGES, "ip", *servers.get(suite, [])], skip_reason=unless_debian())
+            for suite in GROUPS["upstream-suites"]
         ]
 
     def _package_scripts(self) -> list[Part]:
