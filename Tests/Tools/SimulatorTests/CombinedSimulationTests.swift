@@ -12,7 +12,9 @@ import Testing
 
     init() throws { contracts = try SimulatedContracts(compiled: ShippedFile.compiled) }
 
-    @Test(arguments: [377, 709, 2_014, 3_156, 3_227, 3_834, 6_952, 8_179, 8_670, 8_940, 11_982] as [UInt64])
+    @Test(
+        arguments: [377, 709, 2_014, 3_156, 3_227, 3_834, 6_952, 8_179, 8_670, 8_940, 10_781, 10_993, 11_982]
+            as [UInt64])
     func `no invariant is violated`(seed: UInt64) async {
         let run = await CombinedSimulation.run(
             CombinedPlan(seed: Seed(seed)), contracts: contracts)

@@ -103,7 +103,9 @@ struct ChainTotals: Sendable {
             (childStakes[child], burnedStakes) = (stake - lost, burnedStakes + lost - verdict.toFinder)
         }
         if log.address == SystemAddress.chainRegistry, log.topics.first == Self.frozen.topic {
-            let stake: UInt256 = childStakes[UInt256(log.topics[1]).truncatedToUInt64] ?? TreeAccounts.childStake
+            // A rollback can restore a refutation beside the new one. The second finds no stake left.
+            let child: UInt64 = UInt256(log.topics[1]).truncatedToUInt64
+            let stake: UInt256 = childStakes.updateValue(0, forKey: child) ?? TreeAccounts.childStake
             burnedStakes += stake - stake / 2
         }
         if log.address == SystemAddress.court,

@@ -217,6 +217,7 @@ struct CombinedSimulation: Sendable {
 
     /// Ends the agents that run outside the nodes. They start again by themselves.
     mutating func restartOutsideAgents() {
+        operations.exitSender.abandonPending()
         court?.owner.restart()
         court?.parties.killAll()
         channels?.restartAll()
