@@ -58,20 +58,23 @@ extension ShardRouter {
         let (sender, reference) = (from ?? .zero, try arguments.blockOrHash(1))
         let host: Address = to.flatMap { ShardRules.isOnEveryShard($0) ? nil : $0 } ?? sender
         await awaitClocks()
-        let (number, block) = try await place(of: host, at: reference)
+        // Both are placed in one block: a sender that is leaving has no KLAY where it was, nor yet where it goes.
+        let moment: BlockReference = try await height(of: reference).map { .height($0) } ?? reference
+        let (number, block) = try await place(of: host, at: moment)
+        let origin: (shard: UInt8, block: JSONTree) = try await place(of: sender, at: moment)
         guard case .object(var call) = JSONTree(values[0]) else { throw .invalidArgument(0, "expected an object") }
         var overrides: JSONTree = arguments[2].map(JSONTree.init) ?? [:]
         // A shard would compare the chain id with its own.
         call["chainId"] = nil
-        let isCrossing: Bool = try await indexed({ $0.placement.home(of: sender) }).shard != number
-        if isCrossing {
+        let isCrossing: Bool = origin.shard != number
+        if isCrossing || origin.block != block {
             // The sender's KLAY and its fees are on another shard.
             for name in ["gasPrice", "maxFeePerGas", "maxPriorityFeePerGas"] { call[name] = nil }
             let isOverridden: Bool =
                 arguments[2]?.object?.members.contains { (try? Address(hex: $0.name)) == sender } ?? false
             if value?.isZero == false, !isOverridden {
-                let owned = Arguments(values: [.string(sender.hex)] + values.dropFirst().prefix(1))
-                let balance: JSONTree = try await readAccount("eth_getBalance", owned, blockAt: 1)
+                let balance: JSONTree = try await askFinal(
+                    origin.shard, RPCRequest("eth_getBalance", parameters: [.string(sender.hex), origin.block]))
                 overrides = overrides.setting([sender.hex: ["balance": balance]])
             }
         }
