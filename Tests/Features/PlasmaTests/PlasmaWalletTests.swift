@@ -3,6 +3,7 @@ import Chain
 import ChainAccess
 import Configuration
 import Crypto
+import OffChain
 import Primitives
 import Testing
 
@@ -67,6 +68,35 @@ struct PlasmaWalletTests {
         try await run(seconds: 3)
         #expect(status(in: 1) == .exited)
         #expect(try heights(of: PlasmaABI.paid.topic) == heights(of: PlasmaABI.started.topic).map { $0 + 1 })
+    }
+
+    @Test mutating func `a coin that was paid under another chain id returns to its depositor`() async throws {
+        func restart(with contract: PlasmaContract) {
+            let old = nodes
+            nodes = SimulatedPlasmaNodes(
+                contract, operator: old.operatorHost.key, wallets: [], generator: old.generator)
+            (nodes.operatorHost, nodes.wallets) = (old.operatorHost, old.wallets)
+            nodes.stopAll()
+        }
+        restart(
+            with: try PlasmaContract(
+                code: ShippedFile.compiled("contracts", "PlasmaCash", in: "plasma"), operator: contract.operatorAccount,
+                challengePeriod: contract.challengePeriod, chainID: SimulatedNetwork.chainID + 1))
+        try await run(seconds: 1)
+        try payWallet1()
+        try await run(seconds: 3)
+        try #require([status(in: 0), status(in: 1)] == [nil, .owned])
+
+        restart(with: contract)
+        try nodes.operatorHost.records.forgetVoidTransfers(of: nodes.operatorHost.key.address)
+        for wallet in nodes.wallets { try wallet.records.forgetVoidTransfers(of: wallet.key.address) }
+        try await run(seconds: 2)
+        #expect([status(in: 0), status(in: 1)] == [.owned, nil])
+        try payWallet1()
+        try await run(seconds: 3)
+        try nodes.wallets[1].node?.exit([coin], force: false)
+        try await run(seconds: 3)
+        #expect(status(in: 1) == .exited)
     }
 
     @Test mutating func `a signed transfer is never replaced, and its exit must be forced`() async throws {

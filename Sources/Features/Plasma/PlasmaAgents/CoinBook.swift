@@ -64,11 +64,7 @@ package struct CoinBook: Sendable {
 
     /// - Returns: The new coins.
     mutating func store(_ made: [WalletDeposit]) throws(RecordFailure) -> [CoinID] {
-        let new: [WalletCoin] = made.flatMap { deposit in
-            (0..<deposit.count).map {
-                WalletCoin(id: deposit.coin($0, of: account), amount: deposit.amount, receivedAt: 0, isAccepted: true)
-            }
-        }
+        let new: [WalletCoin] = made.flatMap { $0.coins(of: account) }
         try store(new, with: made.map { (PlasmaTable.deposit.key($0.coin(0, of: account)), $0.rlp) })
         for deposit in made { deposits[deposit.coin(0, of: account)] = deposit }
         return new.map(\.id)

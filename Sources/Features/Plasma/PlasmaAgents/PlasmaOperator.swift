@@ -18,7 +18,7 @@ package struct PlasmaOperator: Sendable {
         let start: UInt64
     }
 
-    private struct StoredHolding: RLPDecodable {
+    struct StoredHolding: RLPDecodable {
         let coin: CoinID
         let holding: CoinHolding
 

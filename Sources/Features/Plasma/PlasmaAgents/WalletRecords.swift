@@ -40,6 +40,10 @@ struct WalletDeposit: Sendable {
         keccak256(ABIValue.encode([owner.abiValue, amount.abiValue, start.abiValue, salt.abiValue, index.abiValue]))
             .word0
     }
+
+    func coins(of owner: Address) -> [WalletCoin] {
+        (0..<count).map { WalletCoin(id: coin($0, of: owner), amount: amount, receivedAt: 0, isAccepted: true) }
+    }
 }
 
 extension WalletDeposit: RLPCodable {

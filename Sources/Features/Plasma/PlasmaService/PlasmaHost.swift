@@ -77,6 +77,7 @@ package final class PlasmaHost: Sendable {
         let contract = try configuration.contract(chainID: contractChainID)
         let records = try RecordFile(
             path: folder.path(PlasmaNodeConfiguration.recordsFile), lossRecord: plasmaLossRecord)
+        if contractChainID != chain.chainID { try records.forgetVoidTransfers(of: key.address) }
         let identity: [String: JSONTree] = [
             "name": .string(folder.name), "role": .string(configuration.role), "account": .address(key.address),
             "contract": .address(contract.address), "challengePeriod": .count(contract.challengePeriod),
