@@ -2,6 +2,7 @@ import ArgumentParser
 import Chain
 import ChainAccess
 import ChainClient
+import ChildChainAgents
 import ChildChainService
 import ChildChainSimulator
 package import Commands
@@ -76,12 +77,15 @@ private func place(_ wishes: Up.Wishes, besides taken: [UInt64]) async throws ->
     wishes.parent = try await parent.placement(besides: taken)
     try wishes.merged.requireMoneyFromAbove()
     // The registry would refuse it only after its nodes have started.
+    let id: UInt64 = wishes.merged.chainID
     let used: [UInt64] =
-        try await taken + parent.withAncestors().map(\.chainID)
-        + [parent.genesis().rules.shards?.chainID].compactMap { $0 }
-    guard !used.contains(wishes.merged.chainID) else {
+        try await parent.withAncestors().map(\.chainID) + [parent.genesis().rules.shards?.chainID].compactMap { $0 }
+    guard !used.contains(id), try await parent.registration(of: id) == nil else {
         throw TestnetError.operation(
-            "cannot create a child with chain id \(wishes.merged.chainID)", reason: "another chain of the tree has it")
+            "cannot create a child with chain id \(id)", reason: "an ancestor or a sibling has it")
+    }
+    if taken.contains(id) {
+        Console.complain("warning: another chain of the tree has the id \(id), so transactions can be replayed there\n")
     }
     return wishes
 }
