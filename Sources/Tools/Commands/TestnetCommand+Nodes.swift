@@ -28,7 +28,8 @@ struct StatusCommand: AsyncParsableCommand {
             if check, status.exitCode != 0 { throw ExitCode(status.exitCode) }
             return
         }
-        let network = try options.network()
+        var network: LocalNetwork = try options.network()
+        if await network.isSupervised() { network = network.supervised }
         let health = check ? await NetworkHealth.settled(of: network) : await NetworkHealth(of: network)
         let (statuses, condition) = (health.statuses, health.condition)
         // Processes on other hosts cannot be seen from here.

@@ -1,5 +1,8 @@
+internal import ChainAccess
+internal import ChainClient
 internal import Configuration
 package import Health
+internal import JSON
 internal import Primitives
 
 /// The health checks that compare all nodes of a network. They replace each node's own checks of the same names.
@@ -94,5 +97,23 @@ extension LocalNetwork {
         var record: NetworkRecord = record
         record.hosts = record.hosts ?? .byName
         return LocalNetwork(folder: folder, record: record)
+    }
+
+    /// Whether its nodes run, although no launcher has started them.
+    package func isSupervised() async -> Bool {
+        guard runningNodes.isEmpty else { return false }
+        for node in record.nodes {
+            // A copy of this directory has the same genesis and ports, but a launcher has started its nodes.
+            guard case .taken(let holder) = PortConflict(node.rpc), holder?.node == nil else { continue }
+            let client: RPCClient = client(node, timeout: .seconds(1))
+            defer { client.close() }
+            do throws(RPCClientError) {
+                if try await client.call(.block(.height(0)))["hash"]?.text == record.genesisHash.hex { return true }
+            } catch {
+                // Some other program has the port.
+                continue
+            }
+        }
+        return false
     }
 }
