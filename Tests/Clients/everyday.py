@@ -8,6 +8,7 @@ import importlib
 import json
 import os
 import re
+import subprocess
 import sys
 import unittest
 from pathlib import Path
@@ -43,9 +44,20 @@ class Shards(unittest.TestCase):
     def test_the_faucet_reports_what_the_router_shows(self):
         for count, place in enumerate(([], ["--child", "shard1"], ["--child", "shard2"]), 1):
             self.assertEqual(int(self.network.json("fund", FRIEND, 5, *place)["routerBalance"]), count * 5 * KLAY)
-        self.network.json("fund", FRIEND, 10**6, code=1)
-        self.assertEqual(self.router("eth_getBalance", FRIEND, "latest"), hex(15 * KLAY))
         self.assertEqual(int(self.network.json("fund", FRIEND, 1, "--root-only")["balance"]), 6 * KLAY)
+        # More than any development account has.
+        self.assertEqual(int(self.network.json("fund", FRIEND, 10**6)["balance"]), (10**6 + 6) * KLAY)
+        self.assertEqual(self.router("eth_getBalance", FRIEND, "latest"), hex((10**6 + 15) * KLAY))
+
+    def test_a_moving_sender_can_estimate_a_payment(self):
+        sender, *others = self.router("eth_accounts")[::-1]
+        for _ in range(2):
+            source = self.network.home(sender)
+            neighbor = next(one for one in others if self.network.home(one) == source)
+            with self.network.start("shards", "move", sender, "--to", 3 - source) as move:
+                while move.poll() is None:
+                    self.assertEqual(self.router("eth_estimateGas", {"from": sender, "to": neighbor, "value": "0x1"}), hex(21_000))
+            self.assertEqual(move.returncode, 0)
 
     def test_a_call_that_fails_on_another_shard_is_traced_as_failed(self):
         contract = deploy(self.network.router, compiled("x: public(uint256)")).address
@@ -84,13 +96,26 @@ class Shards(unittest.TestCase):
 class PlasmaOnShard(unittest.TestCase):
     def test_a_coin_that_was_paid_can_exit(self):
         with ShardedNetwork(shards=2, council=1, rangers=1, **REAL_TIME) as network:
-            network.run("shards", "balancer", "off")
             for line in ("up --force", "deposit alice 2", "pay alice bob 2"):
                 network.run("plasma", *line.split(), "--child", "shard1")
+            for service in network.json("plasma", "status", "--child", "shard1"):
+                network.json("shards", "move", service["status"]["account"], "--to", 2, code=1)
             shard, contract = Client(network.ranger(1).url), network.json("plasma", "status", "--child", "shard1")[0]["status"]["contract"]
             wait_until("the contract holds the coin", lambda: shard("eth_getBalance", contract, "latest") == hex(2 * KLAY))
             network.run("plasma", "exit", "bob", "--all", "--no-wait", "--child", "shard1")
             wait_until("the contract has paid", lambda: shard("eth_getBalance", contract, "latest") == "0x0")
+
+
+class Supervised(unittest.TestCase):
+    def test_status_finds_a_node_that_was_started_by_hand(self):
+        with Network(council=1, rangers=0, **REAL_TIME) as network:
+            network.run("down")
+            self.assertEqual(network.exit_code("status", "--check"), 1)
+            with subprocess.Popen([network.program, "run", "--config", network.folder / "cn1/config.json"], stderr=subprocess.DEVNULL) as node:
+                try:
+                    wait_until("status finds the node healthy", lambda: network.exit_code("status", "--check") == 0)
+                finally:
+                    node.terminate()
 
 
 class ChildAndServices(unittest.TestCase):

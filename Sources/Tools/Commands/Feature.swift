@@ -1,5 +1,6 @@
 package import ArgumentParser
 import Configuration
+package import Crypto
 import EmbeddedFiles
 package import EthRPC
 package import Health
@@ -10,6 +11,7 @@ package import Load
 package import NativeCalls
 package import NodeHost
 import Page
+package import Primitives
 package import RPCServer
 import Scenarios
 package import Simulator
@@ -33,6 +35,8 @@ package struct Feature: Sendable {
     package var services: (@Sendable (LocalNetwork) throws -> [NetworkProcess])?
     /// The address through which clients use this chain together with others, if the feature gives it one.
     package var entryPoint: EntryPoint.Source?
+    /// Mints KLAY on the root, and sends it to a development account behind that entry point.
+    package var deposit: (@Sendable (LocalNetwork, UInt256, AccountKey) async throws -> Void)?
     /// Runs in `up` once the network produces blocks.
     package var afterUp: (@Sendable (LocalNetwork, _ isNew: Bool) async throws -> Void)?
     /// Runs before `reset --child` deletes a chain, unless that is forced. If it throws, the chain is kept. Later

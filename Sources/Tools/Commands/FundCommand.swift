@@ -2,6 +2,7 @@ import ArgumentParser
 import Chain
 import ChainAccess
 import ChainClient
+import Crypto
 import JSON
 import Launcher
 import Primitives
@@ -47,11 +48,30 @@ struct FundCommand: ResultCommand {
 
     private func pay(_ address: Address, through entry: EntryPoint, of network: LocalNetwork) async throws -> UInt256 {
         let chain: ChainClient = entry.client
-        do throws(TestnetError) { try await Faucet(network, on: chain).pay([(address, amount.peb)]) } catch {
+        do {
+            try await refill(chain, of: network, toPay: address)
+            try await Faucet(network, on: chain).pay([(address, amount.peb)])
+        } catch {
             guard !Task.isCancelled else { throw error }
             throw TestnetError.operation(
-                "cannot pay through the \(entry.name) (--root-only leaves it out)", reason: error.description)
+                "cannot pay through the \(entry.name) (--root-only leaves it out)", reason: error.readableDescription)
         }
         return try await chain.balance(of: address)
+    }
+
+    private static let depositTimeout: Duration = .seconds(60)
+
+    /// Deposits the amount for a development account if none has that much, and the root can mint.
+    private func refill(_ chain: ChainClient, of network: LocalNetwork, toPay address: Address) async throws {
+        let root: LocalNetwork = try LocalNetwork(network.folder.top)
+        let payers: [AccountKey] = try root.developmentKeys().filter { $0.address != address }
+        func canPay() async throws(ChainError) -> Bool {
+            try await chain.balances(of: payers.map(\.address)).contains { $0 >= amount.peb }
+        }
+        guard let payer = payers.first, try root.genesis().rules.isForDevelopment, try await !canPay() else { return }
+        for hook in Feature.installed.compactMap(\.deposit) { try await hook(root, amount.peb, payer) }
+        guard try await root.chainClient().wait(atMost: Self.depositTimeout, until: canPay) else {
+            throw TestnetError.operation("a deposit has not arrived", reason: "see \(root.command("status"))")
+        }
     }
 }

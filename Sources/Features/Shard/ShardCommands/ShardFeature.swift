@@ -39,6 +39,7 @@ extension Feature {
                 "router", at: network.routerEndpoint, chainID: shards.chainID,
                 chains: shards.numbers.map(shards.chainID(ofShard:)))
         }
+        feature.deposit = { try await ShardNetwork(around: $0)?.deposit($1, for: $2) }
         feature.afterUp = { network, _ in try await startRouter(of: network) }
         feature.beforeChildReset = { folder in
             guard try LocalNetwork(folder).isShard() else { return }

@@ -118,6 +118,9 @@ struct ShardNetwork: Sendable {
     func obstacle(toMoving owner: Address, from number: UInt8) async throws -> String? {
         let chain = ChainClient(try rangers(of: number), chainID: rules.chainID(ofShard: number))
         if ShardRules.isOnEveryShard(owner) { return "every shard has this system contract" }
+        guard try !ServiceFolder.accounts(in: shard(number).folder.path).contains(owner) else {
+            return "a service on shard \(number) sends its transactions from this account"
+        }
         guard try await chain.code(of: owner, at: .latest).isEmpty else {
             return "it belongs to the CREATE2 proxy, which stays"
         }
@@ -147,6 +150,13 @@ struct ShardNetwork: Sendable {
             let now: Location = try await locate(owner)
             return now.shard == target && !now.isMoving
         }
+    }
+
+    /// Mints KLAY on the root, and sends it to the account's shard. Returns before it has arrived.
+    func deposit(_ amount: UInt256, for account: AccountKey) async throws {
+        let id: UInt64 = rules.chainID(ofShard: try await locate(account.address).shard)
+        _ = try await root.fund(account.address, with: amount)
+        try await root.chainClient().send(.transfer(amount, to: account.address, on: id), from: account)
     }
 
     func setPinned(_ isPinned: Bool, _ owner: Address) async throws {
