@@ -1,3 +1,4 @@
+import Calls
 import Chain
 import EthereumChain
 import Primitives
@@ -6,7 +7,9 @@ import Synchronization
 
 /// Suggests a tip from what the last blocks took, once for each head.
 ///
-/// As geth does it: the three lowest tips of each of the last blocks, and of those the value at 60 %.
+/// As geth does it: the three lowest tips of each of the last blocks, and of those the value at 60 %. On our own chains,
+/// only a block that is over half full can raise it above the default: otherwise clients that follow the suggestion
+/// would keep it at whatever one transaction has paid.
 final class TipOracle: Sendable {
     /// Blocks that are looked at.
     static let blocks: UInt64 = 20
@@ -46,7 +49,9 @@ final class TipOracle: Sendable {
         var tips = state.withLock { $0.tips.filter { oldest...head ~= $0.key } }
         for height in oldest...head where tips[height] == nil {
             guard let block = try context.blocks.block(at: height) else { continue }
-            tips[height] = Self.lowestTips(of: block)
+            var limit: UInt256 = .max
+            if case .own = context.profile.rules, block.header.gasUsed <= block.header.gasLimit / 2 { limit = usualTip }
+            tips[height] = Self.lowestTips(of: block).map { min($0, limit) }
         }
         let examples = tips.values.joined().sorted()
         let suggestion =
