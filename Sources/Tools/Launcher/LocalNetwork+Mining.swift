@@ -1,17 +1,27 @@
-internal import ChainAccess
-internal import ChainClient
+package import ChainAccess
+package import ChainClient
 internal import JSON
 internal import Primitives
 internal import Waiting
+
+extension ChainClient {
+    /// As `council_status` names it.
+    fileprivate func miningMode() async throws(ChainError) -> String? {
+        try await request(.liveness)["clock"]?["blocks"]?.text
+    }
+
+    /// With automine, a period that is counted in blocks would never end by itself.
+    package func mineIfIdle() async throws(ChainError) {
+        if try await miningMode() == "onDemand" { _ = try await requestOnce(.mine) }
+    }
+}
 
 extension LocalNetwork {
     private static let miningInterval = Duration.milliseconds(100)
 
     /// As `council_status` names it.
     func miningMode() async throws(TestnetError) -> String? {
-        try await onChain { () throws(ChainError) in
-            try await chainClient().request(.liveness)["clock"]?["blocks"]?.text
-        }
+        try await onChain { () throws(ChainError) in try await chainClient().miningMode() }
     }
 
     /// Whether the chain makes no empty blocks, or hardly any.

@@ -252,6 +252,7 @@ struct Farewell {
             within: Self.patience, every: Self.interval, orSay: failure, "timed out after \(Self.patience.text)"
         ) { () throws(TestnetError) in
             await notice.reportIfDue()
+            try await onChain { () throws(ChainError) in try await parent.mineIfIdle() }
             return try await onChain(condition)
         }
     }
