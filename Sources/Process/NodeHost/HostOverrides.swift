@@ -46,9 +46,13 @@ struct HostOverrides: OverrideService {
 
     func pendingWork() async -> PendingWork {
         let (tail, overrides, pool) = await service.settled { ($0.tail, $0.pendingOverrides, $0.pool) }
+        // A revert adds them in this order, so the next block has them in the same order as before.
+        let ordered: [Transaction] = pool.candidates(baseFee: 0, max: pool.count).map(\.transaction)
+        let hashes: Set<Hash32> = Set(ordered.map(\.hash))
+        let others: [Transaction] = pool.content.flatMap { $0.pending + $0.queued }.filter { !hashes.contains($0.hash) }
         return PendingWork(
             height: tail.height, block: tail.hash, changes: overrides.filter { !$0.isMining }.map(\.change),
-            envelopes: pool.content.flatMap { $0.pending + $0.queued }.map(\.envelope))
+            envelopes: (ordered + others).map(\.envelope))
     }
 
     func save(_ work: PendingWork, as key: UInt64) -> Result<Bool, FaultRefusal> {
