@@ -154,19 +154,21 @@ let process: [Target] = [
     shell("EthJSON", uses: ["Primitives", "Crypto", "JSON", "Chain", "EthereumChain"]),
     // Decodes console.log, and calls, events and revert data by their ABIs, for people to read.
     shell("CallDecoding", uses: ["Primitives", "Crypto", "JSON", "ABI", "EVM"]),
+    // How geth, anvil and Hardhat differ.
+    pure("ToolProfiles", uses: ["Primitives", "EVM"]),
     // eth_ and net_, with the context and the JSON formats that all methods share.
     shell(
         "EthRPC",
         uses: [
             "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Calls",
-            "FaultProofs", "Governance", "Consensus", "Ranger", "RPCServer",
+            "FaultProofs", "Governance", "Consensus", "Ranger", "RPCServer", "ToolProfiles",
         ]),
     // Methods for developers' tools: debug_, trace_, txpool_, ots_, anvil_, eth_simulateV1.
     shell(
         "DebugRPC",
         uses: [
             "Waiting", "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain",
-            "Calls", "Governance", "Coordination", "RPCServer", "CallDecoding", "EthRPC", .nio,
+            "Calls", "Governance", "Coordination", "RPCServer", "CallDecoding", "ToolProfiles", "EthRPC", .nio,
         ]),
     // council_, ranger_, klay_, testnet_. Assembles the method table and starts the server.
     shell(
@@ -184,7 +186,8 @@ let process: [Target] = [
             "FaultProofs", "Storage", "EthJSON",
         ]),
     shell(
-        "Configuration", uses: ["Platform", "EmbeddedFiles", "Primitives", "Crypto", "JSON", "Chain", "NativeCalls"]),
+        "Configuration",
+        uses: ["Platform", "EmbeddedFiles", "Primitives", "Crypto", "JSON", "Chain", "NativeCalls", "ToolProfiles"]),
     // Asks nodes by JSON-RPC: one call, or thousands a second.
     shell(
         "ChainClient",
@@ -199,8 +202,8 @@ let process: [Target] = [
             "CMachine", "Platform", "Waiting", "Primitives", "Health", "Journals", "Crypto", "Trie", "JSON", "EVM",
             "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs", "ChainAccess", "NativeCalls",
             "EconomyAgents", "SystemContracts", "Coordination", "Consensus", "Ranger", "Node", "Misconduct", "Network",
-            "Storage", "RPCServer", "CallDecoding", "EthRPC", "ChainRPC", "Configuration", "ChainClient", .nio,
-            .nioPosix, .logging,
+            "Storage", "RPCServer", "CallDecoding", "ToolProfiles", "EthRPC", "ChainRPC", "Configuration",
+            "ChainClient", .nio, .nioPosix, .logging,
         ]),
     // What the processes of off-chain protocols share: directory, records on disk, HTTP API, health, rollbacks.
     shell(
@@ -288,7 +291,8 @@ let tools: [Target] = [
         "Launcher",
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess",
-            "NativeCalls", "Governance", "CourtAgents", "Coordination", "Misconduct", "Configuration", "ChainClient",
+            "NativeCalls", "Governance", "CourtAgents", "Coordination", "Misconduct", "ToolProfiles", "Configuration",
+            "ChainClient",
         ]),
     // The load generator: signs and sends thousands of transactions a second, and measures their inclusion.
     shell(
@@ -309,7 +313,8 @@ let tools: [Target] = [
     shell(
         "Commands",
         uses: [
-            "Platform", "Waiting", "EmbeddedFiles", "Primitives", "Health", "Crypto", "Trie", "JSON", "EVM", "Chain",
+            "Platform", "Waiting", "EmbeddedFiles", "Primitives", "Health", "Compression", "Crypto", "Trie", "JSON",
+            "EVM", "Chain", "ToolProfiles", "DebugRPC",
             "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs", "ChainAccess", "NativeCalls",
             "SystemContracts", "Coordination", "Node", "Misconduct", "Storage", "Page", "RPCServer", "CallDecoding",
             "EthRPC", "ChainRPC", "Follower", "Configuration", "ChainClient", "NodeHost", "ServiceHost", "Lab",

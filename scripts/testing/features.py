@@ -12,7 +12,7 @@ FEATURES = {
     "child-chains": [
         "ChildChainTests", "ProcessTests.Processes/`A chain below another one`", "child-chain-clients", "differential",
     ],
-    "cheat-codes": ["anvil", "overrides"],
+    "cheat-codes": ["anvil", "anvil-compatibility", "overrides"],
     "chain-trees": ["ProcessTests.Processes/`A chain tree`"],
     "commands": ["command-conventions", "everyday-commands"],
     "coordination": ["SimulatorTests.CoordinationTests", "NodeTests.NetworkOperationTests", "barriers"],

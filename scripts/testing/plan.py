@@ -201,6 +201,7 @@ class Plan:
             client("court-files", PYTHON, "Tests/Clients/court_files.py"),
             client("klaytn-signing", PYTHON, "Tests/Clients/klaytn_signing.py"),
             client("anvil", *with_program("Tests/Clients/anvil.py")),
+            client("anvil-compatibility", *with_program("Tests/Clients/anvil_compatibility.py")),
             client("barriers", *with_program("Tests/Clients/barriers.py")),
             client("custom-faults", *with_program("Tests/Clients/custom_faults.py")),
             client("random-faults", *with_program("Tests/Clients/random_faults.py")),

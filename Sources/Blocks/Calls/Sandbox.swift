@@ -36,7 +36,7 @@ public struct Sandbox<Ledger: LedgerReader> {
     ) throws(Ledger.Failure) -> Success? {
         let (header, gas) = (head.header, chain.rules.transactionGasMax)
         let block = BlockEnvironment(
-            chainID: chain.rules.chainID, number: height ?? head.height + 1, timestamp: header.timestamp + 1,
+            under: chain.rules, number: height ?? head.height + 1, timestamp: header.timestamp + 1,
             beneficiary: header.beneficiary, gasLimit: header.gasLimit, baseFeePerGas: baseFee,
             prevRandao: header.prevRandao)
         var journal = Journal(BlockState(before: head.height + 1, parentHash: head.hash, on: ledger))

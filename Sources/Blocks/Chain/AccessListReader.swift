@@ -60,12 +60,29 @@ extension AccessListReader {
         return value
     }
 
+    /// - Parameter start: Writes up to this index do not count.
     public func storage(
-        of address: Address, slot: UInt256, before index: BlockAccessIndex
+        of address: Address, slot: UInt256, before index: BlockAccessIndex, after start: BlockAccessIndex? = nil
     ) throws(AccessListGap) -> UInt256? {
         let key = BlockAccess.Key(address: address, field: .storageWrite, slot: slot, index: index)
-        guard case .storageWrite(address, slot, _, let value) = try last(below: key) else { return nil }
+        guard case .storageWrite(address, slot, let written, let value) = try last(below: key) else { return nil }
+        if let start, written <= start { return nil }
         return value
+    }
+
+    /// Before Cancun: the last transaction that has destroyed the contract, and with it slots that the list omits.
+    public func destruction(of address: Address, before index: BlockAccessIndex) throws(AccessListGap)
+        -> BlockAccessIndex?
+    {
+        var end: BlockAccessIndex = index
+        // Code is only set where there is none, so the second entry is the last to look at. Cheat codes have index 0.
+        for _ in 0..<2 {
+            let key = BlockAccess.Key(address: address, field: .code, slot: 0, index: end)
+            guard case .code(address, let written, let code) = try last(below: key), written > 0 else { break }
+            if code.isEmpty { return written }
+            end = written
+        }
+        return nil
     }
 
     /// The entry about the same field at the same index as `entry`, if there is one.

@@ -147,6 +147,8 @@ public struct EthereumArchiveState: LedgerReader, Sendable {
         archive.storage(address, slot, at: height)
     }
 
+    public func storageSlots(of address: Address) throws(StateGap) -> [UInt256]? { archive.slots(of: address) }
+
     public func code(_ hash: Hash32) throws(StateGap) -> Bytes {
         guard let code = archive.code(hash) else { throw .missing(hash) }
         return code

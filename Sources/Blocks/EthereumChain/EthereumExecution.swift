@@ -285,12 +285,12 @@ private struct EthereumExecution<Ledger: LedgerReader>: ~Copyable {
     /// What a receipt from before Byzantium commits to in place of the status (EIP-658).
     private func intermediateRoot() throws(EthereumFailure<Ledger.Failure>) -> Hash32? {
         guard phase.fork < .byzantium else { return nil }
-        return try settled(journal.changes()).stateRoot
+        return try settled().settlement.stateRoot
     }
 
-    private func settled(_ changes: StateChanges) throws(EthereumFailure<Ledger.Failure>) -> Settlement {
+    private func settled() throws(EthereumFailure<Ledger.Failure>) -> (changes: StateChanges, settlement: Settlement) {
         do throws(Ledger.Failure) {
-            return try settle(changes, on: journal.state)
+            return try settleBlock(journal.changes(), on: journal.state)
         } catch {
             throw .unreadable(error)
         }
@@ -302,9 +302,9 @@ private struct EthereumExecution<Ledger: LedgerReader>: ~Copyable {
             rewards: permissioned.flatMap { BlockReward.agreed($0, to: payee) }, on: machine)
         // A client that collects no requests may leave their hash out of the header.
         let hasRequests = rules.systemCalls.collectsRequests || header.requestsHash != nil
-        let changes = journal.changes()
+        let (changes, settlement) = try settled()
         return EthereumBlockResult(
-            changes: changes, settlement: try settled(changes), receipts: receipts, senders: senders, gasUsed: gasUsed,
+            changes: changes, settlement: settlement, receipts: receipts, senders: senders, gasUsed: gasUsed,
             blobGasUsed: blobGasUsed, requestsHash: hasRequests ? requestsHash : nil)
     }
 

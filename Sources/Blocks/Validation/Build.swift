@@ -170,7 +170,7 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
     package mutating func finish(reading ledger: Ledger) throws(Ledger.Failure) -> ValidatedBlock {
         let outlook = try execution.close(header, on: chain)
         let effects = execution.finish()
-        return block(with: BlockOutcome(effects, try settle(effects.changes, on: ledger)), before: outlook)
+        return block(with: try BlockOutcome(effects, on: ledger), before: outlook)
     }
 
     /// The block that says what came of it.

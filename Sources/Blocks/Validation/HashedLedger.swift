@@ -19,6 +19,7 @@ public struct HashedLedger<Base: LedgerReader>: LedgerReader {
     public func storage(_ address: Address, _ slot: UInt256) throws(Failure) -> UInt256 {
         try base.storage(address, slot)
     }
+    public func storageSlots(of address: Address) throws(Failure) -> [UInt256]? { try base.storageSlots(of: address) }
     public func code(_ hash: Hash32) throws(Failure) -> Bytes { try base.code(hash) }
     public func hasStorage(_ address: Address) throws(Failure) -> Bool { try base.hasStorage(address) }
     public func blockHash(_ number: Height) throws(Failure) -> Hash32 { try hash(number) }

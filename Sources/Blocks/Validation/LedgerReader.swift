@@ -14,9 +14,15 @@ public protocol LedgerFailure: Error, Sendable {
 public protocol LedgerReader: StagedProofReader, TrieNodeSource where Failure: LedgerFailure {
     /// The root of the account trie. `account` and `storage` must say what this trie says.
     var stateRoot: Hash32 { get }
+
+    /// Every slot of the account that may hold something, each once. Nil for a ledger that has only tries, whose keys
+    /// are hashes.
+    func storageSlots(of address: Address) throws(Failure) -> [UInt256]?
 }
 
 extension LedgerReader {
+    public func storageSlots(of address: Address) throws(Failure) -> [UInt256]? { nil }
+
     public func hasStorage(_ address: Address) throws(Failure) -> Bool {
         do throws(TrieFailure<Failure>) {
             let leaf = try accountLeaf(of: address, root: stateRoot, in: self)

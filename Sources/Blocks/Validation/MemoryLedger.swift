@@ -70,6 +70,8 @@ public struct MemoryLedger: LedgerReader, Sendable {
         words[WordKey(address: address, slot: slot)] ?? 0
     }
 
+    public func storageSlots(of address: Address) throws(StateGap) -> [UInt256]? { allWords(of: address).map(\.slot) }
+
     public func code(_ hash: Hash32) throws(StateGap) -> Bytes {
         guard let code = codes[hash] else { throw .missing(hash) }
         return code

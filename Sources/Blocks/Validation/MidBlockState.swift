@@ -13,12 +13,15 @@ public final class MidBlockState<Base: LedgerReader, List: AccessListReader>: St
     private let base: BlockState<Base>
     private let list: List
     private let index: BlockAccessIndex
+    private let deletesStorage: Bool
     private var listedCode: [Hash32: Bytes] = [:]
 
     /// - Parameters:
     ///   - index: The transaction's own in the list; what is below it has happened.
     ///   - header: The block's.
-    public init(at index: BlockAccessIndex, in header: Header, after base: Base, _ list: List) {
+    public init(at index: BlockAccessIndex, in header: Header, under rules: ChainRules, after base: Base, _ list: List)
+    {
+        deletesStorage = rules.hardfork == .shanghai
         self.base = BlockState(before: header.number, parentHash: header.parentHash, on: base)
         self.list = list
         self.index = index
@@ -38,8 +41,11 @@ public final class MidBlockState<Base: LedgerReader, List: AccessListReader>: St
     }
 
     public func storage(_ address: Address, _ slot: UInt256) throws(Failure) -> UInt256 {
-        let listed = try ask { () throws(AccessListGap) in
-            try list.storage(of: address, slot: slot, before: index)
+        let listed: UInt256? = try ask { () throws(AccessListGap) -> UInt256? in
+            guard deletesStorage, let destroyed = try list.destruction(of: address, before: index) else {
+                return try list.storage(of: address, slot: slot, before: index)
+            }
+            return try list.storage(of: address, slot: slot, before: index, after: destroyed) ?? 0
         }
         if let listed { return listed }
         return try read { () throws(Base.Failure) in try base.storage(address, slot) }
@@ -53,7 +59,12 @@ public final class MidBlockState<Base: LedgerReader, List: AccessListReader>: St
     /// What the parent's state says: nobody owns storage without a nonce or code (`GenesisError.ownerlessStorage`),
     /// and who has either is refused before this is asked.
     public func hasStorage(_ address: Address) throws(Failure) -> Bool {
-        try read { () throws(Base.Failure) in try base.hasStorage(address) }
+        if deletesStorage,
+            try ask({ () throws(AccessListGap) in try list.destruction(of: address, before: index) }) != nil
+        {
+            return false
+        }
+        return try read { () throws(Base.Failure) in try base.hasStorage(address) }
     }
 
     public func blockHash(_ number: Height) throws(Failure) -> Hash32 {

@@ -23,7 +23,7 @@ public struct Settlement: Sendable {
 /// other: that is `malformedNode`, our own damage, and says nothing of any block.
 ///
 /// - Parameter cleared: Accounts whose storage starts empty, whatever the ledger holds: their slots change from zero.
-///   No block does that, but a client may ask what would be if.
+///   That follows SELFDESTRUCT before Cancun, or a client's state override.
 public func settle<Ledger: LedgerReader>(
     _ changes: StateChanges, on ledger: Ledger, clearing cleared: Set<Address> = []
 ) throws(Ledger.Failure) -> Settlement {

@@ -23,6 +23,8 @@ public struct TransactionPolicy: Hashable, Sendable {
     public var shard: ShardIdentity?
     /// Whether a factory's contracts get a payee for a forced exit.
     package var namesBeneficiaries: Bool = false
+    /// Whether an account with code may send, against EIP-3607.
+    var allowsSendersWithCode: Bool = false
 
     public init(gasMax: Gas?, blobsMax: Int, takesClaims: Bool = false, economy: EconomyRules? = nil) {
         self.gasMax = gasMax
@@ -36,6 +38,7 @@ public struct TransactionPolicy: Hashable, Sendable {
         self.init(
             gasMax: rules.transactionGasMax, blobsMax: 0, takesClaims: rules.isForDevelopment, economy: rules.economy)
         (takesKlaytn, takesKlaytnClaims) = (rules.hasKlaytnTransactions, rules.hasOverrides)
+        allowsSendersWithCode = rules.allowsSendersWithCode
         if rules.parent != nil { (envelopeBytesMax, shard) = (Self.shownBytesMax, rules.shard) }
         namesBeneficiaries = rules.parent != nil && shard == nil && rules.hasIsolatedMessages
     }
@@ -63,10 +66,31 @@ extension BlockEnvironment {
     /// What code sees in a block of this chain with `header`.
     public init(_ header: Header, under rules: ChainRules) {
         self.init(
-            chainID: rules.chainID, number: header.number, timestamp: header.timestamp,
-            beneficiary: header.beneficiary, gasLimit: header.gasLimit, baseFeePerGas: header.baseFeePerGas,
-            prevRandao: header.prevRandao)
+            under: rules, number: header.number, timestamp: header.timestamp, beneficiary: header.beneficiary,
+            gasLimit: header.gasLimit, baseFeePerGas: header.baseFeePerGas, prevRandao: header.prevRandao)
+    }
+
+    /// The same for a block that has no header.
+    public init(
+        under rules: ChainRules, number: Height, timestamp: UInt64, beneficiary: Address, gasLimit: Gas,
+        baseFeePerGas: UInt256, prevRandao: Hash32
+    ) {
+        self.init(
+            fork: rules.fork, chainID: rules.chainID, number: number, timestamp: timestamp, beneficiary: beneficiary,
+            gasLimit: gasLimit, baseFeePerGas: baseFeePerGas, prevRandao: prevRandao)
         codeBytesMax = rules.codeBytesMax
+    }
+}
+
+extension ChainRules {
+    /// The EVM's name of `hardfork`.
+    public var fork: Fork {
+        switch hardfork {
+        case .shanghai: .shanghai
+        case .cancun: .cancun
+        case .prague: .prague
+        case .osaka: .osaka
+        }
     }
 }
 

@@ -75,7 +75,8 @@ public func replay<Ledger: LedgerReader, List: AccessListReader>(
     _ subject: TransactionCase, after ledger: Ledger, _ list: List, claiming claimed: [BlockAccess],
     on chain: ChainSpec
 ) throws(MidBlockFailure<Ledger.Failure>) -> TransactionReplay {
-    var journal = Journal(MidBlockState(at: subject.accessIndex, in: subject.header, after: ledger, list))
+    var journal = Journal(
+        MidBlockState(at: subject.accessIndex, in: subject.header, under: chain.rules, after: ledger, list))
     let context = TransactionContext(of: subject, on: chain)
     do throws(ValidationFailure<MidBlockFailure<Ledger.Failure>>) {
         let outcome = try runTransaction(
@@ -91,7 +92,8 @@ public func replay<Ledger: LedgerReader, List: AccessListReader>(
     _ subject: TransactionCase, after ledger: Ledger, _ list: List, claiming claimed: [BlockAccess],
     on chain: ChainSpec, tracer: inout some Tracer
 ) throws(MidBlockFailure<Ledger.Failure>) -> TransactionReplay {
-    var journal = Journal(MidBlockState(at: subject.accessIndex, in: subject.header, after: ledger, list))
+    var journal = Journal(
+        MidBlockState(at: subject.accessIndex, in: subject.header, under: chain.rules, after: ledger, list))
     let context = TransactionContext(of: subject, on: chain)
     do throws(ValidationFailure<MidBlockFailure<Ledger.Failure>>) {
         let outcome = try runTransaction(

@@ -33,10 +33,9 @@ public struct TransactionRules: Sendable {
 
     /// What holds in every block of this chain.
     public init(_ rules: ChainRules) {
-        var block = BlockEnvironment(
-            fork: .osaka, chainID: rules.chainID, number: 0, timestamp: 0, beneficiary: .zero, gasLimit: .max,
-            baseFeePerGas: 0, prevRandao: .zero, blobBaseFee: 0)
-        block.codeBytesMax = rules.codeBytesMax
+        let block: BlockEnvironment = BlockEnvironment(
+            under: rules, number: 0, timestamp: 0, beneficiary: .zero, gasLimit: .max, baseFeePerGas: 0,
+            prevRandao: .zero)
         self.init(in: block, policy: TransactionPolicy(rules))
     }
 

@@ -110,7 +110,8 @@ private struct TransactionRun {
             found: account.balance.formattedKLAY(versus: cost ?? .max).own)
         // EIP-3607, and EIP-7702's exception for an account that has lent its name to code.
         try demand(
-            .senderNotEOA, code.isEmpty || isDelegation(code) || transaction.claimsSender,
+            .senderNotEOA,
+            code.isEmpty || isDelegation(code) || transaction.claimsSender || context.policy.allowsSendersWithCode,
             expected: "a sender without code",
             found: "\(code.count.counted("byte")) of code")
     }

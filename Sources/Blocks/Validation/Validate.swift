@@ -89,18 +89,18 @@ private func checkExecution<Ledger: LedgerReader>(
     } catch {
         throw .invalid(error)
     }
-    let settlement: Settlement
+    let outcome: BlockOutcome
     do throws(Ledger.Failure) {
-        settlement = try settle(effects.changes, on: ledger)
+        outcome = try BlockOutcome(effects, on: ledger)
     } catch {
         throw .unreadable(error)
     }
     do throws(BlockFault) {
-        try require(.stateRoot, block.header.stateRoot, is: settlement.stateRoot)
+        try require(.stateRoot, block.header.stateRoot, is: outcome.stateRoot)
     } catch {
         throw .invalid(error)
     }
-    return ValidatedBlock(block: block, outcome: BlockOutcome(effects, settlement))
+    return ValidatedBlock(block: block, outcome: outcome)
 }
 
 /// The rules of a body that need no state: its size, its root, and each transaction by itself.
@@ -138,7 +138,7 @@ public func execute<Ledger: LedgerReader>(
 ) throws(ValidationFailure<Ledger.Failure>) -> BlockOutcome {
     let effects = try effects(of: block, from: senders, reading: ledger, on: chain)
     do throws(Ledger.Failure) {
-        return BlockOutcome(effects, try settle(effects.changes, on: ledger))
+        return try BlockOutcome(effects, on: ledger)
     } catch {
         throw .unreadable(error)
     }
@@ -174,11 +174,13 @@ public struct BlockOutcome: Sendable {
 
     public var stateRoot: Hash32 { accountTrie.root }
 
-    package init(_ effects: BlockEffects, _ settlement: Settlement) {
+    /// - Parameter ledger: The state before the block.
+    package init<Ledger: LedgerReader>(_ effects: BlockEffects, on ledger: Ledger) throws(Ledger.Failure) {
+        let (settled, settlement) = try settleBlock(effects.changes, on: ledger)
         gasUsed = effects.gasUsed
         receipts = effects.receipts
         senders = effects.senders
-        changes = effects.changes
+        changes = settled
         accessList = effects.accessList
         remarks = effects.remarks
         accountTrie = settlement.accountTrie

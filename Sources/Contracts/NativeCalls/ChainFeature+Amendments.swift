@@ -11,6 +11,11 @@ extension ChainFeature {
         amendment(ChainTreeRules.featureName) { $0.tree == nil ? "its parameters are invalid" : nil },
     ]
 
+    /// Entries without contracts that a chain has only if its manifest asks for them.
+    static let options: [ChainFeature] =
+        [amendment(FeatureEntry.sendersWithCode.name)]
+        + Hardfork.allCases.compactMap(\.entry).map { entry in amendment(entry.name) { $0.hardforkProblem } }
+
     private static func amendment(
         _ name: String, problem: @escaping @Sendable (ChainRules) -> String? = { _ in nil }
     ) -> ChainFeature {
@@ -22,5 +27,10 @@ extension [FeatureEntry] {
     /// The entries that a user chose, as opposed to those that a new network gets by default.
     package var withoutAmendments: [FeatureEntry] {
         filter { entry in !ChainFeature.amendments.contains { $0.name == entry.name } }
+    }
+
+    /// The entries that no other key of the manifest stands for.
+    package var withoutOptions: [FeatureEntry] {
+        filter { entry in !ChainFeature.options.contains { $0.name == entry.name } }
     }
 }

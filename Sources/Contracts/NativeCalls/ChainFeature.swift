@@ -63,7 +63,8 @@ package struct ChainFeature: Sendable {
 extension [ChainFeature] {
     /// The feature for `entry`, if it is an amendment or this list has it in that version.
     package func feature(for entry: FeatureEntry) throws(FeatureError) -> ChainFeature {
-        guard let feature = (self + ChainFeature.amendments).first(where: { $0.name == entry.name }) else {
+        let all: [ChainFeature] = self + ChainFeature.amendments + ChainFeature.options
+        guard let feature = all.first(where: { $0.name == entry.name }) else {
             throw .unknown(entry.name, known: map(\.name))
         }
         guard feature.versions.contains(entry.version) else {

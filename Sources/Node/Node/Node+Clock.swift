@@ -24,12 +24,16 @@ extension Node {
         eras.latest.flatMap { $0.height == tail.height && genesis.rules.hasOverrides ? $0 : nil }
     }
 
+    private var headClockOffset: Int64 {
+        tail.height == 0 ? settings.initialClockOffset : tail.extension.cheats.clockOffset
+    }
+
     /// `BlockCheats.clockOffset` after these overrides.
     private func clockOffset(after overrides: [Override]) -> Int64 {
-        var offset = tail.extension.cheats.clockOffset
+        var offset: Int64 = headClockOffset
         if !clock.rhythm.waits {
             // Health checks expect the timestamps of timed blocks to keep up with the clock.
-            offset = max(offset, 0)
+            offset = max(offset, min(0, settings.initialClockOffset))
         } else if let rollback = freshRollback, !rollback.keepsTransactions {
             // As in anvil, a revert takes the clock back too.
             offset = Int64(bitPattern: headTime &- rollback.decidedAt &- clock.aheadMilliseconds)
@@ -54,9 +58,7 @@ extension Node {
     }
 
     /// Milliseconds by which the chain's clock was ahead of the wall clock at the head. Negative if it was behind.
-    public var sealedClockOffset: Int64 {
-        Int64(bitPattern: clock.aheadMilliseconds) &+ tail.extension.cheats.clockOffset
-    }
+    public var sealedClockOffset: Int64 { Int64(bitPattern: clock.aheadMilliseconds) &+ headClockOffset }
 
     /// The same after all pending overrides.
     public var pendingClockOffset: Int64 {
@@ -99,6 +101,10 @@ extension Node {
     /// that it neither stands still for contracts nor stays ahead for ever.
     func timestamp(ofBlockWith cheats: BlockCheats) -> UInt64 {
         if let due = clock.due(after: headTime) ?? cheats.dueMilliseconds(after: headTime) { return due }
+        if clock.rhythm.waits, settings.sharesTimestamps {
+            // Each block needs a later millisecond, so the first of a second leaves the most room.
+            return max(wallClock(offset: cheats.clockOffset) / 1_000 * 1_000, headTime &+ 1)
+        }
         // Contract tests that have a block for each transaction expect a later second in each.
         let step = clock.rhythm.waits ? 1_000 - headTime % 1_000 : 1
         let sum = headTime.addingReportingOverflow(max(step, time.millisecondsSinceHead / 2))

@@ -20,6 +20,10 @@ public struct NodeSettings: Sendable {
     public let idlePeriod: Duration
     /// The mining mode of a development chain until a cheat code sets one.
     public var initialMining = ChainClock.Rhythm.configured
+    /// Whether blocks that are mined on demand within one second have the same timestamp.
+    public var sharesTimestamps: Bool = false
+    /// Milliseconds by which the chain's clock is ahead of the wall clock at block 0. Only for a chain with overrides.
+    public var initialClockOffset: Int64 = 0
     public let timeouts: TimeoutPolicy
     /// Milliseconds of the Unix epoch when `now` was zero.
     public let wallClockStart: UInt64

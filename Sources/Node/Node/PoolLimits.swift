@@ -26,6 +26,11 @@ public struct PoolLimits: Sendable, Hashable {
     /// Whether what is signed for no chain in particular (before EIP-155) is taken, from clients and peers: anybody
     /// may send it again, here and on any other chain.
     public var allowsUnprotected = false
+    /// Whether the pool defends itself as geth's does. If not, any higher fee cap replaces a transaction, an account with
+    /// code may have several pending, and the balance only has to cover each transaction by itself.
+    public var isDefensive: Bool = true
+    /// Whether blocks take transactions in the order of arrival, whatever they pay.
+    public var ordersByArrival: Bool = false
 
     public init() {}
 }

@@ -13,14 +13,14 @@ private struct CandidateRun: Comparable {
     }
 
     private let pending: ArraySlice<PooledTransaction>
-    private var tip: UInt256 = .max
+    private var tip: UInt256
     private var order: UInt64 = 0
     private var position: Int
 
     /// nil where the first does not pay the base fee.
-    init?(_ pending: ArraySlice<PooledTransaction>, baseFee: UInt256) {
+    init?(_ pending: ArraySlice<PooledTransaction>, baseFee: UInt256, ignoresTips: Bool) {
         guard let first = pending.first else { return nil }
-        self.pending = pending
+        (self.pending, tip) = (pending, ignoresTips ? 0 : .max)
         position = pending.startIndex
         guard admit(first, baseFee: baseFee) else { return nil }
     }
@@ -47,7 +47,10 @@ private struct CandidateRun: Comparable {
 extension TransactionPool {
     /// Up to `max` transactions for the next block: the best payers first, each sender's in the order of nonces.
     public func candidates(baseFee: UInt256, max: Int) -> [SentTransaction] {
-        var runs = PriorityHeap(senders.values.compactMap { CandidateRun($0.pending, baseFee: baseFee) })
+        var runs = PriorityHeap(
+            senders.values.compactMap {
+                CandidateRun($0.pending, baseFee: baseFee, ignoresTips: limits.ordersByArrival)
+            })
         var picked: [SentTransaction] = []
         picked.reserveCapacity(min(max, pendingCount))
         while picked.count < max, let run = runs.first {

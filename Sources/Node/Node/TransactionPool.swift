@@ -32,11 +32,12 @@ public struct TransactionPool: Sendable {
     private var orderCount = 0
     private let takesOrders: Bool
     private let takesKlaytn: Bool
+    private let allowsSendersWithCode: Bool
 
     public init(rules: ChainRules, limits: PoolLimits = PoolLimits()) {
         self.rules = TransactionRules(rules)
         (takesOrders, takesKlaytn) = (rules.isForDevelopment, rules.hasKlaytnTransactions)
-        self.limits = limits
+        (self.limits, allowsSendersWithCode) = (limits, rules.allowsSendersWithCode)
     }
 
     public var count: Int { byHash.count }
@@ -101,7 +102,7 @@ public struct TransactionPool: Sendable {
         else {
             throw .tooManyAuthorizations(limit: limits.authorizationsMax, found: transaction.authorizations.count)
         }
-        guard !entry.isFromContract else { throw .senderIsContract(entry.sent.sender) }
+        guard !entry.isFromContract || allowsSendersWithCode else { throw .senderIsContract(entry.sent.sender) }
         // A peer may have seen the sender arrive already, and so may this node before a rollback.
         if let home = entry.foreignHome, conditions.isLocal, !conditions.isRecalled {
             throw .foreignSender(entry.sent.sender, home)
@@ -153,7 +154,7 @@ public struct TransactionPool: Sendable {
         let old = sender.transaction(at: new.nonce)
         let others = sender.cost - (old?.cost ?? 0) + parties.promised(by: new.sender)
         // The others' sum may be above a balance that has fallen since they came.
-        guard others <= sender.balance, new.cost <= sender.balance - others else {
+        guard !limits.isDefensive || (others <= sender.balance && new.cost <= sender.balance - others) else {
             throw .overdraft(balance: sender.balance, waiting: others, cost: new.cost)
         }
         if let old {
@@ -164,7 +165,7 @@ public struct TransactionPool: Sendable {
         } else if sender.waiting.count >= limits.perSenderMax {
             throw .senderFull(limit: limits.perSenderMax)
         }
-        try checkDelegation(of: sender, for: new)
+        if limits.isDefensive { try checkDelegation(of: sender, for: new) }
         let isQueued = !sender.wouldBePending(new.nonce)
         let slotsLacking = slots + new.slots - (old?.slots ?? 0) - limits.slotsMax
         let lacksQueue = isQueued && old == nil && queuedCount >= limits.queuedMax
@@ -180,6 +181,7 @@ public struct TransactionPool: Sendable {
         if new.purpose == .cancel { return old.purpose != .cancel || cap > old.transaction.maxFeePerGas }
         // Where there are no fees, a tenth more is nothing more.
         if old.purpose == .cancel, cap <= old.bid.cap { return false }
+        if !limits.isDefensive, cap > old.bid.cap { return true }
         guard new.replacedForFree.count <= PoolLimits.freeReplacementsMax,
             !old.replacedForFree.contains(new.transaction.hash)
         else { return false }

@@ -1,4 +1,4 @@
-import Chain
+package import Chain
 package import ChainAccess
 import Configuration
 package import Crypto
@@ -10,6 +10,9 @@ extension DeploymentProxy {
 
     /// Does nothing if the contract exists. Deploys the proxy first if that is missing.
     package func deploy(_ code: Bytes, on chain: ChainClient, from payer: AccountKey) async throws(ChainError) {
+        if try await chain.code(of: address(of: code), at: .latest).isEmpty {
+            try await chain.genesis().rules.requireShippedContracts()
+        }
         try await create(address(of: code), on: chain) { () async throws(ChainError) in
             try await create(own, on: chain) { () async throws(ChainError) in try await install(on: chain, from: payer)
             }
@@ -53,5 +56,14 @@ extension DeploymentProxy {
         try await chain.wait(atMost: timeout) { () throws(ChainError) in
             try await !chain.code(of: contract, at: .latest).isEmpty
         }
+    }
+}
+
+extension ChainRules {
+    /// Throws unless the chain can run the contracts that ship with the program.
+    package func requireShippedContracts() throws(ChainError) {
+        guard hardfork == .shanghai else { return }
+        throw .failed(
+            "this feature's contracts need Cancun or later", reason: "the chain was created with the hardfork Shanghai")
     }
 }

@@ -67,6 +67,21 @@ extension RPCRequest {
 
     package static func revert(to snapshot: JSONTree) -> RPCRequest { RPCRequest("evm_revert", snapshot) }
 
+    /// The blocks share one timestamp.
+    package static func mine(blocks: UInt64) -> RPCRequest { RPCRequest("anvil_mine", .quantity(blocks), "0x0") }
+    package static func setCoinbase(_ address: Address) -> RPCRequest {
+        RPCRequest("anvil_setCoinbase", .string(address.hex))
+    }
+    package static func setNextBaseFee(_ fee: UInt256) -> RPCRequest {
+        RPCRequest("anvil_setNextBlockBaseFeePerGas", .string(fee.quantity))
+    }
+    package static func applyCheatCodes(_ encoded: [String]) -> RPCRequest {
+        RPCRequest("testnet_repeatCheatCodes", .array(encoded.map(JSONTree.string)))
+    }
+    package static func dumpPart(from cursor: JSONTree, including accounts: [Address]) -> RPCRequest {
+        RPCRequest("testnet_dumpState", cursor, .array(accounts.map { .string($0.hex) }))
+    }
+
     package static func setAutomine(_ isOn: Bool) -> RPCRequest { RPCRequest("evm_setAutomine", .bool(isOn)) }
 
     package static func setBlockInterval(milliseconds: Int64) -> RPCRequest {

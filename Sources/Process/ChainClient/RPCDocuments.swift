@@ -6,6 +6,9 @@ extension JSONWriter {
         object { writer in
             writer.name("jsonrpc")
             writer.string("2.0")
+            // A node that emulates anvil or Hardhat answers as geth does all the same.
+            writer.name("dialect")
+            writer.string("geth")
             writer.name("id")
             writer.number(id)
             writer.name("method")

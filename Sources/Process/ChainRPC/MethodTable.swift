@@ -32,6 +32,7 @@ private func methodTable(_ context: RPCContext, testnet: (any TestnetService)?) 
     var unsupported: [RPCMethod] = []
     if case .own(let chain) = context.profile.rules, chain.rules.isForDevelopment {
         table += developmentMethods(context)
+        table += anvilAliases(of: table)
         unsupported = unsupportedCheatCodes(besides: table)
     }
     if let network = context.network { table += networkMethods(network, commanding: testnet != nil) }
@@ -44,6 +45,8 @@ private func methodTable(_ context: RPCContext, testnet: (any TestnetService)?) 
 extension Dispatcher {
     /// Dispatches to all methods that exist for the chain of `context`.
     convenience init(_ context: RPCContext, testnet: (any TestnetService)?) {
-        self.init(methodTable(context, testnet: testnet), limits: context.limits) { context.chain.rollbacks }
+        self.init(methodTable(context, testnet: testnet), limits: context.limits, dialect: context.requestDialect) {
+            context.chain.rollbacks
+        }
     }
 }

@@ -13,10 +13,11 @@ extension RPCServer {
         events: EventHub = EventHub(), testnet: (any TestnetService)? = nil
     ) async throws(RPCServerError) -> RPCServer {
         let context = RPCContext(configuration: configuration, chain: chain, node: node, events: events)
-        let options = ServerOptions(
+        var options = ServerOptions(
             http: (configuration.host, configuration.port),
             webSocket: configuration.webSocketPort.map { (configuration.webSocketHost, $0) },
             hostNames: configuration.hostNames, origins: configuration.origins)
+        (options.others, options.ipcPath) = (configuration.otherEndpoints, configuration.ipcPath)
         return try await start(
             options, dispatcher: Dispatcher(context, testnet: testnet),
             status: NodeStatusReports(context: context, webSocketPort: configuration.webSocketPort),

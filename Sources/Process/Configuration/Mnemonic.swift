@@ -24,6 +24,19 @@ public struct Mnemonic: Hashable, Sendable {
         self.text = words.joined(separator: " ")
     }
 
+    /// New random words.
+    ///
+    /// - Precondition: `lengths` has `count`.
+    public init(randomWords count: Int) {
+        precondition(Self.lengths.contains(count), "BIP-39 has no mnemonic of this length")
+        var numbers: [Int] = []
+        // At least one draw in 256 has the right checksum.
+        repeat {
+            numbers = (0..<count).map { _ in Int.random(in: MnemonicWords.all.indices) }
+        } while !Self.isWhole(numbers)
+        text = numbers.map { MnemonicWords.all[$0] }.joined(separator: " ")
+    }
+
     /// Whether the last bits, one for every three words, are the first ones of the hash of all others.
     private static func isWhole(_ numbers: [Int]) -> Bool {
         let bits = numbers.flatMap { number in (0..<11).map { UInt8(number >> (10 - $0) & 1) } }

@@ -40,6 +40,9 @@ public struct NodeConfiguration: Hashable, Sendable {
     public var rpc: Endpoint
     /// Where JSON-RPC over WebSocket answers; nil where there is none.
     public var webSocket: Endpoint?
+    /// Further addresses of JSON-RPC, and its Unix socket.
+    public var otherRPC: [Endpoint] = []
+    public var ipcPath: String?
     /// Host names that a request of JSON-RPC may name, beyond localhost and IP addresses; "*" for any.
     public var rpcHostNames: [String] = []
     /// Web origins whose pages may call JSON-RPC, beyond those on loopback; "*" for any.
@@ -117,7 +120,7 @@ public struct NodeConfiguration: Hashable, Sendable {
         "rpcOrigins", "peers",
         "blockTime", "idlePeriod", "logLevel", "allowFaultInjection", "allowUnprotected",
         "developmentAccounts", "limits", "rulesChange", "decisionKey", "deciders", "recoverByItself",
-        "account", "parentNode", "relayKey", "rangersChallenge",
+        "account", "parentNode", "relayKey", "rangersChallenge", "otherRpc", "ipc", "clockOffset",
     ]
     /// So many deciders are followed.
     public static let decidersMax = 64
@@ -162,6 +165,8 @@ public struct NodeConfiguration: Hashable, Sendable {
             developmentAccounts: try root["developmentAccounts"].present?.developmentWallet(),
             limits: try root["limits"].present?.nodeLimits() ?? [:])
         emulation = try ToolEmulation(root)
+        otherRPC = try root["otherRpc"].present?.endpoints(max: Self.rpcNamesMax) ?? []
+        if root["ipc"].present != nil { ipcPath = try path("ipc") }
         announce = try root["announce"].present?.endpoint()
         if let announced, announced.description.utf8.count > Self.announceBytesMax {
             throw root[announce == nil ? "listen" : "announce"].fault("at most \(Self.announceBytesMax) bytes")
@@ -216,6 +221,8 @@ public struct NodeConfiguration: Hashable, Sendable {
         if !deciders.isEmpty { members["deciders"] = .array(deciders.map { .string($0.bytes.hex) }) }
         if !rpcHostNames.isEmpty { members["rpcHostNames"] = .array(rpcHostNames.map { .string($0) }) }
         if !rpcOrigins.isEmpty { members["rpcOrigins"] = .array(rpcOrigins.map { .string($0) }) }
+        if !otherRPC.isEmpty { members["otherRpc"] = .array(otherRPC.map { .string($0.description) }) }
+        if let ipcPath { members["ipc"] = .string(ipcPath) }
         if let announce { members["announce"] = .string(announce.description) }
         if let webSocket { members["webSocket"] = .string(webSocket.description) }
         if let developmentAccounts { members["developmentAccounts"] = developmentAccounts.json }

@@ -29,6 +29,12 @@ public struct TestnetManifest: Hashable, Sendable {
     /// 1337 is what wallets expect of "Localhost 8545".
     public var chainID: UInt64 = 1337
     public var gasLimit: Gas = 60_000_000
+    public var hardfork: Hardfork = .osaka
+    /// Of block 0, in Unix seconds. The chain's clock runs on from it. Nil for the present time.
+    public var timestamp: UInt64?
+    /// Whether a network like anvil keeps EIP-7825, and whether it lacks the CREATE2 deployer. The file has neither.
+    public var limitsTransactionGas: Bool = false
+    public var omitsCreate2Deployer: Bool = false
     /// In peb. nil: the chain's default.
     public var baseFeePerGas: UInt256?
     /// Words of the development accounts, as they were written; `Mnemonic` checks them.
@@ -108,7 +114,7 @@ public struct TestnetManifest: Hashable, Sendable {
         "logLevel", "allowFaultInjection", "limits", "rpcHost", "rpcHostNames", "rpcOrigins", "unlockAccounts",
         "allowUnprotected", "recoverByItself", "rulesChange", "hosts", "development", "codeBytesMax",
         "economy", "children", "parent", "parentNode", "klaytnTransactions", "court", "rangersChallenge", "features",
-        "shards", "validators",
+        "shards", "validators", "hardfork", "timestamp",
     ]
 
     /// Reads `file` over the defaults.
@@ -153,6 +159,8 @@ public struct TestnetManifest: Hashable, Sendable {
         rpcHostNames = try root["rpcHostNames"].present?.accessNames() ?? []
         rpcOrigins = try root["rpcOrigins"].present?.accessNames() ?? []
         chainID = try root["chainId"].present?.unsigned(Self.chainIDs) ?? chainID
+        hardfork = try root["hardfork"].present?.choice(Hardfork.self) ?? hardfork
+        timestamp = try root["timestamp"].present?.unsigned(0...Override.timestampMax)
         try readEconomy(root)
         logLevel = try root["logLevel"].present?.choice(LogLevel.self) ?? logLevel
         allowFaultInjection = try root["allowFaultInjection"].present?.bool() ?? allowFaultInjection

@@ -16,6 +16,9 @@ public struct RPCConfiguration: Sendable {
     /// one that users know for it.
     public var webSocketHost = "127.0.0.1"
     public var webSocketPort: Int?
+    /// Further addresses, and a Unix socket.
+    package var otherEndpoints: [Endpoint] = []
+    package var ipcPath: String?
     /// The answer of web3_clientVersion, such as "Firetower/1.0.0/linux/swift6.3".
     public var clientVersion: String
     /// What blocks of the served chain mean.

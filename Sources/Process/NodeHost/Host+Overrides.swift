@@ -49,7 +49,7 @@ extension Host {
     private func objection(to changes: [Override.Change]) async -> String? {
         let natives: NativeContracts = board.chain.inForce(after: node.tail.extension).natives
         let system: [Override.Change] = changes.filter {
-            $0.fields.address.map { natives[$0] != nil || Precompiles.contains($0, of: .osaka) } == true
+            $0.fields.address.map { natives[$0] != nil || Precompiles.contains($0, of: node.rules.fork) } == true
         }
         for case .storage(SystemAddress.rewards, let slot, _) in system
         where node.rules.economy != nil && slot <= SupplySlots.burnt {

@@ -3,12 +3,19 @@ import NIOCore
 import Node
 import Primitives
 import RPCServer
+import ToolProfiles
 
 extension NodeConfiguration {
     /// The limits of the node's pool.
     var poolLimits: PoolLimits {
         var limits = PoolLimits()
         limits.allowsUnprotected = allowUnprotected
+        limits.ordersByArrival = emulation.profile.ordersByArrival
+        if let open = emulation.profile.openPool {
+            (limits.isDefensive, limits.tipMin) = (false, 0)
+            (limits.envelopeBytesMax, limits.perSenderMax) = (open.transactionBytesMax, open.perSenderMax)
+            limits.authorizationsMax = open.authorizationsMax
+        }
         for (limit, value) in self.limits { limit.set(value, in: &limits) }
         return limits
     }
@@ -44,7 +51,7 @@ extension NodeLimit {
             limits.answerTimeout = max(limits.answerTimeout, answer)
         case .logBlocksMax: limits.logBlocksMax = value
         // Who takes transactions without a tip does not suggest one.
-        case .poolTipMin: if value == 0 { limits.usualTip = 0 }
+        case .poolTipMin: limits.usualTip = value == 0 ? 0 : max(limits.usualTip, UInt256(value))
         case .poolSlotsMax, .poolQueuedMax, .poolPerSenderMax, .poolQueuedLifetime, .poolReplacementPercent: break
         }
     }

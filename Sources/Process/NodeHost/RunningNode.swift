@@ -20,6 +20,7 @@ import Primitives
 import RPCServer
 import Storage
 import SystemContracts
+import ToolProfiles
 import Validation
 
 /// Why a node does not start: in words for the operator.
@@ -211,6 +212,8 @@ package struct RunningNode {
             pool: settings.poolLimits, rulesChange: settings.rulesChange,
             deciders: settings.deciders + (settings.decider.map { [$0.publicKey] } ?? []))
         if chain.rules.isForDevelopment { nodeSettings.initialMining = settings.initialMining }
+        nodeSettings.sharesTimestamps = settings.emulation.profile.sharesTimestamps
+        if chain.rules.hasOverrides { nodeSettings.initialClockOffset = settings.emulation.clockOffset }
         return nodeSettings
     }
 
@@ -232,7 +235,7 @@ package struct RunningNode {
             coordinator.extensions, coordinator.network
         )
         let service = HostService(host: host, board: board, accounts: readers)
-        let tool = settings.emulation.tool.map { "\($0.clientVersionPrefix)/" } ?? ""
+        let tool = settings.emulation.profile.clientVersionPrefix
         var configuration = RPCConfiguration(
             port: settings.rpc.port, clientVersion: "\(tool)Firetower/\(version)/\(settings.name)", chain: chain)
         if chain.rules.isForDevelopment {
@@ -252,6 +255,7 @@ package struct RunningNode {
         if let webSocket = settings.webSocket {
             (configuration.webSocketHost, configuration.webSocketPort) = (webSocket.host, webSocket.port)
         }
+        (configuration.otherEndpoints, configuration.ipcPath) = (settings.otherRPC, settings.ipcPath)
         configuration.limits = settings.rpcLimits
         configuration.signers = board.signers
         configuration.rhythm = BlockRhythm(
@@ -325,12 +329,7 @@ extension NodeConfiguration {
 
     fileprivate var cheatCodes: CheatCodeSettings {
         var settings = CheatCodeSettings()
-        settings.dialect =
-            switch emulation.tool {
-            case .anvil: .anvil
-            case .hardhat: .hardhat
-            case nil: .firetower
-            }
+        settings.tool = emulation.profile
         let hasInterval = initialMining == .configured && blockTimeMilliseconds > 0
         settings.initialMining = hasInterval ? .every(blockTimeMilliseconds) : initialMining
         settings.autoImpersonate = emulation.autoImpersonate

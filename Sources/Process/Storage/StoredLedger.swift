@@ -26,6 +26,13 @@ public struct StoredLedger: LedgerReader {
         return try store.word(address, slot)
     }
 
+    public func storageSlots(of address: Address) throws(StorageError) -> [UInt256]? {
+        try checkCurrent()
+        return try store.database.reading { () throws(StorageError) in
+            try store.view(upTo: height).slots(of: address, at: height, countMax: .max - 1)
+        }
+    }
+
     public func code(_ hash: Hash32) throws(StorageError) -> Bytes {
         try checkCurrent()
         return try store.code(hash)

@@ -137,6 +137,7 @@ extension ServiceFleet {
 
     /// Runs `body` while no other command creates services, which could take the same account, and funds the new ones.
     package func creating(_ body: () async throws -> Void) async throws {
+        try network.genesis().rules.requireShippedContracts()
         try await network.folder.exclusively("service-create") {
             try await body()
             guard !network.runningNodes.isEmpty else { throw network.isDown }

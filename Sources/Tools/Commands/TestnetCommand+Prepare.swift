@@ -39,6 +39,7 @@ struct PrepareCommand: ResultCommand {
     }
 
     func result() async throws -> JSONTree {
+        genesis.warnOfHardfork()
         var wishes = Up.Wishes()
         wishes.manifest = try manifest.map { try TestnetManifest(file: $0) }
         (wishes.shards, wishes.genesis) = (shards.map(UInt8.init), genesis.choices)

@@ -4,6 +4,7 @@ import ChainClient
 import Configuration
 import JSON
 import Launcher
+import ToolProfiles
 
 struct UpCommand: ResultCommand {
     static let configuration = CommandConfiguration(
@@ -87,6 +88,7 @@ struct UpCommand: ResultCommand {
 
     func result() async throws -> JSONTree {
         place.noteSkippedNetwork()
+        genesis.warnOfHardfork()
         var wishes = Up.Wishes()
         wishes.manifest = try manifest.map { try TestnetManifest(file: $0) }
         (wishes.council, wishes.genesis) = (council, genesis.choices)

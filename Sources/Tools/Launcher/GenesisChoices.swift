@@ -1,3 +1,4 @@
+package import Chain
 package import Configuration
 package import Primitives
 
@@ -8,6 +9,7 @@ package struct GenesisChoices: Sendable {
     package var accounts: Int?
     package var balance: UInt256?
     package var mnemonic: String?
+    package var hardfork: Hardfork?
 
     package init() {}
 
@@ -15,7 +17,7 @@ package struct GenesisChoices: Sendable {
     var keys: [String] {
         [
             "chainId": chainID != nil, "gasLimit": gasLimit != nil, "accounts": accounts != nil,
-            "accountBalance": balance != nil, "mnemonic": mnemonic != nil,
+            "accountBalance": balance != nil, "mnemonic": mnemonic != nil, "hardfork": hardfork != nil,
         ].filter(\.value).map(\.key)
     }
 
@@ -25,5 +27,6 @@ package struct GenesisChoices: Sendable {
         manifest.accounts = accounts ?? manifest.accounts
         manifest.accountBalance = balance ?? manifest.accountBalance
         manifest.mnemonic = mnemonic ?? manifest.mnemonic
+        manifest.hardfork = hardfork ?? manifest.hardfork
     }
 }

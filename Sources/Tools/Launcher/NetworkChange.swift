@@ -163,6 +163,7 @@ struct Demand {
         let (rules, usual) = (genesis.rules, ChainRules(chainID: 1, pocFund: .zero, kirFund: .zero))
         if keys.contains("chainId"), manifest.chainID != record.chainID { return "chain id \(record.chainID)" }
         if manifest.emulation.isEnabled, !rules.isForDevelopment { return "cheat codes disabled" }
+        let chosen: [FeatureEntry] = rules.features.withoutAmendments.withoutOptions
         // Nodes may have come and gone since the manifest was given, and the genesis may have been edited: only what is
         // new in the manifest speaks against them.
         let chain: [(key: String, isSame: Bool, words: String)] = [
@@ -210,8 +211,13 @@ struct Demand {
             ("court", manifest.court == rules.hasCourt, rules.hasCourt ? "a court" : "no court"),
             (
                 "features",
-                manifest.features == rules.features.withoutAmendments.filter { $0.name != ShardRules.featureName },
-                rules.features.withoutAmendments.isEmpty ? "no features" : "different features"
+                manifest.features == chosen.filter { $0.name != ShardRules.featureName },
+                chosen.isEmpty ? "no features" : "different features"
+            ),
+            ("hardfork", manifest.hardfork == rules.hardfork, "the hardfork \(rules.hardfork)"),
+            (
+                "timestamp", manifest.timestamp.map { $0 * 1_000 == genesis.timestampMilliseconds } ?? true,
+                "another timestamp in block 0"
             ),
             ("mnemonic", isMnemonic(of: record), "accounts from a different mnemonic"),
             (
@@ -237,9 +243,10 @@ struct Demand {
     private func hasAllocation(of record: NetworkRecord, _ genesis: Genesis) -> Bool {
         // A chain whose features this program lacks cannot start, and its nodes report why.
         let ofFeatures = (try? InstalledFeatures.all.genesisAccounts(under: genesis.rules)) ?? []
+        let ofTools: [GenesisAccount] = (try? TestnetManifest.toolContracts(deployer: true, requests: true)) ?? []
         let own = Set(
             record.accounts.map(\.address) + record.nodes.compactMap(\.rewardAddress)
-                + (Predeploys.accounts + ofFeatures).map(\.address)
+                + (Predeploys.accounts + ofFeatures + ofTools).map(\.address)
                 + Genesis.accounts(impliedBy: genesis.rules, genesis.council).map(\.address))
         let wanted = [Address: GenesisAccount](uniqueKeysWithValues: manifest.alloc.map { ($0.address, $0) })
         let there = [Address: GenesisAccount](uniqueKeysWithValues: genesis.accounts.map { ($0.address, $0) })
@@ -289,6 +296,10 @@ struct Demand {
         ("like", { $1.emulation.tool = $0.emulation.tool }),
         ("automine", { $1.emulation.automine = $0.emulation.automine }),
         ("autoImpersonate", { $1.emulation.autoImpersonate = $0.emulation.autoImpersonate }),
+        ("mixedMining", { $1.emulation.mixedMining = $0.emulation.mixedMining }),
+        ("transactionOrder", { $1.emulation.transactionOrder = $0.emulation.transactionOrder }),
+        ("slotsPerEpoch", { $1.emulation.slotsPerEpoch = $0.emulation.slotsPerEpoch }),
+        ("suggestedTip", { $1.emulation.suggestedTip = $0.emulation.suggestedTip }),
     ]
 
     /// `current` with what was asked for, and the keys that this changed.
@@ -370,7 +381,7 @@ extension JSONTree {
         return changes
     }
 
-    fileprivate func with(_ changes: [String: JSONTree?]) -> JSONTree {
+    func with(_ changes: [String: JSONTree?]) -> JSONTree {
         guard case .object(var members) = self else { return self }
         for (key, value) in changes { members[key] = value }
         return .object(members)

@@ -51,6 +51,8 @@ public struct Provision: Sendable {
         try Self.checkShards(of: manifest)
         var checked = manifest
         checked.mnemonic = mnemonic
+        let start: UInt64 = manifest.timestamp.map { $0 * 1_000 } ?? timestampMilliseconds
+        checked.emulation.clockOffset = Int64(start) - Int64(timestampMilliseconds)
         var provision = Provision(checked, in: folder)
         if manifest.allowFaultInjection { provision.decisionKey = NodeKey().secret }
         // Every ranger relays, because it has no part in what the council does. Without one, the first validator does.
@@ -63,7 +65,7 @@ public struct Provision: Sendable {
             let account = UInt32(index) + (index < manifest.council ? Self.purseAccountsFrom : Self.rewardAccountsFrom)
             provision.accountSecrets[manifest.nodeName(index)] = try Self.account(account, of: wallet).secret
         }
-        return try provision.write(wallet, timestampMilliseconds: timestampMilliseconds)
+        return try provision.write(wallet, timestampMilliseconds: start)
     }
 
     /// The words of a new network, as they should be written.
@@ -76,8 +78,23 @@ public struct Provision: Sendable {
     }
 
     static func checkEmulation(of manifest: TestnetManifest) throws(TestnetError) {
-        guard manifest.emulation.isEnabled, !manifest.isForDevelopment else { return }
-        let reason = "like, automine and autoImpersonate require cheat codes: set \"development\" to true"
+        let emulation: ToolEmulation = manifest.emulation
+        let hasOverrides: Bool = manifest.amendments(recoveryKey: nil).contains(.overrides)
+        let problems: [(Bool, String)] = [
+            (
+                emulation.isEnabled && !manifest.isForDevelopment,
+                "like and the settings of its tools require cheat codes: set \"development\" to true"
+            ),
+            (
+                emulation.tool == nil && (emulation.slotsPerEpoch != nil || emulation.suggestedTip != nil),
+                "slotsPerEpoch and suggestedTip require \"like\""
+            ),
+            (
+                manifest.timestamp != nil && (!hasOverrides || manifest.shards != nil),
+                "timestamp requires cheat codes, and a chain without shards"
+            ),
+        ]
+        guard let (_, reason) = problems.first(where: \.0) else { return }
         throw .configuration(.senseless(file: "the manifest", reason: reason))
     }
 
@@ -221,13 +238,15 @@ public struct Provision: Sendable {
         rules.hasKlaytnTransactions = manifest.klaytnTransactions
         rules.hasCourt = manifest.court
         let recoveryKey = decisionKey.flatMap { try? NodeKey($0) }?.publicKey
-        rules.features = manifest.features + manifest.amendments(recoveryKey: recoveryKey)
+        rules.features = manifest.features + manifest.amendments(recoveryKey: recoveryKey) + manifest.options
         if let shards = try shardRules(wallet) { rules.features.append(shards.entry) }
         (rules.canHaveChildren, rules.parent) = (manifest.children, manifest.parent)
         rules.isForDevelopment = manifest.isForDevelopment
         rules.codeBytesMax = manifest.codeBytesMax ?? rules.codeBytesMax
         // Frameworks give each transaction the gas of a whole block. An economy's proofs are sized for the default.
-        if manifest.emulation.tool != nil, manifest.economy == nil, manifest.parent == nil {
+        let liftsGasCap: Bool =
+            (manifest.emulation.tool != nil || manifest.hardfork != .osaka) && !manifest.limitsTransactionGas
+        if liftsGasCap, manifest.economy == nil, manifest.parent == nil {
             rules.transactionGasMax = max(rules.transactionGasMax, manifest.gasLimit)
         }
         // What the manifest names replaces a development account, also by nothing.
@@ -238,7 +257,7 @@ public struct Provision: Sendable {
             + manifest.alloc.filter { !$0.isEmpty || !$0.storage.isEmpty }
             + (try purses(wallet, except: named)) + shardOperatorAccounts(under: rules)
             + (try serviceAccounts(wallet, except: named))
-        let proxy = try deploymentProxy().filter { !named.contains($0.address) }
+        let proxy = try (deploymentProxy() + manifest.toolContracts()).filter { !named.contains($0.address) }
         let challengers = try challengers(keys.dropFirst(manifest.council))
         do {
             let features = InstalledFeatures.all

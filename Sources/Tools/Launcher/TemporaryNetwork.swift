@@ -1,7 +1,8 @@
 internal import ChainClient
 package import Configuration
+internal import JSON
 internal import Platform
-internal import Primitives
+package import Primitives
 internal import Waiting
 
 /// A network that lasts only as long as the process that started it.
@@ -41,15 +42,31 @@ package struct TemporaryNetwork: Sendable {
     /// Starts the nodes. All ports are free ones, except for the manifest's `firstRPCPort`.
     package func start(_ manifest: TestnetManifest, executable: String) async throws(TestnetError) -> LocalNetwork {
         if let port = manifest.firstRPCPort {
-            let endpoint = Endpoint(host: manifest.rpcHost, port: port)
-            if await !Poll(every: Self.pollInterval, atMost: Self.portTimeout).until({ PortConflict(endpoint) == nil })
-            {
-                try await PortClaim.check([PortClaim(node: "cn1", endpoint: endpoint)], canMove: false) { _ in }
-            }
+            try await Self.requireFree(Endpoint(host: manifest.rpcHost, port: port))
         }
         var wishes = Up.Wishes()
         (wishes.manifest, wishes.basePort) = (manifest, 0)
         return try await Up(folder, executable: executable).run(wishes) { _ in }.network
+    }
+
+    package static func requireFree(_ endpoint: Endpoint) async throws(TestnetError) {
+        if await Poll(every: pollInterval, atMost: portTimeout).until({ PortConflict(endpoint) == nil }) { return }
+        try await PortClaim.check([PortClaim(node: "cn1", endpoint: endpoint)], canMove: false) { _ in }
+    }
+
+    /// Restarts the first node with further addresses for clients, and returns when it is connected again.
+    package func open(_ endpoints: [Endpoint], ipcPath: String?, executable: String) async throws(TestnetError) {
+        let network: LocalNetwork = try LocalNetwork(folder)
+        let node: NodeRecord = network.record.nodes[0]
+        try configured { () throws(ConfigurationError) in
+            var changes: [String: JSONTree] = ["otherRpc": .array(endpoints.map { .string($0.description) })]
+            changes["ipc"] = ipcPath.map(JSONTree.string)
+            let path: String = folder.configPath(of: node.name)
+            try SettingsFile.write(JSONTree(file: path).with(changes).json(pretty: true), to: path, mode: 0o600)
+        }
+        _ = try await network.process(node).stop()
+        _ = try await network.start(node, executable: executable)
+        try await network.barrier()
     }
 
     /// Waits for the end of `owner`, however it ends, and then removes the network.

@@ -4,6 +4,7 @@ internal import ChainClient
 public import Configuration
 internal import JSON
 public import Primitives
+public import ToolProfiles
 
 /// Brings a network up: makes it where there is none, starts what is stopped, waits until it seals blocks.
 public struct Up: Sendable {

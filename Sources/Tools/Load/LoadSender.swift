@@ -158,7 +158,7 @@ package struct LoadSender: Sendable {
         body.reserveCapacity(items.count * 400)
         for (position, item) in items.enumerated() {
             body.append(UInt8(ascii: position == 0 ? "[" : ","))
-            body += #"{"jsonrpc":"2.0","method":"eth_sendRawTransaction","id":"#.utf8
+            body += #"{"jsonrpc":"2.0","dialect":"geth","method":"eth_sendRawTransaction","id":"#.utf8
             body += String(position).utf8
             body += ",\"params\":[\"".utf8
             body += envelopes[item.index].hex.utf8

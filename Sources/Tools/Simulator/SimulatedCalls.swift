@@ -62,7 +62,7 @@ extension SimulatedCalls.State {
     ) -> Result<(output: Bytes, gasUsed: Gas), SimulatedCalls.Failure> {
         let (chain, header, ahead) = (spec.inForce(after: block.extension), block.header, UInt64(isInNextBlock ? 1 : 0))
         let environment = BlockEnvironment(
-            chainID: chain.rules.chainID, number: header.number + ahead, timestamp: header.timestamp + ahead,
+            under: chain.rules, number: header.number + ahead, timestamp: header.timestamp + ahead,
             beneficiary: header.beneficiary, gasLimit: header.gasLimit, baseFeePerGas: chain.baseFee(after: header),
             prevRandao: header.prevRandao)
         let machine = Machine()

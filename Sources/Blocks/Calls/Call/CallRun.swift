@@ -75,10 +75,20 @@ public struct CallRun {
         guard !content.isUnpriced, cap >= tip, cap >= baseFee else { return }
         // The balance must cover the cap, so the cap is lowered to the price that is paid.
         content.maxFeePerGas = baseFee + min(tip, cap - baseFee)
-        var account = try sender() ?? Account()
         let fee = content.maxFeePerGas.multipliedReportingOverflow(by: UInt256(gas))
-        let sum = account.balance.addingReportingOverflow(fee.partialValue)
-        account.balance = fee.overflow || sum.overflow ? .max : sum.partialValue
+        try lend(fee.overflow ? .max : fee.partialValue)
+    }
+
+    /// The same, and the call's value too: for a call that names no sender.
+    public mutating func lendValue(andFeeFor gas: Gas) throws(CallError) {
+        try lendFee(for: gas)
+        if !content.value.isZero { try lend(content.value) }
+    }
+
+    private func lend(_ amount: UInt256) throws(CallError) {
+        var account: Account = try sender() ?? Account()
+        let sum = account.balance.addingReportingOverflow(amount)
+        account.balance = sum.overflow ? .max : sum.partialValue
         state.suppose(account, at: request.from)
     }
 

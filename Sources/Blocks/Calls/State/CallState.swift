@@ -129,6 +129,7 @@ public final class CallState: StateReader {
 
     /// Supposes that a block with these changes came after all that was supposed before.
     func suppose(_ changes: StateChanges) {
+        for address in changes.destroyed { clearStorage(of: address) }
         for change in changes.accounts { suppose(change.after, at: change.address) }
         for change in changes.storage { suppose(change.after, in: change.slot, of: change.address) }
         for new in changes.code { suppose(new.code, hash: new.hash) }

@@ -47,9 +47,9 @@ public struct ChainProfile: Sendable {
     /// What code sees in the block that `header` begins.
     public func environment(of header: EthereumHeader) -> BlockEnvironment {
         switch rules {
-        case .own:
+        case .own(let chain):
             BlockEnvironment(
-                chainID: chainID, number: header.number, timestamp: header.timestamp, beneficiary: header.beneficiary,
+                under: chain.rules, number: header.number, timestamp: header.timestamp, beneficiary: header.beneficiary,
                 gasLimit: header.gasLimit, baseFeePerGas: header.baseFee, prevRandao: header.prevRandao)
         case .ethereum(let rules): BlockEnvironment(header, under: rules)
         }
@@ -66,7 +66,7 @@ public struct ChainProfile: Sendable {
     /// The rules that code runs by in the block of `header`.
     public func fork(of header: EthereumHeader) -> Fork {
         switch rules {
-        case .own: .osaka
+        case .own(let chain): chain.rules.fork
         case .ethereum(let rules): rules.phase(of: header).fork
         }
     }

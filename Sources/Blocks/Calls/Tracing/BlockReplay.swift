@@ -53,6 +53,12 @@ public struct BlockReplay: ~Copyable {
         }
     }
 
+    /// Runs the transactions through the one at `index`, and returns why that fails. Nil if it succeeds.
+    public mutating func failure(at index: Int) throws(CallError) -> CallFailure? {
+        let statuses: [Outcome.Status] = try run(first: index + 1)
+        return CallFailure(statuses[index], output: stage.output, at: nil)
+    }
+
     /// The slots of an account that were written since the block began and hold something else than before.
     public func slotsWritten(of address: Address) -> [UInt256] {
         stage.changes().storage.filter { $0.address == address }.map(\.slot)

@@ -73,6 +73,9 @@ public struct TraceStage: ~Copyable {
         }
     }
 
+    /// What the last message has returned or reverted with.
+    var output: Bytes { machine.output }
+
     /// What all messages have changed.
     public func changes() -> StateChanges { journal.changes() }
 

@@ -21,6 +21,8 @@ struct Overlay: ~Copyable {
         var code: Int32 = -1
         /// An earlier transaction of this journal has removed it.
         var wasRemoved = false
+        /// It was a contract then, so the storage of the state below no longer counts. Only before Cancun.
+        var lostStorage: Bool = false
         // Of the transaction under way:
         var isListed = false
         /// Costs less from here on (EIP-2929).
@@ -242,9 +244,10 @@ struct Overlay: ~Copyable {
     }
 
     mutating func load(cell index: Int, _ word: UInt256) {
+        let current: UInt256 = accounts[Int(cells[index].account)].lostStorage ? 0 : word
         cells[index].original = word
-        cells[index].atStart = word
-        cells[index].current = word
+        cells[index].atStart = current
+        cells[index].current = current
         cells[index].isLoaded = true
     }
 
@@ -363,6 +366,7 @@ struct Overlay: ~Copyable {
             // EIP-161: an account that was touched and is empty at the end is no account.
             let isEmptied = !keepsEmptyAccounts && entry.isTouched && entry.current?.isEmpty == true
             let isGone = entry.isDestroyed || isEmptied
+            if entry.isDestroyed, entry.atStart?.hasCode == true { deleteStorage(of: index) }
             if isGone {
                 accounts[index].current = nil
                 accounts[index].code = -1
@@ -380,6 +384,13 @@ struct Overlay: ~Copyable {
             accounts[index].isTouched = false
             accounts[index].isCreated = false
             accounts[index].isDestroyed = false
+        }
+    }
+
+    private mutating func deleteStorage(of account: Int) {
+        (accounts[account].lostStorage, accounts[account].hasStorage) = (true, false)
+        for index in 0..<cells.count where cells[index].account == account {
+            (cells[index].atStart, cells[index].current) = (0, 0)
         }
     }
 
@@ -421,7 +432,7 @@ struct Overlay: ~Copyable {
         var storageChanges: [StateChanges.StorageChange] = []
         for index in 0..<cells.count {
             let cell = cells[index]
-            guard cell.original != cell.current else { continue }
+            guard cell.original != cell.current || accounts[Int(cell.account)].lostStorage else { continue }
             storageChanges.append(
                 StateChanges.StorageChange(
                     address: accounts[Int(cell.account)].address, slot: cell.slot, before: cell.original,
@@ -429,7 +440,8 @@ struct Overlay: ~Copyable {
         }
         storageChanges.sort { ($0.address, $0.slot) < ($1.address, $1.slot) }
         return StateChanges(
-            accounts: accountChanges, storage: storageChanges, code: codes.added { namedCode.contains($0) })
+            accounts: accountChanges, storage: storageChanges, code: codes.added { namedCode.contains($0) },
+            destroyed: (0..<accounts.count).filter { accounts[$0].lostStorage }.map { accounts[$0].address }.sorted())
     }
 
     /// Forgets everything and keeps the room.

@@ -47,13 +47,19 @@ public struct StateChanges: Sendable, Equatable {
     public let storage: [StorageChange]
     /// In ascending order of hash, each once.
     public let code: [NewCode]
+    /// Contracts that SELFDESTRUCT has removed with their storage, before Cancun, in ascending order. A slot of theirs is
+    /// zero unless `storage` has it, even as unchanged.
+    public let destroyed: [Address]
 
     /// - Precondition: The lists are in the order that their comments name.
-    public init(accounts: [AccountChange] = [], storage: [StorageChange] = [], code: [NewCode] = []) {
+    public init(
+        accounts: [AccountChange] = [], storage: [StorageChange] = [], code: [NewCode] = [], destroyed: [Address] = []
+    ) {
         self.accounts = accounts
         self.storage = storage
         self.code = code
+        self.destroyed = destroyed
     }
 
-    public var isEmpty: Bool { accounts.isEmpty && storage.isEmpty && code.isEmpty }
+    public var isEmpty: Bool { accounts.isEmpty && storage.isEmpty && code.isEmpty && destroyed.isEmpty }
 }

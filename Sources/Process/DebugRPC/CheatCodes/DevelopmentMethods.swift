@@ -1,12 +1,13 @@
 package import EthRPC
 import JSON
 package import RPCServer
+import ToolProfiles
 
 /// The cheat codes of a development chain: evm_*, hardhat_* and anvil_*.
 package func developmentMethods(_ context: RPCContext) -> [RPCMethod] {
     var table = timeCheatCodes(context) + miningCheatCodes(context) + stateCheatCodes(context)
     table += tokenCheatCodes(context) + impersonationCheatCodes(context) + fixedSettingCheatCodes(context)
-    table += metadataCheatCodes(context)
+    table += metadataCheatCodes(context) + anvilMethods(context)
     if context.cheatCodes.overrides != nil { table += blockCheatCodes(context) + stateDumpCheatCodes(context) }
     if let pool = context.cheatCodes.pool { table += poolCheatCodes(context, pool) }
     if let eras = context.eras { table += rollbackCheatCodes(context, eras) }
@@ -18,8 +19,8 @@ func bothTools(_ name: String) -> [String] { ["anvil_\(name)", "hardhat_\(name)"
 
 extension RPCContext {
     /// The tool that the prefix names. For `evm_`, the tool that the node emulates.
-    func dialect(of method: String) -> CheatCodeSettings.Dialect {
-        method.hasPrefix("anvil_") ? .anvil : method.hasPrefix("hardhat_") ? .hardhat : cheatCodes.dialect
+    func dialect(of method: String) -> ToolProfile {
+        method.hasPrefix("anvil_") ? .anvil : method.hasPrefix("hardhat_") ? .hardhat : cheatCodes.tool
     }
 
     /// One method under several names, whose result only confirms it: true in Hardhat's dialect, otherwise null.
@@ -30,7 +31,7 @@ extension RPCContext {
         _ body: @escaping @Sendable (Arguments) async throws(RPCError) -> Void
     ) -> [RPCMethod] {
         names.map { name in
-            let returnsTrue = dialect(of: name) == .hardhat || trueFor.contains(name)
+            let returnsTrue = dialect(of: name).confirmsWithTrue || trueFor.contains(name)
             return RPCMethod(
                 name, summary, parameters, result: returnsTrue ? "true" : "null",
                 .asking { arguments, writer throws(RPCError) in

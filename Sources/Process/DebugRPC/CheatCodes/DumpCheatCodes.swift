@@ -5,7 +5,6 @@ import EVM
 import EthRPC
 import EthereumChain
 import JSON
-import NIOCore
 import Primitives
 import RPCServer
 
@@ -26,59 +25,25 @@ func stateDumpCheatCodes(_ context: RPCContext) -> [RPCMethod] {
             bothTools("loadState"),
             "Sets the accounts of a dump, and advances the height and the clock to the dump's if they are behind.",
             [.required("dump", .data)], trueFor: bothTools("loadState")
-        ) { arguments throws(RPCError) in try await context.load(arguments.read(0, AnvilDump.init)) }
-}
-
-private struct AnvilDump {
-    /// The JSON of one dump.
-    static let bytesMax: Int = 64 << 20
-    static let accountsMax: Int = 100_000
-
-    var changes: [Override.Change] = []
-    let height: Height?
-    let timestamp: UInt64?
-
-    /// Accounts that belong to one chain's consensus, and so are neither dumped nor loaded. Account keys are users'.
-    static func isChains(_ address: Address) -> Bool {
-        guard address != SystemAddress.accountKeys else { return false }
-        return SystemAddress.nativeRange.contains(address) || Operators.addresses.contains(address)
-            || [SystemAddress.history, SystemAddress.beaconRoots].contains(address)
-    }
-
-    /// Like anvil, it takes the JSON with or without gzip.
-    init(_ value: JSONValue) throws(ArgumentError) {
-        let data = try dataArgument(value)
-        let document: JSONValue
-        do {
-            document = try JSONParser.parse(isGzip(data) ? gunzipped(data, limit: Self.bytesMax) : data, limits: .file)
-        } catch {
-            throw ArgumentError("expected a state dump: \(error)")
-        }
-        let root = try objectArgument(document)
-        height = try member(root, "best_block_number", looseQuantity)
-        timestamp = try member(root, "block") { (block) throws(ArgumentError) in
-            try required(block, "timestamp", looseQuantity)
-        }
-        for entry in try required(document, "accounts", objectArgument).members {
-            do throws(ArgumentError) {
-                try add(entry.value, at: addressArgument(.string(entry.name)))
-            } catch {
-                throw ArgumentError("account \(entry.name.prefix(RPCError.echoedTextMax)): \(error.reason)")
-            }
-        }
-    }
-
-    private mutating func add(_ account: JSONValue, at address: Address) throws(ArgumentError) {
-        guard !Self.isChains(address) else { return }
-        changes += [
-            .balance(address, try required(account, "balance", looseWideQuantity)),
-            .nonce(address, try required(account, "nonce", looseQuantity)),
-            .code(address, try required(account, "code", dataArgument)),
+        ) { arguments throws(RPCError) in try await context.load(arguments.read(0, AnvilDump.init(argument:))) }
+        + [
+            RPCMethod(
+                "testnet_dumpState",
+                "Returns a part of a dump's JSON as gzipped `text`, and the cursor of the `next` part or null.",
+                [
+                    .optional("cursor", Parameter.Kind("object: next of the previous part")),
+                    .optional("accounts", Parameter.Kind("array of addresses that are listed even if they are empty")),
+                ], result: "object",
+                .reading { arguments, writer throws(RPCError) in
+                    let listed: [Address]? = try arguments.readOptional(1) { value throws(ArgumentError) in
+                        guard let items = value.array else { throw ArgumentError("expected an array of addresses") }
+                        return try items.map(addressArgument)
+                    }
+                    let (text, next) = try context.dumpPart(
+                        from: arguments.readOptional(0, DumpCursor.init), including: Set(listed ?? []))
+                    writer.value(["text": .string(try context.compressed(text).hex), "next": next?.json ?? .null])
+                })
         ]
-        for slot in try required(account, "storage", objectArgument).members {
-            changes.append(.storage(address, slot: try looseWord(.string(slot.name)), value: try looseWord(slot.value)))
-        }
-    }
 }
 
 extension RPCContext {
@@ -112,59 +77,19 @@ extension RPCContext {
     }
 
     fileprivate func dumpState() throws(RPCError) -> Bytes {
-        let head = try head().header
-        let addresses = try reading { () throws(ChainReadError) in
-            try chain.addresses(at: head.number, countMax: AnvilDump.accountsMax)
-        }
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.name("block")
-        writer.value(Self.environment(of: head))
-        writer.name("accounts")
-        writer.beginObject()
-        for address in addresses.sorted() where !AnvilDump.isChains(address) {
-            guard let account = try account(address, at: head.number) else { continue }
-            writer.name(hex: address)
-            try dump(account, at: address, height: head.number, to: &writer)
-            guard writer.count <= AnvilDump.bytesMax else {
-                throw .server("the state exceeds \(AnvilDump.bytesMax.grouped) bytes: use `firetower snapshot`")
+        var (text, next): (Bytes, DumpCursor?) = try dumpPart(from: nil)
+        while let cursor = next {
+            guard text.count <= AnvilDump.bytesMax else {
+                throw .server("the state exceeds \(AnvilDump.bytesMax.grouped) bytes: use `anvil --dump-state`")
             }
+            let part: (text: Bytes, next: DumpCursor?) = try dumpPart(from: cursor)
+            (text, next) = (text + part.text, part.next)
         }
-        writer.endObject()
-        writer.name("best_block_number")
-        writer.number(head.number)
-        writer.endObject()
-        guard let packed = gzipped(Bytes(writer.finish().readableBytesView)) else {
-            throw .internalError("the state could not be compressed")
-        }
+        return try compressed(text)
+    }
+
+    fileprivate func compressed(_ text: Bytes) throws(RPCError) -> Bytes {
+        guard let packed = gzipped(text) else { throw .internalError("the state could not be compressed") }
         return packed
-    }
-
-    /// revm's BlockEnv.
-    private static func environment(of head: EthereumHeader) -> JSONValue {
-        [
-            "number": .string(UInt256(head.number).quantity), "beneficiary": .string(head.beneficiary.hex),
-            "timestamp": .string(UInt256(head.timestamp).quantity), "gas_limit": .number("\(head.gasLimit)"),
-            "basefee": .number("\(head.baseFee.asUInt64 ?? .max)"), "difficulty": .string("0x0"),
-            "prevrandao": .string(head.prevRandao.hex),
-            "blob_excess_gas_and_price": ["excess_blob_gas": .integer(0), "blob_gasprice": .integer(1)],
-        ]
-    }
-
-    private func dump(
-        _ account: Account, at address: Address, height: Height, to writer: inout JSONWriter
-    ) throws(RPCError) {
-        let slots = try reading { () throws(ChainReadError) in
-            try chain.slots(of: address, at: height, countMax: limits.storageRangeSlotsMax)
-        }
-        var storage: [JSONObject.Member] = []
-        for slot in slots.sorted() {
-            let value = try word(slot, of: address, at: height)
-            if !value.isZero { storage.append(JSONObject.Member(slot.hash.hex, .string(value.hash.hex))) }
-        }
-        writer.value([
-            "nonce": .number("\(account.nonce)"), "balance": .string(account.balance.quantity),
-            "code": .string(try code(of: account).hex), "storage": .object(JSONObject(storage)),
-        ])
     }
 }

@@ -4,6 +4,7 @@ import EthRPC
 import JSON
 import Primitives
 import RPCServer
+import ToolProfiles
 
 /// The cheat codes that send from an account without its private key.
 func impersonationCheatCodes(_ context: RPCContext) -> [RPCMethod] {
@@ -13,7 +14,7 @@ func impersonationCheatCodes(_ context: RPCContext) -> [RPCMethod] {
         "Lets eth_sendTransaction send from an account without its private key.", address
     ) { arguments throws(RPCError) in try context.impersonation.begin(arguments.address(0)) }
     table += bothTools("stopImpersonatingAccount").map { name in
-        let isHardhat = context.dialect(of: name) == .hardhat
+        let isHardhat = context.dialect(of: name).confirmsWithTrue
         return RPCMethod(
             name, "Stops impersonating an account.", address, result: isHardhat ? "true or false" : "null",
             .asking { arguments, writer throws(RPCError) in
@@ -29,11 +30,11 @@ func impersonationCheatCodes(_ context: RPCContext) -> [RPCMethod] {
         "eth_sendUnsignedTransaction", "Fills in missing fields and sends a transaction from any account.",
         [.required("transaction", .call)], result: "transaction hash",
         .asking { arguments, writer throws(RPCError) in
-            let argument = try arguments.read(0, CallArgument.init)
+            let argument = try context.transactionArgument(arguments)
             let sender = try arguments.read(0) { value throws(ArgumentError) in
                 try required(value, "from", addressArgument)
             }
-            let hash = try await context.sendInTurn { () throws(RPCError) in
+            let hash = try await context.sendInTurn(as: context.tool(arguments)) { () throws(RPCError) in
                 SentTransaction(.claimed(try await context.filled(argument), from: sender), from: sender)
             }
             writer.hex(hash)

@@ -1,11 +1,13 @@
 import Calls
 import Chain
 import Crypto
+import EVM
 import EthRPC
 import EthereumChain
 import JSON
 import Primitives
 import RPCServer
+import ToolProfiles
 
 /// The methods with which tools ask a development node about itself.
 func metadataCheatCodes(_ context: RPCContext) -> [RPCMethod] {
@@ -31,7 +33,7 @@ func metadataCheatCodes(_ context: RPCContext) -> [RPCMethod] {
 }
 
 extension JSONWriter {
-    fileprivate mutating func metadata(_ context: RPCContext, in dialect: CheatCodeSettings.Dialect) throws(RPCError) {
+    fileprivate mutating func metadata(_ context: RPCContext, in dialect: ToolProfile) throws(RPCError) {
         let head = try context.head()
         beginObject()
         name("clientVersion")
@@ -44,7 +46,7 @@ extension JSONWriter {
         number(head.header.number)
         name("latestBlockHash")
         hex(head.hash)
-        if dialect == .anvil {
+        if dialect.hasLongMetadata {
             name("forkedNetwork")
             null()
             // A snapshot's id contains its block, so nodes keep no list of snapshots.
@@ -55,7 +57,7 @@ extension JSONWriter {
     }
 
     fileprivate mutating func nodeInfo(_ context: RPCContext) throws(RPCError) {
-        let (head, gasPrice) = (try context.head(), try context.gasPrice())
+        let (head, gasPrice) = (try context.head(), try context.gasPrice(as: context.cheatCodes.tool))
         beginObject()
         name("currentBlockNumber")
         quantity(head.header.number)
@@ -64,9 +66,9 @@ extension JSONWriter {
         name("currentBlockHash")
         hex(head.hash)
         name("hardFork")
-        string("OSAKA")
+        string(context.profile.fork(of: head.header).rawValue.uppercased())
         name("transactionOrder")
-        string("fees")
+        string(context.cheatCodes.tool.ordersByArrival ? "fifo" : "fees")
         name("environment")
         beginObject()
         name("baseFee")

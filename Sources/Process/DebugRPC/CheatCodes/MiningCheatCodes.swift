@@ -3,6 +3,7 @@ import EthRPC
 import JSON
 import Primitives
 import RPCServer
+import ToolProfiles
 
 /// The cheat codes that mine blocks, and that set when blocks are mined.
 func miningCheatCodes(_ context: RPCContext) -> [RPCMethod] {
@@ -18,7 +19,7 @@ private func mineMethods(_ context: RPCContext) -> [RPCMethod] {
         "evm_mine", "Mines a block immediately, optionally with the given timestamp.", options, result: "text",
         .asking { arguments, writer throws(RPCError) in
             _ = try await context.mine(arguments, blocksMax: .max)
-            writer.string(context.cheatCodes.dialect == .hardhat ? "0" : "0x0")
+            writer.string(context.cheatCodes.tool.returnsDecimalStrings ? "0" : "0x0")
         })
     let detailed = ["anvil_mine_detailed", "evm_mine_detailed"].map { name in
         RPCMethod(
@@ -42,9 +43,8 @@ private func mineMethods(_ context: RPCContext) -> [RPCMethod] {
             let blocks = try arguments.readOptional(0, looseQuantity) ?? 1
             var (step, first) = (try arguments.readOptional(1, looseQuantity), [Override.Change]())
             if context.cheatCodes.overrides != nil {
-                // Hardhat's interval is one second by default. anvil's comes before the first block too.
-                if context.dialect(of: name) == .hardhat {
-                    step = step ?? 1
+                if let usual = context.dialect(of: name).miningStep {
+                    step = step ?? usual
                 } else if let step {
                     first = [.timeIncrease(seconds: step)]
                 }
@@ -56,16 +56,15 @@ private func mineMethods(_ context: RPCContext) -> [RPCMethod] {
 }
 
 private func automineMethods(_ context: RPCContext) -> [RPCMethod] {
-    let isEmulating = context.cheatCodes.dialect != .firetower
+    let tool: ToolProfile = context.cheatCodes.tool
     let setters = context.cheatCode(
         ["anvil_setAutomine", "evm_setAutomine"],
         "Turns automine on or off. If on, a block is mined as soon as a transaction is pending, and only then. "
             + "If off, blocks are mined on request.",
-        [.required("automine", .flag)], trueFor: isEmulating ? [] : ["evm_setAutomine"]
+        [.required("automine", .flag)], trueFor: tool.confirmsAutomine ? ["evm_setAutomine"] : []
     ) { arguments throws(RPCError) in
         let isOn = try arguments.read(0, booleanArgument)
-        // In both tools, turning automine off leaves an interval running.
-        if isEmulating, try context.isAutomining() == isOn { return }
+        if tool.automineKeepsInterval, try context.isAutomining() == isOn { return }
         try await context.apply(.miningMode(isOn ? .onDemand : .byHand))
     }
     return setters
@@ -83,12 +82,11 @@ private func intervalMethods(_ context: RPCContext) -> [RPCMethod] {
         let dialect = context.dialect(of: name)
         return context.cheatCode([name], summary, [.required(parameter, .count)]) { arguments throws(RPCError) in
             let (milliseconds, overflow) = try arguments.read(0, looseQuantity)
-                .multipliedReportingOverflow(by: dialect == .anvil ? 1_000 : 1)
+                .multipliedReportingOverflow(by: dialect.intervalUnit)
             guard !overflow, milliseconds <= intervalMillisecondsMax else {
                 throw .invalidArgument(0, "the interval is longer than a year")
             }
-            // In Hardhat, turning the interval off leaves automine running.
-            if dialect == .hardhat, milliseconds == 0, try context.isAutomining() { return }
+            if dialect.intervalKeepsAutomine, milliseconds == 0, try context.isAutomining() { return }
             try await context.apply(.miningMode(milliseconds == 0 ? .byHand : .every(milliseconds)))
         }
     }
@@ -118,6 +116,6 @@ extension RPCContext {
         let (timestamp, blocks) = try arguments.readOptional(0, miningOptions) ?? (nil, 1)
         guard blocks <= blocksMax else { throw .invalidArgument(0, "expected at most \(blocksMax) blocks") }
         guard let timestamp else { return try await mine(blocks) }
-        return try await mine(blocks, after: [nextTimestamp(timestamp, in: cheatCodes.dialect)])
+        return try await mine(blocks, after: [nextTimestamp(timestamp, in: cheatCodes.tool)])
     }
 }

@@ -2,6 +2,7 @@ import EthRPC
 import JSON
 import Primitives
 import RPCServer
+import ToolProfiles
 
 /// The cheat codes that drop pending transactions.
 func poolCheatCodes(_ context: RPCContext, _ pool: any PoolService) -> [RPCMethod] {
@@ -9,7 +10,7 @@ func poolCheatCodes(_ context: RPCContext, _ pool: any PoolService) -> [RPCMetho
         try await pool.dropEverywhere(selection).orRPCError()
     }
     var table = bothTools("dropTransaction").map { name in
-        let isHardhat = context.dialect(of: name) == .hardhat
+        let isHardhat = context.dialect(of: name).confirmsWithTrue
         return RPCMethod(
             name, "Removes a pending transaction from the pools of all running nodes.", [.required("hash", .hash)],
             result: isHardhat ? "true or false" : "transaction hash or null",
@@ -20,8 +21,9 @@ func poolCheatCodes(_ context: RPCContext, _ pool: any PoolService) -> [RPCMetho
                 if wasPending { writer.hex(hash) } else { writer.null() }
             })
     }
-    table += context.cheatCode(bothTools("dropAllTransactions"), "Empties the pools of all running nodes.") {
-        _ throws(RPCError) in _ = try await drop(.all)
+    table += context.cheatCode(
+        bothTools("dropAllTransactions") + ["debug_clearTxpool"], "Empties the pools of all running nodes."
+    ) { _ throws(RPCError) in _ = try await drop(.all)
     }
     table += context.cheatCode(
         ["anvil_removePoolTransactions"], "Removes a sender's transactions from the pools of all running nodes.",

@@ -3,6 +3,7 @@ import EVM
 import EthRPC
 import Primitives
 import RPCServer
+import ToolProfiles
 
 /// The cheat codes that change an account. The `evm_setAccount` names are Ganache's, which returns true.
 func stateCheatCodes(_ context: RPCContext) -> [RPCMethod] {
@@ -13,7 +14,7 @@ func stateCheatCodes(_ context: RPCContext) -> [RPCMethod] {
         let ganache = "evm_setAccount\(field)"
         return context.cheatCode(
             bothTools("set\(field)") + [ganache], summary, [.required("address", .address)] + parameters,
-            trueFor: trueFor + (context.cheatCodes.dialect == .anvil ? [] : [ganache])
+            trueFor: trueFor + (context.cheatCodes.tool.confirmsGanacheNames ? [ganache] : [])
         ) { arguments throws(RPCError) in try await context.apply(change(arguments.address(0), arguments)) }
     }
     var table = setter("Balance", "Sets the balance of an account, in peb.", [.required("balance", .wideQuantity)]) {

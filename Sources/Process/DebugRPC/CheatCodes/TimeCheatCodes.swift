@@ -5,13 +5,13 @@ import Governance
 import JSON
 import Primitives
 import RPCServer
+import ToolProfiles
 
 /// The cheat codes that move the chain's clock.
 func timeCheatCodes(_ context: RPCContext) -> [RPCMethod] {
     ["anvil", "evm"].flatMap { prefix -> [RPCMethod] in
-        // Hardhat returns these numbers as decimal strings.
         let dialect = context.dialect(of: "\(prefix)_")
-        let isHardhat = dialect == .hardhat
+        let isHardhat = dialect.returnsDecimalStrings
         return [
             RPCMethod(
                 "\(prefix)_increaseTime",
@@ -43,13 +43,14 @@ func timeCheatCodes(_ context: RPCContext) -> [RPCMethod] {
 
 extension RPCContext {
     /// The change that gives the next block this timestamp.
-    func nextTimestamp(_ seconds: UInt64, in dialect: CheatCodeSettings.Dialect) throws(RPCError) -> Override.Change {
+    func nextTimestamp(_ seconds: UInt64, in dialect: ToolProfile) throws(RPCError) -> Override.Change {
         let latest = try head().header.timestamp
-        // Only anvil lets two blocks have the same one.
-        guard seconds > latest || (seconds == latest && dialect == .anvil) else {
-            throw .server("timestamp \(seconds) is not after the last block's, \(latest)")
+        guard seconds > latest || (seconds == latest && dialect.sharesTimestamps) else {
+            throw .server("too early a timestamp: \(seconds) is not after the last block's, \(latest)")
         }
-        guard seconds - latest <= Override.secondsMax else { throw .server("that is too far ahead") }
+        guard cheatCodes.overrides != nil || seconds - latest <= Override.secondsMax else {
+            throw .server("that is too far ahead")
+        }
         return .timestamp(seconds: seconds)
     }
 
@@ -72,7 +73,12 @@ extension RPCContext {
             throw .server("the time offset is too large")
         }
         // Frameworks pass 0 to read the offset.
-        if sum > 0 || cheatCodes.overrides == nil { try await apply(.timeIncrease(seconds: sum)) }
+        if cheatCodes.overrides == nil {
+            try await apply(.timeIncrease(seconds: sum))
+        } else if sum > 0 {
+            let starts: StrideTo<UInt64> = stride(from: 0, to: sum, by: Int(Override.secondsMax))
+            try await apply(starts.map { .timeIncrease(seconds: min(sum - $0, Override.secondsMax)) })
+        }
         return try await clockOffset() / 1_000
     }
 

@@ -1,12 +1,14 @@
 import CallDecoding
 import Calls
 import Chain
+import Crypto
 import EVM
 package import EthRPC
 import EthereumChain
 import JSON
 import Primitives
 package import RPCServer
+import ToolProfiles
 import Validation
 
 /// debug_trace*: what sealed transactions did, opcode by opcode or call by call.
@@ -19,7 +21,10 @@ package func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
             .reading { arguments, writer throws(RPCError) in
                 let hash = try arguments.hash(0)
                 writer.mayGrow(context.largeAnswers, smallerTrace)
-                let options = try TraceOptions(arguments, 1, context.limits)
+                let options = try TraceOptions(arguments, 1, context)
+                if context.tool(arguments).tracesUnknownHashes, try context.sealed(hash) == nil {
+                    return writer.value(emptyTrace)
+                }
                 try context.trace(transaction: hash, options, to: &writer)
             }),
         RPCMethod(
@@ -29,7 +34,7 @@ package func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
             .reading { arguments, writer throws(RPCError) in
                 let reference = try arguments.block(0)
                 writer.mayGrow(context.largeAnswers, smallerTrace)
-                let options = try TraceOptions(arguments, 1, context.limits)
+                let options = try TraceOptions(arguments, 1, context)
                 try context.trace(context.tracedBlock(reference), options, to: &writer)
             }),
         RPCMethod(
@@ -39,8 +44,17 @@ package func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
             .reading { arguments, writer throws(RPCError) in
                 let reference = BlockReference.hash(try arguments.hash(0))
                 writer.mayGrow(context.largeAnswers, smallerTrace)
-                let options = try TraceOptions(arguments, 1, context.limits)
+                let options = try TraceOptions(arguments, 1, context)
                 try context.trace(context.tracedBlock(reference), options, to: &writer)
+            }),
+        RPCMethod(
+            "debug_traceBlock", "Like debug_traceBlockByHash, for a sealed block that is given as RLP.",
+            [.required("block", .data), .optional("options", .traceOptions)],
+            result: "array of objects: txHash, result",
+            .reading { arguments, writer throws(RPCError) in
+                let block: LoadedBlock = try context.tracedBlock(.hash(arguments.read(0, hashOfEncodedBlock)))
+                writer.mayGrow(context.largeAnswers, smallerTrace)
+                try context.trace(block, TraceOptions(arguments, 1, context), to: &writer)
             }),
         RPCMethod(
             "debug_traceCall",
@@ -50,7 +64,7 @@ package func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
             .asking { arguments, writer throws(RPCError) in
                 let context = try await context.at(arguments.blockOrHash(1))
                 writer.mayGrow(context.largeAnswers, smallerTrace)
-                let options = try TraceOptions(arguments, 2, context.limits)
+                let options = try TraceOptions(arguments, 2, context)
                 try context.traceCall(arguments, options, to: &writer)
             }),
         RPCMethod(
@@ -61,6 +75,20 @@ package func debugTraceMethods(_ context: RPCContext) -> [RPCMethod] {
             }),
     ]
 }
+
+private func hashOfEncodedBlock(_ value: JSONValue) throws(ArgumentError) -> Hash32 {
+    var decoder: RLPDecoder = RLPDecoder(try dataArgument(value))
+    do throws(RLPError) {
+        var block: RLPDecoder = try decoder.list()
+        return keccak256(try block.rawItem())
+    } catch {
+        throw ArgumentError("expected a block: \(error)")
+    }
+}
+
+private let emptyTrace: JSONValue = [
+    "failed": .bool(false), "gas": .integer(0), "returnValue": .string("0x"), "structLogs": .array([]),
+]
 
 private let smallerTrace =
     "omit enableMemory and enableReturnData, set disableStack and disableStorage, reduce the number of opcodes with "

@@ -76,7 +76,7 @@ extension ChainProfile {
         case .own:
             let identifier = ForkIdentifier(genesis: genesis, heights: [], times: [])
             let report = ForkReport(
-                activation: 0, fork: .osaka, blobs: .none, identifier: identifier, depositContract: nil)
+                activation: 0, fork: fork(of: head), blobs: .none, identifier: identifier, depositContract: nil)
             return ForkPlan(current: report, next: nil, last: nil)
         case .ethereum(let rules):
             let current = rules.phase(of: head)

@@ -9,6 +9,8 @@ final class AnswerInTheMaking {
     private var writer = JSONWriter()
     /// Why the answer ended before its time.
     private(set) var failure: RPCError?
+    /// By depth: the storage at the latest SLOAD or SSTORE of the calls under way.
+    private var storage: [JSONValue] = []
 
     /// Lends `other`'s writer to `body`.
     static func lend<Result>(
@@ -24,10 +26,14 @@ final class AnswerInTheMaking {
 
     /// Writes an opcode, of which nothing is kept but its JSON.
     ///
+    /// - Parameter wanted: For Hardhat's format. Nil for geth's.
     /// - Returns: Whether there is room for another one.
-    func write(_ entry: StructLogger.Entry) -> Bool {
+    func write(_ entry: StructLogger.Entry, bareWith wanted: StructLogger.Options?) -> Bool {
         guard failure == nil else { return false }
-        writer.structLogEntry(entry)
+        writer.beginObject()
+        writer.position(of: entry)
+        if let wanted { writeBareState(of: entry, wanted) } else { writer.state(of: entry) }
+        writer.endObject()
         do {
             try writer.checkSize()
         } catch {
@@ -35,11 +41,39 @@ final class AnswerInTheMaking {
         }
         return failure == nil
     }
+
+    private func writeBareState(of entry: StructLogger.Entry, _ wanted: StructLogger.Options) {
+        if let error = entry.error {
+            writer.name("error")
+            writer.value(["message": .string(error.gethMessage(entry.haltPoint))])
+        }
+        if wanted.stack {
+            writer.name("stack")
+            writer.array(entry.stack ?? []) { $0.string($1.hash.hex.bare) }
+        }
+        if wanted.memory, case let memory = entry.memory ?? [] {
+            writer.name("memory")
+            writer.array(stride(from: 0, to: memory.count, by: 32)) { $0.string(Bytes(memory[$1..<$1 + 32]).hex.bare) }
+        }
+        guard wanted.storage else { return }
+        storage.removeLast(max(0, storage.count - entry.depth - 1))
+        while storage.count <= entry.depth { storage.append([:]) }
+        if let slots = entry.storage, !slots.isEmpty {
+            storage[entry.depth] = .object(
+                JSONObject(slots.map { JSONObject.Member($0.slot.hash.hex.bare, .string($0.word.hash.hex.bare)) }))
+        }
+        writer.name("storage")
+        writer.value(storage[entry.depth])
+    }
+}
+
+extension String {
+    /// Hex without its 0x.
+    var bare: String { String(dropFirst(2)) }
 }
 
 extension JSONWriter {
-    fileprivate mutating func structLogEntry(_ entry: StructLogger.Entry) {
-        beginObject()
+    fileprivate mutating func position(of entry: StructLogger.Entry) {
         name("pc")
         number(entry.position)
         name("op")
@@ -50,6 +84,9 @@ extension JSONWriter {
         number(Int(clamping: entry.gasCost))
         name("depth")
         number(entry.depth + 1)
+    }
+
+    fileprivate mutating func state(of entry: StructLogger.Entry) {
         if let error = entry.error {
             name("error")
             string(error.gethMessage(entry.haltPoint))
@@ -83,7 +120,6 @@ extension JSONWriter {
             name("refund")
             number(Int(entry.refund))
         }
-        endObject()
     }
 }
 

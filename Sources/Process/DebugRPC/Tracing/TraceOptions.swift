@@ -4,6 +4,7 @@ import EthRPC
 import JSON
 import Primitives
 import RPCServer
+import ToolProfiles
 
 /// What a caller of debug_trace* wants watched, and for how long (geth's TraceConfig).
 struct TraceOptions {
@@ -55,15 +56,22 @@ struct TraceOptions {
     /// What debug_traceCall supposes; the others have no use for it.
     let stateOverrides: StateOverrides
     let blockOverrides: BlockOverrides
+    /// `ToolProfile.hasBareTraces`.
+    let isBare: Bool
 
     /// - Throws: -32602 for what is no option, -32000 for a tracer that there is not.
-    init(_ arguments: Arguments, _ index: Int, _ limits: RPCLimits) throws(RPCError) {
-        let given = try arguments.readOptional(index, Given.init) ?? Given()
-        guard let watcher = given.watcher else {
+    init(_ arguments: Arguments, _ index: Int, _ context: RPCContext) throws(RPCError) {
+        let (given, limits) = (try arguments.readOptional(index, Given.init) ?? Given(), context.limits)
+        guard var watcher = given.watcher else {
             throw .server(
                 "tracer \(given.tracer.prefix(RPCError.echoedTextMax)) is not supported: use callTracer, "
                     + "flatCallTracer, prestateTracer, 4byteTracer, erc7562Tracer, noopTracer or a muxTracer of "
                     + "these, or omit tracer for the struct logger")
+        }
+        isBare = context.tool(arguments).hasBareTraces
+        if isBare, case .opcodes(var wanted) = watcher {
+            wanted.memory = arguments[index]?["disableMemory"]?.bool != true
+            watcher = .opcodes(wanted)
         }
         self.watcher = watcher
         (stateOverrides, blockOverrides) = (given.stateOverrides, given.blockOverrides)

@@ -13,7 +13,7 @@ extension TraceStage {
         _ message: TracedMessage, _ options: TraceOptions, _ limits: RPCLimits, to writer: inout JSONWriter
     ) throws(RPCError) {
         if case .opcodes(let wanted) = options.watcher {
-            return try writeOpcodes(message, wanted, options.timeout, limits, to: &writer)
+            return try writeOpcodes(message, wanted, options, limits, to: &writer)
         }
         let (group, run) = try watch(message, by: options.watcher.all, limits, for: options.timeout)
         try write(options.watcher, group, message, run, limits, to: &writer)
@@ -94,7 +94,7 @@ extension TraceStage {
 
     /// Every opcode, as geth shows it by default. They come first, since they are written as they run.
     private mutating func writeOpcodes(
-        _ message: TracedMessage, _ wanted: StructLogger.Options, _ timeout: Duration, _ limits: RPCLimits,
+        _ message: TracedMessage, _ wanted: StructLogger.Options, _ options: TraceOptions, _ limits: RPCLimits,
         to writer: inout JSONWriter
     ) throws(RPCError) {
         writer.beginObject()
@@ -104,7 +104,9 @@ extension TraceStage {
             let entryLimits = StructLogger.Limits(entriesMax: limits.traceStepsMax, bytesMax: limits.traceBytesMax)
             let traced: (run: TracedRun, isTruncated: Bool)
             do throws(CallError) {
-                traced = try self.run(message, wanted, entryLimits, within: .after(timeout)) { answer.write($0) }
+                traced = try self.run(message, wanted, entryLimits, within: .after(options.timeout)) {
+                    answer.write($0, bareWith: options.isBare ? wanted : nil)
+                }
             } catch {
                 throw error.whileTracing
             }
@@ -118,7 +120,8 @@ extension TraceStage {
         writer.bool(!traced.outcome.succeeded)
         writer.name("returnValue")
         // What code that halted had returned before is nobody's.
-        if case .halted = traced.outcome.status { writer.hex([]) } else { writer.hex(traced.output) }
+        let output: Bytes = if case .halted = traced.outcome.status { [] } else { traced.output }
+        if options.isBare { writer.string(output.hex.bare) } else { writer.hex(output) }
         writer.endObject()
     }
 }

@@ -3,6 +3,7 @@ import Chain
 package import JSON
 import Primitives
 package import RPCServer
+import ToolProfiles
 
 /// The transaction object of eth_call and its like.
 package struct CallArgument {
@@ -11,6 +12,8 @@ package struct CallArgument {
     let isAmbiguous: Bool
     /// Whether it names what only Klaytn's types have: sent as one of Ethereum's it would do something else.
     private(set) var isKlaytns: Bool = false
+    /// Whose defaults fill it in.
+    var tool: ToolProfile = .geth
 
     init(_ request: CallRequest) { (self.request, isAmbiguous) = (request, false) }
 

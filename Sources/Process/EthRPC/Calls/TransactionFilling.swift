@@ -5,6 +5,7 @@ import EthereumChain
 import JSON
 package import Primitives
 package import RPCServer
+import ToolProfiles
 import Validation
 
 /// What a caller left open of a transaction, named as a wallet would name it before it signs.
@@ -14,13 +15,13 @@ extension RPCContext {
     package func filled(_ argument: CallArgument) async throws(RPCError) -> Transaction.Content {
         let request: CallRequest = try argument.requestToSend()
         let header = try head().header
-        let fees = try fees(for: request, after: header)
+        let fees = try fees(for: request, after: header, as: argument.tool)
         // Its gas is that of a transaction which offers what this one will.
         let priced = request.offering(cap: fees.cap, tip: fees.tip)
         var content = try answering(limits) { () throws(CallError) in
             try priced.content(on: profile.chainID, takingBlobs: profile.blobGasMax(at: header.timestamp) > 0)
         }
-        guard content.to != nil || !content.data.isEmpty else {
+        guard content.to != nil || !content.data.isEmpty || argument.tool.defaultGas == .estimateOrBlockLimit else {
             throw .server("contract creation without any data provided")
         }
         if content.kind == .blob, content.maxFeePerBlobGas.isZero {
@@ -28,15 +29,36 @@ extension RPCContext {
         }
         content.kind = request.kind(unpriced: .dynamicFee)
         if request.nonce == nil { content.nonce = try await nextNonce(of: request.from) }
-        if request.gas == nil {
-            let pending = try await at(.pending)
-            content.gasLimit = try pending.estimate(pending.run(priced, at: pending.chain.headHeight))
-        }
+        if request.gas == nil { content.gasLimit = try await gas(for: priced, after: header, as: argument.tool) }
         // Tools that ask for a whole block's gas mean as much as they can get.
         if case .own(let chain) = profile.rules {
             content.gasLimit = min(content.gasLimit, chain.rules.transactionGasMax)
         }
         return content
+    }
+
+    private func gas(for request: CallRequest, after header: EthereumHeader, as tool: ToolProfile)
+        async throws(RPCError)
+        -> Gas
+    {
+        guard tool.defaultGas != .blockLimit else { return try blockGas(after: header) }
+        let pending: RPCContext = try await at(.pending)
+        let run: CallRun = try pending.run(request, at: pending.chain.headHeight)
+        do throws(CallError) { return try pending.gasEstimate(run).find() } catch {
+            switch error {
+            case .failed, .gasAboveAllowance, .valueAboveBalance:
+                guard tool.defaultGas == .estimateOrBlockLimit else { break }
+                // The pool or the receipt then reports the failure.
+                return try blockGas(after: header)
+            default: break
+            }
+            throw error.inRPCTerms(limits)
+        }
+    }
+
+    /// The gas limit of the next block, unless that is too high to pay for or to run out of.
+    private func blockGas(after header: EthereumHeader) throws(RPCError) -> Gas {
+        min(try overridden(above: header.number).gasLimit ?? header.gasLimit, limits.callGasMax)
     }
 
     /// The nonce after all that the account has sealed and waiting.
@@ -48,7 +70,7 @@ extension RPCContext {
 
     /// Peb per gas: the tip that is usual, and a cap that two base fees fit under, where none are named.
     private func fees(
-        for request: CallRequest, after header: EthereumHeader
+        for request: CallRequest, after header: EthereumHeader, as tool: ToolProfile
     ) throws(RPCError) -> (cap: UInt256, tip: UInt256) {
         let baseFee = try overridden(above: header.number).baseFee ?? header.baseFee
         var allowsZero = false
@@ -59,7 +81,14 @@ extension RPCContext {
         }
         if let cap = request.maxFeePerGas, cap.isZero, !allowsZero { throw .server("maxFeePerGas must be non-zero") }
         guard let tip = request.maxPriorityFeePerGas else {
-            let usual = try tips.suggestion(self)
+            var usual: UInt256 = try suggestedTip(as: tool)
+            // Without a base fee, a sender needs no balance for a tip that it has not asked for.
+            if allowsZero, tool.suggestedTip != nil {
+                let balance: UInt256 = try account(request.from, at: chain.headHeight)?.balance ?? 0
+                let spare: UInt256 = balance - min(balance, request.content.value)
+                let blockLimit: UInt64 = try blockGas(after: header)
+                if spare / UInt256(max(1, request.gas ?? blockLimit)) < usual { usual = 0 }
+            }
             // A tip that nobody named does not make a request wrong.
             return request.maxFeePerGas.map { ($0, min($0, usual)) } ?? (baseFee &* 2 &+ usual, usual)
         }

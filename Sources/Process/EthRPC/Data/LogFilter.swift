@@ -10,7 +10,7 @@ package struct LogFilter: Sendable {
         case range(from: BlockReference, to: BlockReference)
     }
 
-    let span: Span
+    var span: Span
     /// Logs of any of these; of all contracts where it is empty.
     let addresses: [Address]
     /// By position one of these; anything at a position where none is named.

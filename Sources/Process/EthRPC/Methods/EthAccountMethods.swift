@@ -4,6 +4,7 @@ package import Crypto
 package import JSON
 package import Primitives
 package import RPCServer
+package import ToolProfiles
 
 /// eth_* that sign messages, for the development accounts of a test network and nobody else.
 package func ethSigningMethods(_ accounts: DevelopmentAccounts) -> [RPCMethod] {
@@ -92,9 +93,12 @@ extension RPCContext {
 
     /// Signs the transaction of argument 0, and answers its bytes and its members.
     package func signTransaction(_ arguments: Arguments, _ writer: inout JSONWriter) async throws(RPCError) {
-        let argument = try arguments.read(0, CallArgument.init)
+        let argument: CallArgument = try transactionArgument(arguments)
         let request = argument.request
         let key = try accounts.key(of: request.from)
+        if argument.tool.signsToBytes {
+            return writer.hex(Transaction.signed(try await filled(argument), by: key).envelope)
+        }
         // Whoever keeps a signed transaction should have decided all that it says.
         if request.gas == nil { throw .server("gas not specified") }
         if request.gasPrice == nil, request.maxFeePerGas == nil || request.maxPriorityFeePerGas == nil {
@@ -113,7 +117,7 @@ extension RPCContext {
 
     /// Fills in, signs and sends the transaction of argument 0.
     package func sendTransaction(_ arguments: Arguments) async throws(RPCError) -> Hash32 {
-        let argument = try arguments.read(0, CallArgument.init)
+        let argument: CallArgument = try transactionArgument(arguments)
         return try await send(argument, by: signer(for: argument.request.from))
     }
 
@@ -133,19 +137,22 @@ extension RPCContext {
     }
 
     fileprivate func send(_ argument: CallArgument, by signer: Signer) async throws(RPCError) -> Hash32 {
-        try await sendInTurn { () throws(RPCError) in
+        try await sendInTurn(as: argument.tool) { () throws(RPCError) in
             SentTransaction(signer.transaction(try await filled(argument)), from: signer.address)
         }
     }
 
     /// Sends what `make` fills in and signs while nobody else does.
-    package func sendInTurn(_ make: () async throws(RPCError) -> SentTransaction) async throws(RPCError) -> Hash32 {
+    package func sendInTurn(
+        as tool: ToolProfile = .geth, _ make: () async throws(RPCError) -> SentTransaction
+    ) async throws(RPCError) -> Hash32 {
         await awaitGossip()
         await accounts.turn.take()
         let outcome: Result<Hash32, RPCError>
         do throws(RPCError) {
             let sent = try await make()
             try check(sent.transaction)
+            try await checkAdmission(of: sent, as: tool)
             let fates = await node.submit([sent])
             guard let fate = fates.first else { throw .internalError("the node is shutting down") }
             outcome = fate.mapError { RPCError(code: $0.code, message: $0.message) }
@@ -155,6 +162,7 @@ extension RPCContext {
         await accounts.turn.leave()
         let hash = try outcome.get()
         await settle([hash])
+        try checkOutcome(of: hash, as: tool)
         return hash
     }
 }

@@ -1,9 +1,11 @@
 package import Calls
 import Chain
 import EVM
+import EthereumChain
 import JSON
 package import Primitives
 package import RPCServer
+import ToolProfiles
 import Validation
 
 /// Of eth_call and its like.
@@ -85,7 +87,17 @@ extension RPCContext {
 
     /// The call of argument 0 on the state of argument 1, with what arguments 2 and 3 suppose.
     fileprivate func run(_ arguments: Arguments) throws(RPCError) -> CallRun {
-        try run(arguments.read(0, CallRequest.init), arguments)
+        let tool: ToolProfile = tool(arguments)
+        let request: CallRequest = try read(arguments, fromFirstAccount: tool.callsFromFirstAccount).request
+        guard tool.skipsCallChecks else { return try run(request, arguments) }
+        var call: CallRun = try run(request, arguments)
+        if request.content.maxFeePerGas < call.header.baseFee, !request.content.maxFeePerGas.isZero {
+            call = try run(request.offering(cap: 0, tip: 0), arguments)
+        }
+        if arguments[0]?["from"]?.isNull != false {
+            try answering(limits) { () throws(CallError) in try call.lendValue(andFeeFor: limits.callGasMax) }
+        }
+        return call
     }
 
     /// The same with another call.
@@ -110,9 +122,11 @@ extension RPCContext {
 
     /// The least gas limit with which the call succeeds.
     package func estimate(_ run: CallRun) throws(RPCError) -> Gas {
-        let policy = profile.policy(of: run.header)
-        let estimate = GasEstimate(run, gasMax: min(limits.callGasMax, policy.gasMax ?? .max))
-        return try answering(limits) { () throws(CallError) in try estimate.find() }
+        try answering(limits) { () throws(CallError) in try gasEstimate(run).find() }
+    }
+
+    func gasEstimate(_ run: CallRun) -> GasEstimate {
+        GasEstimate(run, gasMax: min(limits.callGasMax, profile.policy(of: run.header).gasMax ?? .max))
     }
 }
 

@@ -4,6 +4,7 @@ import EthereumChain
 import JSON
 package import Primitives
 package import RPCServer
+package import ToolProfiles
 
 /// eth_* about prices. Header, history and suggestions agree on the base fee.
 package func ethFeeMethods(_ context: RPCContext) -> [RPCMethod] {
@@ -12,10 +13,15 @@ package func ethFeeMethods(_ context: RPCContext) -> [RPCMethod] {
             "eth_gasPrice",
             "Returns the suggested priority fee plus the base fee of the latest or the next block, whichever is "
                 + "higher.",
-            result: "quantity", .reading { _, writer throws(RPCError) in writer.quantity(try context.gasPrice()) }),
+            result: "quantity",
+            .reading { arguments, writer throws(RPCError) in
+                writer.quantity(try context.gasPrice(as: context.tool(arguments)))
+            }),
         RPCMethod(
             "eth_maxPriorityFeePerGas", "Returns the suggested priority fee (tip).", result: "quantity",
-            .reading { _, writer throws(RPCError) in try writer.quantity(context.tips.suggestion(context)) }),
+            .reading { arguments, writer throws(RPCError) in
+                writer.quantity(try context.suggestedTip(as: context.tool(arguments)))
+            }),
         RPCMethod(
             "eth_baseFee", "Returns the base fee of the next block.", result: "quantity",
             .reading { _, writer throws(RPCError) in
@@ -39,9 +45,13 @@ package func ethFeeMethods(_ context: RPCContext) -> [RPCMethod] {
 
 extension RPCContext {
     /// In peb. Clients estimate with it on the head, and then send with it into the next block: both must take it.
-    package func gasPrice() throws(RPCError) -> UInt256 {
+    package func gasPrice(as tool: ToolProfile = .geth) throws(RPCError) -> UInt256 {
         let header = try head().header
-        return try max(header.baseFee, nextBaseFee(after: header)) &+ tips.suggestion(self)
+        return try max(header.baseFee, nextBaseFee(after: header)) &+ suggestedTip(as: tool)
+    }
+
+    func suggestedTip(as tool: ToolProfile) throws(RPCError) -> UInt256 {
+        if let fixed = tool.suggestedTip { fixed } else { try tips.suggestion(self) }
     }
 
     fileprivate func feeHistory(_ arguments: Arguments, _ writer: inout JSONWriter) throws(RPCError) {

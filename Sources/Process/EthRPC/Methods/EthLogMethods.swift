@@ -4,6 +4,7 @@ package import EthereumChain
 package import JSON
 package import Primitives
 package import RPCServer
+import ToolProfiles
 
 /// eth_getLogs. The filters that a node remembers ask the same.
 package func ethLogMethods(_ context: RPCContext) -> [RPCMethod] {
@@ -12,7 +13,13 @@ package func ethLogMethods(_ context: RPCContext) -> [RPCMethod] {
             "eth_getLogs", "Returns the logs in a block or block range that match a filter.",
             [.required("filter", .logFilter)], result: "array of logs",
             .reading { arguments, writer throws(RPCError) in
-                try context.logs(of: arguments.read(0, LogFilter.init), to: &writer)
+                var filter: LogFilter = try arguments.read(0, LogFilter.init)
+                if context.tool(arguments).clampsLogRange, case .range(let from, .height(let to)) = filter.span,
+                    to > context.chain.headHeight
+                {
+                    filter.span = .range(from: from, to: .latest)
+                }
+                try context.logs(of: filter, to: &writer)
             })
     ]
 }

@@ -18,12 +18,20 @@ package func ethSyncSendMethods(_ context: RPCContext) -> [RPCMethod] {
                 let timeout = try arguments.readOptional(1, millisecondsArgument).map { min($0, limit) } ?? limit
                 guard room.enter() else { throw .server("too many calls are waiting for receipts; try again") }
                 defer { room.leave() }
-                let envelope = Arguments(values: [try arguments.required(0)])
-                guard let sent = await context.submit([envelope]).first else {
+                guard let sent = await context.submit([arguments]).first else {
                     throw .internalError("the transaction pool did not respond")
                 }
                 try await context.awaitReceipt(of: sent.get(), for: timeout, &writer)
-            })
+            }),
+        RPCMethod(
+            "eth_sendTransactionSync", "Sends like eth_sendTransaction, and waits for the receipt.",
+            [.required("transaction", .call)], result: "receipt",
+            .asking { arguments, writer throws(RPCError) in
+                guard room.enter() else { throw .server("too many calls are waiting for receipts; try again") }
+                defer { room.leave() }
+                let hash: Hash32 = try await context.sendTransaction(arguments)
+                try await context.awaitReceipt(of: hash, for: context.limits.synchronousSendTimeout, &writer)
+            }),
     ]
 }
 

@@ -111,7 +111,7 @@ extension RPCContext {
 
     /// Writes a transaction, sealed or waiting; false where there is none.
     @discardableResult
-    func knownTransaction(_ hash: Hash32, to writer: inout JSONWriter) async throws(RPCError) -> Bool {
+    package func knownTransaction(_ hash: Hash32, to writer: inout JSONWriter) async throws(RPCError) -> Bool {
         switch try await known(hash) {
         case nil: return false
         case .sealed(let found): try writer.sealedTransaction(found)
@@ -138,11 +138,27 @@ extension RPCContext {
 
     /// Decodes each transaction and recovers its sender here, on the workers, then asks the pool once for all.
     package func submit(_ calls: [Arguments]) async -> [Result<Hash32, RPCError>] {
-        let decoded = await decode(calls)
+        guard calls.contains(where: \.usesDialect) else { return await submit(decoded: decode(calls)) }
+        // As in the tools, each sees what those before it have done.
+        var results: [Result<Hash32, RPCError>] = []
+        for (call, decoded) in zip(calls, await decode(calls)) {
+            do throws(RPCError) {
+                try await checkAdmission(of: decoded.get(), as: tool(call))
+                let hash: Hash32 = try await submit(decoded: [decoded])[0].get()
+                try checkOutcome(of: hash, as: tool(call))
+                results.append(.success(hash))
+            } catch {
+                results.append(.failure(error))
+            }
+        }
+        return results
+    }
+
+    private func submit(decoded: [Result<SentTransaction, RPCError>]) async -> [Result<Hash32, RPCError>] {
         let accepted = decoded.compactMap { try? $0.get() }
         let fates = accepted.isEmpty ? [] : await node.submit(accepted)
         guard fates.count == accepted.count else {
-            return calls.map { _ in .failure(.internalError("the node is shutting down")) }
+            return decoded.map { _ in .failure(.internalError("the node is shutting down")) }
         }
         await settle(fates.compactMap { try? $0.get() })
         var next = fates.makeIterator()

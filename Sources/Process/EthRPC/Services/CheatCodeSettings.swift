@@ -1,14 +1,10 @@
 public import Chain
+public import ToolProfiles
 
 /// What a node's configuration says about cheat codes.
 public struct CheatCodeSettings: Sendable {
-    /// Whose parameters and results a cheat code has.
-    public enum Dialect: Sendable {
-        case firetower, anvil, hardhat
-    }
-
-    /// The dialect of the `evm_` methods, which both tools have.
-    public var dialect = Dialect.firetower
+    /// The tool that the node behaves like.
+    public var tool: ToolProfile = .geth
     /// The mining mode until a cheat code sets one. A block time counts as an interval.
     public var initialMining = ChainClock.Rhythm.configured
     /// Whether the node starts with all accounts impersonated.

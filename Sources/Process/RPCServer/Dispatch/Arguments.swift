@@ -6,6 +6,8 @@ package struct Arguments: Sendable {
     package let values: [JSONValue]
     /// The connection that asks, by number; nil where it is not known.
     package var caller: UInt64?
+    /// Whether the server's `RequestDialect` applies to the call.
+    package var usesDialect: Bool = false
 
     package init(values: [JSONValue], caller: UInt64? = nil) {
         (self.values, self.caller) = (values, caller)
@@ -135,6 +137,23 @@ package func countArgument(_ value: JSONValue) throws(ArgumentError) -> Int {
 /// A hex number of 256 bits.
 package func wideQuantityArgument(_ value: JSONValue) throws(ArgumentError) -> UInt256 {
     UInt256(bigEndian: try numberArgument(value, digitsMax: 64))
+}
+
+/// As tools write numbers to such nodes: 1, "1", "0x1" and "0x01".
+package func looseWideQuantity(_ value: JSONValue) throws(ArgumentError) -> UInt256 {
+    var decimal = value.string.flatMap { !$0.isEmpty && $0.allSatisfy(\.isWholeNumber) ? $0 : nil }
+    if case .number(let digits) = value { decimal = String(digits) }
+    if let digits = decimal {
+        guard let number = try? UInt256(decimal: digits) else {
+            throw ArgumentError(
+                "expected an integer from 0 to 2^256 - 1, found \(digits.prefix(RPCError.echoedTextMax))")
+        }
+        return number
+    }
+    let digits = value.string.flatMap { $0.hasPrefix("0x") ? $0.dropFirst(2) : nil }
+    guard let digits, digits.count > 1, digits.first == "0" else { return try wideQuantityArgument(value) }
+    let significant = digits.drop { $0 == "0" }
+    return try wideQuantityArgument(.string("0x" + (significant.isEmpty ? "0" : significant)))
 }
 
 /// A storage key: up to 32 bytes, also with an odd number of digits, and whether it was written out in full.

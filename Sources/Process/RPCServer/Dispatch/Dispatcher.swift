@@ -12,6 +12,8 @@ struct RPCCall: Sendable {
     let place: Int?
     /// Positional arguments, or nil where parameters were given by name, which nothing here takes.
     let arguments: [JSONValue]?
+    /// Whether it is exempt from the server's `RequestDialect`.
+    let isPlain: Bool
 
     /// - Throws: the error to answer with, and the id to answer under.
     init(_ value: JSONValue, among places: [String: Int] = [:]) throws(InvalidCall) {
@@ -24,7 +26,7 @@ struct RPCCall: Sendable {
         guard members["jsonrpc"] == .string("2.0"), let method = members["method"]?.string else {
             throw InvalidCall(id: id ?? .null)
         }
-        self.id = id
+        (self.id, isPlain) = (id, members["dialect"] == .string("geth"))
         (self.method, place) = (method, places[method])
         switch members["params"] {
         case nil, .null: arguments = []
@@ -48,13 +50,14 @@ package final class Dispatcher: Sendable {
     let metrics: RequestMetrics
     private let places: [String: Int]
     private let rollbacks: @Sendable () -> RollbackHistory
+    private let dialect: (any RequestDialect)?
 
     /// - Parameter rollbacks: How often the chain has gone back by now.
     package init(
-        _ table: [RPCMethod], limits: RPCLimits,
+        _ table: [RPCMethod], limits: RPCLimits, dialect: (any RequestDialect)? = nil,
         rollbacks: @escaping @Sendable () -> RollbackHistory = { RollbackHistory() }
     ) {
-        self.rollbacks = rollbacks
+        (self.rollbacks, self.dialect) = (rollbacks, dialect)
         self.table = table.sorted { $0.name < $1.name }
         self.limits = limits
         metrics = RequestMetrics(methodCount: table.count)
@@ -62,6 +65,8 @@ package final class Dispatcher: Sendable {
             self.table.enumerated().map { ($0.element.name, $0.offset) }, uniquingKeysWith: { _, later in later })
         precondition(places.count == table.count, "two rows of the method table have one name")
     }
+
+    var servesAnyPath: Bool { dialect?.servesAnyPath == true }
 
     /// The JSON that a body holds, or the error to answer.
     package func parse(_ body: Bytes) throws(RPCError) -> JSONValue {
@@ -267,9 +272,16 @@ package final class Dispatcher: Sendable {
 
     private func arguments(of call: RPCCall, from caller: Caller? = nil) throws(RPCError) -> Arguments {
         guard let place = call.place else { throw .methodNotFound(call.method) }
-        guard let values = call.arguments else { throw .nonArrayArguments }
+        guard var values = call.arguments else { throw .nonArrayArguments }
+        if let dialect, !call.isPlain {
+            let parameters: [Parameter] = table[place].parameters
+            while values.count > parameters.count, values.last == .null { values.removeLast() }
+            for index in values.indices.prefix(parameters.count) {
+                values[index] = dialect.adapt(values[index], of: parameters[index].kind)
+            }
+        }
         var arguments = try table[place].arguments(values)
-        arguments.caller = caller?.connection
+        (arguments.caller, arguments.usesDialect) = (caller?.connection, dialect != nil && !call.isPlain)
         return arguments
     }
 
@@ -287,7 +299,7 @@ package final class Dispatcher: Sendable {
             count(call, since: began, failed: false)
         } catch {
             writer.rewind(to: start)
-            if let id = call.id { writeError(error, id: id, to: &writer) }
+            writeError(error, of: call, to: &writer)
             count(call, since: began, failed: true)
         }
     }
@@ -307,9 +319,14 @@ package final class Dispatcher: Sendable {
             count(call, since: began, failed: false)
         } catch {
             writer.rewind(to: start)
-            if let id = call.id { writeError(error, id: id, to: &writer) }
+            writeError(error, of: call, to: &writer)
             count(call, since: began, failed: true)
         }
+    }
+
+    private func writeError(_ error: RPCError, of call: RPCCall, to writer: inout JSONWriter) {
+        guard let id = call.id else { return }
+        writeError(call.isPlain ? error : dialect?.translate(error) ?? error, id: id, to: &writer)
     }
 
     private func count(_ call: RPCCall, since began: ContinuousClock.Instant, failed: Bool) {

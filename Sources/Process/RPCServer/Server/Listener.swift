@@ -27,6 +27,26 @@ struct Listener {
         }
     }
 
+    /// Listens on a Unix socket. It replaces an earlier socket at the path, but no other file.
+    func listen(path: String) async throws(RPCServerError) -> any Channel {
+        let (service, connections, subscriptions) = (service, connections, subscriptions)
+        let server: ServerBootstrap = bootstrap { channel in
+            guard !connections.value.isOverfull else { throw TooManyConnections() }
+            let pipeline = channel.pipeline.syncOperations
+            let counter: FrameByteCounter = FrameByteCounter(connections: connections.value)
+            try pipeline.addHandler(counter)
+            try pipeline.addHandler(IPCFraming(bytesMax: service.limits.bodyBytesMax))
+            try pipeline.addHandler(
+                WebSocketHandler(
+                    service: service, connections: connections.value, subscriptions: subscriptions, undecoded: counter))
+        }
+        do {
+            return try await server.bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true).get()
+        } catch {
+            throw .cannotListenAt(path: path, reason: listenFailure(error))
+        }
+    }
+
     private var upgrader: NIOWebSocketServerUpgrader {
         let (service, connections, subscriptions) = (service, connections, subscriptions)
         return NIOWebSocketServerUpgrader(
@@ -53,17 +73,19 @@ struct Listener {
         host: String, port: Int, _ configure: @escaping @Sendable (any Channel) throws -> Void
     ) async throws(RPCServerError) -> any Channel {
         do {
-            return try await ServerBootstrap(group: group)
-                .serverChannelOption(.backlog, value: Self.queuedMax)
+            return try await bootstrap(configure)
                 .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
                 .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
-                .childChannelInitializer { channel in
-                    channel.eventLoop.makeCompletedFuture { try configure(channel) }
-                }
                 .bind(host: host, port: port).get()
         } catch {
             throw .cannotListen(host: host, port: port, reason: listenFailure(error))
         }
+    }
+
+    private func bootstrap(_ configure: @escaping @Sendable (any Channel) throws -> Void) -> ServerBootstrap {
+        ServerBootstrap(group: group)
+            .serverChannelOption(.backlog, value: Self.queuedMax)
+            .childChannelInitializer { channel in channel.eventLoop.makeCompletedFuture { try configure(channel) } }
     }
 }
 
@@ -84,6 +106,8 @@ package func listenFailure(_ error: any Error) -> String {
         // NIO's format is "<reason>: <strerror>) (errno: <code>)".
         let text = IOError(errnoCode: error.errnoCode, reason: "").description
         return String(text.drop { !$0.isLetter }.prefix { $0 != ")" && $0 != "(" })
+    case is UnixDomainSocketPathWrongType: return "a file that is not a socket has this name"
+    case SocketAddressError.unixDomainSocketPathTooLong: return "the path is too long for a socket"
     case is SocketAddressError, is SocketAddressError.UnknownHost: return "the host name cannot be resolved"
     default: return "\(error)"
     }

@@ -1,5 +1,6 @@
 import NIOCore
 import NIOPosix
+package import Primitives
 import Waiting
 
 /// Where a server listens and who may call it.
@@ -8,6 +9,9 @@ package struct ServerOptions: Sendable {
     /// A second port, which users know as the one for WebSocket.
     let webSocket: (host: String, port: Int)?
     let access: HTTPAccess
+    /// Further addresses for the same, and a Unix socket.
+    package var others: [Endpoint] = []
+    package var ipcPath: String?
 
     package init(
         http: (host: String, port: Int), webSocket: (host: String, port: Int)?, hostNames: [String], origins: [String]
@@ -20,10 +24,12 @@ package struct ServerOptions: Sendable {
 /// Why the server does not run.
 public enum RPCServerError: Error, CustomStringConvertible {
     case cannotListen(host: String, port: Int, reason: String)
+    case cannotListenAt(path: String, reason: String)
 
     public var description: String {
         switch self {
         case .cannotListen(let host, let port, let reason): "JSON-RPC cannot listen on \(host):\(port): \(reason)"
+        case .cannotListenAt(let path, let reason): "JSON-RPC cannot listen at \(path): \(reason)"
         }
     }
 }
@@ -43,11 +49,11 @@ public final class RPCServer: Sendable {
     private let sweeping: RepeatedTask
 
     private init(
-        group: MultiThreadedEventLoopGroup, http: any Channel, webSocket: (any Channel)?, workers: Workers,
-        connections: NIOLoopBound<Connections>, feed: any NotificationSource
+        group: MultiThreadedEventLoopGroup, http: any Channel, webSocket: (any Channel)?, others: [any Channel],
+        workers: Workers, connections: NIOLoopBound<Connections>, feed: any NotificationSource
     ) {
         (self.group, self.workers, self.connections, self.feed) = (group, workers, connections, feed)
-        listeners = [http] + (webSocket.map { [$0] } ?? [])
+        listeners = [http] + (webSocket.map { [$0] } ?? []) + others
         port = http.localAddress?.port ?? 0
         webSocketPort = webSocket?.localAddress?.port
         sweeping = group.next().scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { _ in
@@ -84,9 +90,13 @@ public final class RPCServer: Sendable {
             if let (host, port) = options.webSocket {
                 webSocket = try await listener.listen(host: host, port: port)
             }
+            var others: [any Channel] = []
+            for other in options.others { others.append(try await listener.listen(host: other.host, port: other.port)) }
+            if let path = options.ipcPath { others.append(try await listener.listen(path: path)) }
             let feed = startFeed(NotificationSink(loop: loop, connections: connections))
             return RPCServer(
-                group: group, http: http, webSocket: webSocket, workers: workers, connections: connections, feed: feed)
+                group: group, http: http, webSocket: webSocket, others: others, workers: workers,
+                connections: connections, feed: feed)
         } catch {
             try? await workers.stop()
             try? await group.shutdownGracefully()

@@ -22,7 +22,7 @@ extension HTTPService {
         if isHandshake { return webSocketRefusal(head).map(Demand.answered) ?? .webSocket }
         if head.method == .OPTIONS, target.path == "*" { return .answered(options(.page)) }
         if let file = pageFile(head, at: target.path) { return .answered(file) }
-        guard let report = Report(rawValue: target.path) else {
+        guard let report = Report(rawValue: target.path) ?? (dispatcher.servesAnyPath ? .page : nil) else {
             return .answered(
                 .text(.notFound, "not found: the available paths are /, /methods, /health, /ready and /metrics"))
         }

@@ -1,0 +1,83 @@
+package import Chain
+import Compression
+import JSON
+package import Primitives
+package import RPCServer
+
+/// A state dump in anvil's format, as the cheat codes that load it.
+package struct AnvilDump: Sendable {
+    /// The JSON of a dump in one request or response.
+    static let bytesMax: Int = 64 << 20
+
+    package private(set) var changes: [Override.Change] = []
+    package let height: Height?
+    package let timestamp: UInt64?
+    /// They are not loaded.
+    package let transactionCount: Int
+
+    /// Accounts that belong to one chain's consensus, and so are neither dumped nor loaded. Account keys are users'.
+    static func isChains(_ address: Address) -> Bool {
+        guard address != SystemAddress.accountKeys else { return false }
+        return SystemAddress.nativeRange.contains(address) || Operators.addresses.contains(address)
+            || [SystemAddress.history, SystemAddress.beaconRoots].contains(address)
+    }
+
+    init(argument: JSONValue) throws(ArgumentError) { try self.init(dataArgument(argument), bytesMax: Self.bytesMax) }
+
+    /// Like anvil, it takes the JSON with or without gzip.
+    package init(_ data: Bytes, bytesMax: Int) throws(ArgumentError) {
+        let document: JSONValue
+        do {
+            document = try JSONParser.parse(
+                TextEncoding.utf8(isGzip(data) ? gunzipped(data, limit: bytesMax) : data), limits: .file)
+        } catch {
+            throw ArgumentError("expected a state dump: \(error)")
+        }
+        let root: JSONObject = try objectArgument(document)
+        let block: JSONObject = try member(root, "block", objectArgument) ?? JSONObject()
+        let number: Height? = try member(block, "number", looseQuantity)
+        height = try member(root, "best_block_number", looseQuantity) ?? number
+        timestamp = try member(block, "timestamp", looseQuantity)
+        transactionCount = root["transactions"]?.array?.count ?? 0
+        for entry in try required(document, "accounts", objectArgument).members {
+            do throws(ArgumentError) {
+                try add(entry.value, at: addressArgument(.string(entry.name)))
+            } catch {
+                throw ArgumentError("account \(entry.name.prefix(RPCError.echoedTextMax)): \(error.reason)")
+            }
+        }
+    }
+
+    private mutating func add(_ account: JSONValue, at address: Address) throws(ArgumentError) {
+        guard !Self.isChains(address) else { return }
+        changes += [
+            .balance(address, try required(account, "balance", looseWideQuantity)),
+            .nonce(address, try required(account, "nonce", looseQuantity)),
+            .code(address, try required(account, "code", dataArgument)),
+        ]
+        for slot in try required(account, "storage", objectArgument).members {
+            changes.append(.storage(address, slot: try looseWord(.string(slot.name)), value: try looseWord(slot.value)))
+        }
+    }
+
+    /// The changes for a new chain in batches that each fit into a block, as the RLP that `testnet_repeatCheatCodes` takes.
+    ///
+    /// - Parameter limits: Those of a block.
+    package func batches(within limits: (count: Int, weight: Int), after genesis: Genesis) -> [[String]] {
+        let existing: Set<Address> = Set(genesis.accounts.filter { $0.nonce > 0 || !$0.code.isEmpty }.map(\.address))
+        var (batches, weight): ([[String]], Int) = ([], .max / 2)
+        for change in changes {
+            // A new chain has these values already.
+            if case .nonce(let address, 0) = change, !existing.contains(address) { continue }
+            if case .code(let address, []) = change, !existing.contains(address) { continue }
+            let own: Int = Override(id: 0, change).weight
+            if weight + own > limits.weight || batches.last?.count == limits.count {
+                batches.append([])
+                weight = 0
+            }
+            batches[batches.count - 1].append(change.rlp.hex)
+            weight += own
+        }
+        return batches
+    }
+}

@@ -1,0 +1,105 @@
+import Calls
+import JSON
+import Primitives
+package import RPCServer
+package import ToolProfiles
+
+/// The parameters and errors of anvil or Hardhat.
+struct ToolDialect: RequestDialect {
+    let chain: any ChainReader
+    let tool: ToolProfile
+    let errors: ErrorWording
+
+    var servesAnyPath: Bool { tool.servesAnyPath }
+
+    private static let numericFields: Set<String> = [
+        "value", "gas", "nonce", "chainId", "gasPrice", "maxFeePerGas", "maxPriorityFeePerGas",
+    ]
+    /// The length of 32 bytes in hex, without 0x.
+    private static let wordDigits: Int = 64
+
+    // What is invalid stays as it is, so that the method names the problem.
+    func adapt(_ argument: JSONValue, of kind: Parameter.Kind) -> JSONValue {
+        switch kind {
+        case .quantity, .wideQuantity: Self.quantity(argument)
+        case .storageKey: argument.string?.utf8.count ?? 0 < Self.wordDigits ? Self.quantity(argument) : argument
+        case .data: Self.data(argument)
+        case .block, .blockOrHash, .looseBlock: block(argument)
+        case .call: Self.call(argument)
+        case .logFilter:
+            argument.mappingFields { name, value in
+                name != "fromBlock" && name != "toBlock" ? value : value == .string("pending") ? .null : block(value)
+            }
+        default: argument
+        }
+    }
+
+    private static func quantity(_ value: JSONValue) -> JSONValue {
+        (try? looseWideQuantity(value == .string("0x") ? .integer(0) : value)).map { .string($0.quantity) } ?? value
+    }
+
+    private static func data(_ value: JSONValue) -> JSONValue {
+        guard let text = value.string, text.utf8.allSatisfy({ hexValue($0) != nil }) else { return value }
+        return .string("0x" + text)
+    }
+
+    private func block(_ value: JSONValue) -> JSONValue {
+        if value.object != nil { return value.mappingFields { $0 == "blockNumber" ? block($1) : $1 } }
+        let epochs: UInt64 = value == .string("safe") ? 1 : value == .string("finalized") ? 2 : 0
+        guard epochs * tool.slotsPerEpoch > 0 else {
+            return value.string?.utf8.count ?? 0 < Self.wordDigits ? Self.quantity(value) : value
+        }
+        let head: Height = chain.headHeight
+        return .string(UInt256(head - min(head, epochs * tool.slotsPerEpoch)).quantity)
+    }
+
+    private static func call(_ value: JSONValue) -> JSONValue {
+        func has(_ name: String) -> Bool { value[name]?.isNull == false }
+        return value.mappingFields { name, field in
+            if name == "gasPrice", has("maxFeePerGas") || has("maxPriorityFeePerGas") { return .null }
+            if name == "data", has("input") { return .null }
+            return numericFields.contains(name)
+                ? quantity(field) : name == "data" || name == "input" ? data(field) : field
+        }
+    }
+
+    func translate(_ error: RPCError) -> RPCError { errors.translate(error) }
+}
+
+extension JSONValue {
+    fileprivate func mappingFields(_ change: (String, JSONValue) -> JSONValue) -> JSONValue {
+        object.map { .object(JSONObject($0.members.map { JSONObject.Member($0.name, change($0.name, $0.value)) })) }
+            ?? self
+    }
+}
+
+extension ErrorWording {
+    /// - Parameter transaction: The one that was mined and has failed.
+    func translate(_ error: RPCError, of transaction: Hash32? = nil) -> RPCError {
+        // It has been translated already.
+        guard error.data?.object == nil else { return error }
+        var wording: Wording = (error.code, error.message)
+        if error.code == RPCError.revertedCode, let output = error.data?.string.flatMap(Bytes.init(hexText:)) {
+            wording = revert(output)
+        } else if error.code == RPCError.server("").code {
+            wording = translation(of: error.message) ?? wording
+        }
+        guard nestsData else { return RPCError(code: wording.code, message: wording.message, data: error.data) }
+        var fields: [JSONObject.Member] = [JSONObject.Member("message", .string(wording.message))]
+        if let transaction { fields.append(JSONObject.Member("txHash", .string(transaction.hex))) }
+        if let data = error.data ?? transaction.map({ _ in .string("0x") }) {
+            fields.append(JSONObject.Member("data", data))
+        }
+        return RPCError(code: wording.code, message: wording.message, data: .object(JSONObject(fields)))
+    }
+}
+
+extension RPCContext {
+    /// Nil unless the node emulates a tool.
+    package var requestDialect: (any RequestDialect)? {
+        cheatCodes.tool.errors.map { ToolDialect(chain: chain, tool: cheatCodes.tool, errors: $0) }
+    }
+
+    /// The tool whose behavior this call expects.
+    package func tool(_ arguments: Arguments) -> ToolProfile { arguments.usesDialect ? cheatCodes.tool : .geth }
+}

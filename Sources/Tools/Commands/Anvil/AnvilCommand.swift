@@ -1,0 +1,136 @@
+import ArgumentParser
+import Chain
+import Configuration
+import JSON
+import Launcher
+import NodeHost
+import Primitives
+import ToolProfiles
+
+/// `firetower anvil`, and the program if it is started under the name `anvil`.
+struct AnvilCommand: AsyncParsableCommand {
+    static let name = "anvil"
+    static let configuration = CommandConfiguration(
+        commandName: name, abstract: "Run a temporary network in the foreground, with anvil's options.",
+        discussion: """
+            The nodes are stopped and their directory is deleted when this process ends, even if it is killed. \
+            A link to this program with the name anvil runs this command, so test frameworks start it in anvil's place.
+            """,
+        version: "anvil (Firetower \(RunningNode.version))")
+
+    @OptionGroup var options: AnvilOptions
+    @Flag(name: [.customShort("q"), .long, .customLong("silent")], help: "Print nothing but errors and warnings.")
+    var quiet = false
+    @Flag(name: .customShort("V"), help: .hidden)
+    var showsVersion: Bool = false
+    @Argument(parsing: .allUnrecognized, help: .hidden)
+    var unused: [String] = []
+
+    func validate() throws { try UnusedAnvilOption.check(unused) }
+
+    func run() async throws {
+        guard !showsVersion else { return say(Self.configuration.version) }
+        var plan: AnvilPlan = try options.plan()
+        if let dump = try options.state.read() { plan.load(dump) }
+        let (writer, executable): (AnvilStateWriter?, String) = (try options.state.writer(), try ThisProgram.path())
+        options.genesis.warnOfHardfork()
+        let signals = StopSignals()
+        let temporary = try await TemporaryNetwork(executable: executable)
+        var failure: (any Error)?
+        do {
+            let network: LocalNetwork = try await interruptible { [plan] in
+                try await start(plan, in: temporary, executable: executable)
+            }
+            plan = AnvilPlan()
+            let periodic: Task<Void, Never> = Task { await writer?.writePeriodically(from: network) }
+            _ = await signals.first()
+            periodic.cancel()
+            await periodic.value
+            try await writer?.write(from: LocalNetwork(network.folder))
+        } catch {
+            failure = error
+        }
+        try await temporary.remove()
+        if failure == nil, let path = options.ipc { System.removeFile(path) }
+        if let failure { throw failure }
+    }
+
+    private func start(_ plan: AnvilPlan, in temporary: TemporaryNetwork, executable: String) async throws
+        -> LocalNetwork
+    {
+        var (manifest, late): (TestnetManifest, [String]) = (plan.manifest, options.hosts)
+        // Most frameworks wait only until the port answers, so it opens after the setup.
+        if options.port == 0 || !plan.hasSetup, late.contains(manifest.rpcHost) {
+            manifest.firstRPCPort = options.port == 0 ? nil : options.port
+            late.removeAll { $0 == manifest.rpcHost }
+        }
+        for host in late { try await TemporaryNetwork.requireFree(Endpoint(host: host, port: options.port)) }
+        let network: LocalNetwork = try await temporary.start(manifest, executable: executable)
+        try await plan.apply(to: network)
+        let port: Int = options.port == 0 ? network.record.basePort : options.port
+        let ipcPath: String? = options.ipc.map { System.absolute($0) }
+        if !late.isEmpty || ipcPath != nil {
+            try await temporary.open(
+                late.map { Endpoint(host: $0, port: port) }, ipcPath: ipcPath, executable: executable)
+        }
+        if let path = options.configOut {
+            try SettingsFile.write(try configuration(of: network, manifest).json(pretty: true), to: path, mode: 0o600)
+        }
+        if !quiet { say(try banner(of: network, port: port)) }
+        return network
+    }
+
+    /// What anvil writes for --config-out.
+    private func configuration(of network: LocalNetwork, _ manifest: TestnetManifest) throws -> JSONTree {
+        let (record, genesis): (NetworkRecord, Genesis) = (network.record, try network.genesis())
+        let price: UInt256 = genesis.baseFeePerGas + (manifest.emulation.profile.suggestedTip ?? 0)
+        return [
+            "available_accounts": .texts(record.accounts.map(\.address.hex)),
+            "private_keys": .texts(record.accounts.map(\.secret.hex)),
+            "wallet": [
+                "derivation_path": .string(AnvilOptions.derivationPath + "/"), "mnemonic": .string(record.mnemonic),
+            ],
+            "base_fee": .string(genesis.baseFeePerGas.description), "gas_price": .string(price.description),
+            "gas_limit": .string(String(genesis.gasLimit)),
+            "genesis_timestamp": .string(String(genesis.timestampMilliseconds / 1_000)),
+        ]
+    }
+
+    /// In anvil's layout, from which tools read the keys, the chain id and the address. They wait for the last line.
+    private func banner(of network: LocalNetwork, port: Int) throws -> String {
+        func section(_ title: String, _ lines: [String]) -> [String] {
+            [title, "==================", ""] + lines + [""]
+        }
+        let (record, accounts) = (network.record, network.record.accounts.enumerated())
+        var lines = ["Firetower \(RunningNode.version), in the place of anvil", ""]
+        lines += section("Nodes", Reports.nodes(network))
+        lines += ["To see their state: \(Invocation.testnet("status", in: network.folder.path))", ""]
+        lines += section("Available Accounts", accounts.map { "(\($0)) \($1.address) (\($1.balance.formattedKLAY))" })
+        lines += section("Private Keys", accounts.map { "(\($0)) \($1.secret.hex)" })
+        lines += section(
+            "Wallet", ["Mnemonic:          \(record.mnemonic)", "Derivation path:   \(AnvilOptions.derivationPath)/"])
+        lines += ["Chain ID: \(record.chainID)", ""]
+        let genesis: Genesis = try network.genesis()
+        lines += section("Base Fee", ["\(genesis.baseFeePerGas)"]) + section("Gas Limit", ["\(genesis.gasLimit)"])
+        lines += section("Genesis Timestamp", ["\(genesis.timestampMilliseconds / 1_000)"])
+        if let path = options.ipc { lines += ["IPC path: \(path)"] }
+        lines += ["Listening on " + options.hosts.map { "\(Endpoint(host: $0, port: port))" }.joined(separator: ", ")]
+        return lines.joined(separator: "\n")
+    }
+}
+
+/// The watchdog of `AnvilCommand`.
+struct RemoveAfterCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: TemporaryNetwork.watchdogCommand, abstract: "Delete a network as soon as a process has ended.",
+        shouldDisplay: false)
+
+    @Argument(help: "The id of the process.") var process: Int32
+    @Argument(help: "The start time of the process.") var started: String
+    @Argument(help: "The network's directory.") var directory: String
+
+    func run() async throws {
+        try await TemporaryNetwork(NetworkFolder(directory))
+            .remove(after: ProcessIdentity(id: process, started: started))
+    }
+}

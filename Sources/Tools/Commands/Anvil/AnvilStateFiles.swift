@@ -1,0 +1,130 @@
+import ArgumentParser
+import Chain
+import ChainAccess
+import ChainClient
+import Compression
+import Configuration
+import DebugRPC
+import JSON
+import Launcher
+import Platform
+import Primitives
+import RPCServer
+import Waiting
+
+/// anvil's options for state files.
+struct AnvilStateOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("Start from the accounts in this file.", valueName: "path"))
+    var loadState: String?
+    @Option(help: ArgumentHelp("Write the accounts to this file periodically and at the end.", valueName: "path"))
+    var dumpState: String?
+    @Option(help: ArgumentHelp("Both. The file need not exist.", valueName: "path"))
+    var state: String?
+    @Option(name: [.customShort("s"), .long], help: ArgumentHelp("The time between two dumps.", valueName: "seconds"))
+    var stateInterval: Int = 60
+
+    private static let fileBytesMax: Int = 2 << 30
+
+    func validate() throws {
+        try checkOption(stateInterval, 1...Int(Duration.settingMax.inSeconds), "state-interval")
+        guard state == nil || loadState ?? dumpState == nil else {
+            throw ValidationError("--state conflicts with --load-state and --dump-state")
+        }
+    }
+
+    /// A directory stands for the state.json in it. A link stands for its target, which a dump must not replace.
+    private static func file(_ path: String) -> String {
+        System.absolute(System.exists(path + "/.") ? path + "/state.json" : path)
+    }
+
+    /// Nil if there is nothing to load.
+    func read() throws -> AnvilDump? {
+        guard let path = (loadState ?? state).map(Self.file), loadState != nil || System.exists(path) else {
+            return nil
+        }
+        let bytes: Bytes = try SettingsFile.read(path, bytesMax: Self.fileBytesMax)
+        let dump: AnvilDump
+        do throws(ArgumentError) { dump = try AnvilDump(bytes, bytesMax: Self.fileBytesMax) } catch {
+            throw TestnetError.operation("cannot load \(path)", reason: error.reason)
+        }
+        guard dump.timestamp ?? 0 <= Override.timestampMax else {
+            throw TestnetError.operation(
+                "cannot load \(path)", reason: "its timestamp is after \(Override.timestampMax)")
+        }
+        if dump.transactionCount > 0 {
+            warn("only the accounts of \(path) are loaded, not its \(dump.transactionCount.counted("transaction"))")
+        }
+        return dump
+    }
+
+    /// Nil if no dump is wanted. Throws now if a dump could not be written.
+    func writer() throws -> AnvilStateWriter? {
+        guard let path = (dumpState ?? state).map(Self.file) else { return nil }
+        let probe: String = "\(path).probe-\(ProcessInfo.processInfo.processIdentifier)"
+        do throws(ConfigurationError) { try SettingsFile.write([], to: probe) } catch {
+            throw TestnetError.operation("cannot write \(path)", reason: error.description)
+        }
+        System.removeFile(probe)
+        return AnvilStateWriter(path: path, interval: .seconds(stateInterval))
+    }
+}
+
+/// Replaces a state file with a whole dump, or leaves it as it is.
+struct AnvilStateWriter: Sendable {
+    let path: String
+    let interval: Duration
+
+    /// A cheat code, a rollback or a failover between two parts spoils a dump.
+    private static let attemptsMax: Int = 3
+    private static let partBytesMax: Int = 64 << 20
+
+    /// Runs until it is cancelled.
+    func writePeriodically(from network: LocalNetwork) async {
+        while await Poll(every: interval).next() {
+            do { try await write(from: network) } catch { if !Task.isCancelled { warn(error.readableDescription) } }
+        }
+    }
+
+    func write(from network: LocalNetwork) async throws {
+        for attempt in 1...Self.attemptsMax {
+            do {
+                return try SettingsFile.write(await dump(of: network), to: path)
+            } catch {
+                guard attempt == Self.attemptsMax || Task.isCancelled else { continue }
+                throw TestnetError.operation("the state was not written to \(path)", reason: error.readableDescription)
+            }
+        }
+    }
+
+    /// The node with the latest state that no node knows to be invalid.
+    private func source(in network: LocalNetwork) async throws -> NodeRecord {
+        let reader: StatusReader = StatusReader(network)
+        defer { reader.close() }
+        let all: [NodeStatus] = await reader.read()
+        var nodes: [NodeStatus] = all.filter { $0.height != nil }
+        let stop: NodeStatus.Stop? = nodes.compactMap(\.stopped).min { $0.lastGoodHeight < $1.lastGoodHeight }
+        if let stop { nodes.removeAll { $0.stopped == nil || $0.height != stop.lastGoodHeight } }
+        // In a partition, the larger side has the later cheat codes.
+        guard let best = nodes.max(by: { ($0.height ?? 0, $0.peers ?? 0) < ($1.height ?? 0, $1.peers ?? 0) }) else {
+            throw TestnetError.operation("no node has a valid state", reason: stop?.reason ?? "none answers")
+        }
+        if let stop { warn("\(path) gets the state of block \(stop.lastGoodHeight): \(stop.reason)") }
+        for silent in all where silent.trouble != nil {
+            warn("\(silent.node.name) does not answer, so \(path) gets the state of \(best.node.name)")
+        }
+        return best.node
+    }
+
+    private func dump(of network: LocalNetwork) async throws -> Bytes {
+        let chain: ChainClient = network.chainClient(of: try await source(in: network))
+        // The next start has the same genesis, and would revive those that were emptied.
+        let initial: [Address] = try network.genesis().accounts.map(\.address)
+        var (text, cursor): (Bytes, JSONTree) = ([], .null)
+        repeat {
+            let part: JSONTree = try await chain.request(.dumpPart(from: cursor, including: initial))
+            text += try gunzipped(Bytes(hex: part.field("text").text ?? ""), limit: Self.partBytesMax)
+            cursor = part["next"] ?? .null
+        } while cursor != .null
+        return text
+    }
+}

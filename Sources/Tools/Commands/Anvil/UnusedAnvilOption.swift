@@ -1,0 +1,56 @@
+import ArgumentParser
+
+/// An option of anvil that has no effect here, or that is refused.
+struct UnusedAnvilOption {
+    let names: [String]
+    /// Whether a value follows it.
+    var hasValue: Bool = false
+    /// Why it is refused. Nil if it only tunes anvil's internals or output.
+    var refusal: String?
+
+    private static let all: [UnusedAnvilOption] = [
+        UnusedAnvilOption(names: [
+            "--preserve-historical-states", "--no-cors", "--no-request-size-limit", "--disable-console-log",
+            "--no-console-log", "--print-traces", "--enable-trace-printing", "--verbosity", "--json", "--format-json",
+            "--md", "--markdown",
+        ]),
+        UnusedAnvilOption(
+            names: [
+                "--max-persisted-states", "--cache-path", "--memory-limit", "--max-transactions",
+                "--transaction-coalescing-window", "--color", "-j", "--threads", "--jobs",
+            ], hasValue: true),
+        UnusedAnvilOption(
+            names: [
+                "-f", "--fork-url", "--rpc-url", "--fork-header", "--timeout", "--retries", "--fork-block-number",
+                "--fork-transaction-hash", "--fork-retry-backoff", "--fork-chain-id", "--compute-units-per-second",
+                "--cups", "--no-rate-limit", "--no-rpc-rate-limit", "--no-storage-caching", "--no-fork-node-info",
+                "--no-bal", "--fork-state-by-number",
+            ], refusal: "a network cannot fork another chain"),
+        UnusedAnvilOption(
+            names: [
+                "-n", "--network", "--optimism", "--celo", "--tempo", "--monad", "--base", "--odyssey", "--alphanet",
+                "--tempo.fee-payer", "--base-activation-admin",
+            ], refusal: "the chain has only Ethereum's and Klaytn's transactions"),
+        UnusedAnvilOption(names: ["--mnemonic-seed-unsafe"], refusal: "pass the words with --mnemonic instead"),
+        UnusedAnvilOption(names: ["--disable-pool-balance-checks"], refusal: "every node checks that a sender can pay"),
+        UnusedAnvilOption(
+            names: ["completions", "generate-fig-spec"], refusal: "use `firetower --generate-completion-script`"),
+    ]
+
+    /// Throws unless all of these words are options without an effect, and their values.
+    static func check(_ words: [String]) throws {
+        var rest: ArraySlice<String> = words[...]
+        while let word = rest.popFirst() {
+            // -v can be repeated.
+            if word.count > 1, word.hasPrefix("-"), word.dropFirst().allSatisfy({ $0 == "v" }) { continue }
+            let name: String = String(word.prefix { $0 != "=" })
+            guard let option = all.first(where: { $0.names.contains(name) }) else {
+                throw ValidationError("\(word.hasPrefix("-") ? "Unknown option" : "Unexpected argument") '\(name)'")
+            }
+            if let refusal = option.refusal { throw ValidationError("\(name) is not supported: \(refusal)") }
+            if option.hasValue, name == word, rest.popFirst() == nil {
+                throw ValidationError("Missing value for '\(name)'")
+            }
+        }
+    }
+}
