@@ -168,7 +168,7 @@ let process: [Target] = [
         "DebugRPC",
         uses: [
             "Waiting", "Primitives", "Compression", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain",
-            "Calls", "Governance", "Coordination", "RPCServer", "CallDecoding", "ToolProfiles", "EthRPC", .nio,
+            "Calls", "Governance", "Coordination", "RPCServer", "CallDecoding", "ToolProfiles", "EthRPC",
         ]),
     // council_, ranger_, klay_, testnet_. Assembles the method table and starts the server.
     shell(
@@ -314,12 +314,11 @@ let tools: [Target] = [
         "Commands",
         uses: [
             "Platform", "Waiting", "EmbeddedFiles", "Primitives", "Health", "Compression", "Crypto", "Trie", "JSON",
-            "EVM", "Chain", "ToolProfiles", "DebugRPC",
-            "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs", "ChainAccess", "NativeCalls",
-            "SystemContracts", "Coordination", "Node", "Misconduct", "Storage", "Page", "RPCServer", "CallDecoding",
-            "EthRPC", "ChainRPC", "Follower", "Configuration", "ChainClient", "NodeHost", "ServiceHost", "Lab",
-            "Simulator", "Scenarios", "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix,
-            .logging, .arguments,
+            "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs", "ChainAccess",
+            "NativeCalls", "SystemContracts", "Coordination", "Node", "Misconduct", "Storage", "Page", "RPCServer",
+            "CallDecoding", "ToolProfiles", "EthRPC", "DebugRPC", "ChainRPC", "Follower", "Configuration",
+            "ChainClient", "NodeHost", "ServiceHost", "Lab", "Simulator", "Scenarios", "ClientProfiles", "Launcher",
+            "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging, .arguments,
         ]),
 ]
 
@@ -587,8 +586,8 @@ let featuresTests: [Target] = [
     tests(
         "PlasmaTests",
         uses: [
-            "Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "PlasmaAgents", "Configuration", "Simulator",
-            "PlasmaSimulator",
+            "Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "OffChain", "PlasmaAgents", "Configuration",
+            "Simulator", "PlasmaSimulator",
         ]),
     tests(
         "ShardTests",

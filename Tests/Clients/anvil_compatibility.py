@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Holds the program to the tables of docs/reference/anvil.md, and tests anvil's options and each tool's own behavior.
+"""Holds the program to the tables of docs/reference/compatibility.md, and tests anvil's options and each tool's own behavior.
 
     anvil_compatibility.py --program PATH [TEST ...]
 """
@@ -17,7 +17,7 @@ import urllib.request
 import anvil
 from anvil import CONTRACT, DEADLINE, DEV0, DEV1, STRANGER, Client, start_anvil, temporary_folder, wait_until
 
-MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/anvil.md"
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/compatibility.md"
 ONE_NODE = ["--port", "0", "--validators", "1", "--rangers", "0"]
 GWEI = 10**9
 CREATE2_DEPLOYER = "0x4e59b44847b379578588920ca78fbf26c0b4956c"

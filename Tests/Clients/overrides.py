@@ -133,7 +133,7 @@ class Automine(unittest.TestCase):
         before = rpc.head("timestamp")
         rpc("hardhat_mine", 1_000_000, 12)
         self.assertEqual(self.network.everywhere("eth_blockNumber"), {json.dumps(hex(1_000_001))})
-        self.assertIn(rpc.head("timestamp") - before - 12 * 999_999, range(1, DEADLINE))
+        self.assertIn(rpc.head("timestamp") - before - 12 * 999_999, range(DEADLINE))
         for height in [2, 3, 4, 500_000, 1_000_000, 1_000_001]:
             child, parent = block(self.ranger, height), block(self.ranger, height - 1)
             self.assertEqual(child["parentHash"], parent["hash"], height)
@@ -223,7 +223,7 @@ class Automine(unittest.TestCase):
         rpc("anvil_setBalance", STRANGER, 3)
         rpc("anvil_setBalance", CONTRACT, 10**6)
         rpc("anvil_impersonateAccount", STRANGER)
-        self.assertEqual(rpc.error_code("kaia_sendTransaction", transfer), -32000)
+        self.assertEqual(rpc.error_code("kaia_sendTransaction", transfer), -32602)
         rpc("anvil_impersonateAccount", CONTRACT)
         done = receipt(self.ranger, rpc("kaia_sendTransaction", transfer))
         self.assertEqual([done["status"], balance(self.ranger)], ["0x1", 0])

@@ -98,6 +98,9 @@ struct AnvilOptions: ParsableArguments {
     var blockGasLimit: UInt64?
     @Option(help: .hidden)
     var chain: UInt64?
+    @Option(
+        name: [.customShort("f"), .customLong("fork-url"), .customLong("rpc-url")], defaultAsFlag: "", help: .hidden)
+    var forkURL: String? = nil
 
     /// The addresses to listen on.
     var hosts: [String] {
@@ -131,6 +134,7 @@ struct AnvilOptions: ParsableArguments {
         try check("\(mnemonicRandom ?? 12)", among: Mnemonic.lengths.map(String.init), "mnemonic-random")
         _ = try funded()
         let conflicts: [(Bool, String)] = [
+            (forkURL != nil, "--fork-url is not supported: \(UnusedAnvilOption.noForks)"),
             (blockTime != nil && noMining, "--no-mining conflicts with --block-time"),
             (
                 genesisFile != nil && state.state ?? state.loadState ?? state.dumpState != nil,

@@ -8,6 +8,8 @@ struct UnusedAnvilOption {
     /// Why it is refused. Nil if it only tunes anvil's internals or output.
     var refusal: String?
 
+    static let noForks: String = "a network cannot fork another chain"
+
     private static let all: [UnusedAnvilOption] = [
         UnusedAnvilOption(names: [
             "--preserve-historical-states", "--no-cors", "--no-request-size-limit", "--disable-console-log",
@@ -21,11 +23,11 @@ struct UnusedAnvilOption {
             ], hasValue: true),
         UnusedAnvilOption(
             names: [
-                "-f", "--fork-url", "--rpc-url", "--fork-header", "--timeout", "--retries", "--fork-block-number",
+                "--fork-header", "--timeout", "--retries", "--fork-block-number",
                 "--fork-transaction-hash", "--fork-retry-backoff", "--fork-chain-id", "--compute-units-per-second",
                 "--cups", "--no-rate-limit", "--no-rpc-rate-limit", "--no-storage-caching", "--no-fork-node-info",
                 "--no-bal", "--fork-state-by-number",
-            ], refusal: "a network cannot fork another chain"),
+            ], refusal: noForks),
         UnusedAnvilOption(
             names: [
                 "-n", "--network", "--optimism", "--celo", "--tempo", "--monad", "--base", "--odyssey", "--alphanet",

@@ -40,9 +40,14 @@ extension ShardRouter {
         if method == "eth_getTransactionCount", reference == .pending {
             return .quantity(try await pendingNonce(of: account))
         }
-        let (number, block) = try await place(of: account, at: reference)
-        let parameters: [JSONTree] = arguments.values.prefix(position).map(JSONTree.init) + [block]
-        return try await askFinal(number, RPCRequest(method, parameters: parameters))
+        let parameters: [JSONTree] = arguments.values.prefix(position).map(JSONTree.init)
+        return try await readState(method, parameters, at: place(of: account, at: reference))
+    }
+
+    private func readState(_ method: String, _ parameters: [JSONTree], at place: (shard: UInt8, block: JSONTree))
+        async throws(RPCError) -> JSONTree
+    {
+        try await askFinal(place.shard, RPCRequest(method, parameters: parameters + [place.block]))
     }
 
     /// Runs a call where its recipient lives, as the second half of a transaction would.
@@ -73,8 +78,7 @@ extension ShardRouter {
             let isOverridden: Bool =
                 arguments[2]?.object?.members.contains { (try? Address(hex: $0.name)) == sender } ?? false
             if value?.isZero == false, !isOverridden {
-                let balance: JSONTree = try await askFinal(
-                    origin.shard, RPCRequest("eth_getBalance", parameters: [.string(sender.hex), origin.block]))
+                let balance: JSONTree = try await readState("eth_getBalance", [.string(sender.hex)], at: origin)
                 overrides = overrides.setting([sender.hex: ["balance": balance]])
             }
         }
