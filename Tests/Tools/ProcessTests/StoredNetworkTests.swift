@@ -32,6 +32,8 @@ extension Processes {
                 Release(commit: "d302d58", storeVersion: nil, isFixture: false),
                 Release(commit: "1ee8d18", storeVersion: nil, isFixture: false),
                 Release(commit: "7dafa8b", storeVersion: nil, isFixture: false, hasSampleFeature: true),
+                // Its genesis has the entries `shanghai` and `sendersWithCode`.
+                Release(commit: "8403adb", storeVersion: nil, isFixture: false),
             ]
 
             /// Those of `Tests/Stores` run without the fixtures too.
