@@ -274,6 +274,18 @@ class Up(unittest.TestCase):
         self.command("down")
         self.assertEqual(self.command("up", "--like", "anvil").returncode, 1, "the chain id cannot change")
 
+    def test_one_high_tip_does_not_pin_the_gas_price_of_a_default_network(self):
+        rpc = self.up()
+        # Timed blocks would move the transaction out of the 20 blocks that the suggestion is taken from.
+        rpc("evm_setAutomine", True)
+        usual, price = int(rpc("eth_gasPrice"), 16), 10**13
+        # After the first transaction, each one pays what is suggested, as wallets do.
+        for _ in range(5):
+            receipt = rpc("eth_sendTransactionSync", {"from": DEV0, "to": STRANGER, "gasPrice": hex(price)})
+            self.assertEqual(receipt["effectiveGasPrice"], hex(price))
+            price = int(rpc("eth_gasPrice"), 16)
+            self.assertLessEqual(price, usual)
+
 
 def main(description):
     global PROGRAM
