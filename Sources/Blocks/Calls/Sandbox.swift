@@ -39,7 +39,7 @@ public struct Sandbox<Ledger: LedgerReader> {
             under: chain.rules, number: height ?? head.height + 1, timestamp: header.timestamp + 1,
             beneficiary: header.beneficiary, gasLimit: header.gasLimit, baseFeePerGas: baseFee,
             prevRandao: header.prevRandao)
-        var journal = Journal(BlockState(before: head.height + 1, parentHash: head.hash, on: ledger))
+        var journal = Journal(BlockState(before: head.height + 1, parentHash: head.hash, on: ledger, of: chain.fork))
         // The next block begins by writing this down.
         try journal.setStorage(
             SystemAddress.history, Predeploys.historySlot(of: head.height), to: UInt256(head.hash))

@@ -22,6 +22,8 @@ public struct BlockExtension: Hashable, Sendable {
     public var gas = GasTerms()
     /// The cheat codes that this block applies, on a development chain.
     public var cheats = BlockCheats()
+    /// Only in the genesis of a fork, which covers all heights up to this block of the origin.
+    public var pin: Origin.Pin?
     /// The root of the block's access list.
     public var accessListRoot: Hash32
     /// Milliseconds since 1970; strictly above the parent's. The header's timestamp is this in whole seconds.
@@ -37,6 +39,8 @@ public struct BlockExtension: Hashable, Sendable {
     public static let gasVersion: UInt64 = 4
     /// Of any other.
     public static let cheatsVersion: UInt64 = 5
+    /// Of the genesis of a fork. No sealed block may have it.
+    public static let forkVersion: UInt64 = 6
 
     /// That of a block whose council seals the next height too.
     public init(
@@ -91,7 +95,7 @@ public struct BlockExtension: Hashable, Sendable {
 extension BlockExtension: RLPEncodable, RLPDecodable {
     /// [version, hash of the council, access list root, milliseconds]; from version 2 on also the next council, or
     /// an empty list where it is the same, and the version of the rules, or 0 for that of genesis; from 3 on the clock,
-    /// from 4 on the gas, and from 5 on the cheats, unless they are empty.
+    /// from 4 on the gas, and from 5 on the cheats, unless they are empty. The genesis of a fork has its pin instead.
     public func encode(into encoder: inout RLPEncoder) {
         encoder.list { list in
             list.append(version)
@@ -103,6 +107,7 @@ extension BlockExtension: RLPEncodable, RLPDecodable {
             list.append(rulesVersion ?? 0)
             if version >= Self.clockVersion { list.append(clock) }
             if version >= Self.gasVersion { list.append(gas) }
+            if version == Self.forkVersion, let pin { return list.append(pin) }
             if version >= Self.cheatsVersion, !cheats.isEmpty { list.append(cheats) }
         }
     }
@@ -120,7 +125,10 @@ extension BlockExtension: RLPEncodable, RLPDecodable {
             rulesVersion = rules == 0 ? nil : rules
             if version >= Self.clockVersion { clock = try ChainClock(from: &list) }
             if version >= Self.gasVersion { gas = try GasTerms(from: &list) }
-            if version >= Self.cheatsVersion, !list.isAtEnd { cheats = try BlockCheats(from: &list) }
+            // An invalid block may have this version with cheats, and its proof must still decode.
+            var rest: RLPDecoder = list
+            if version == Self.forkVersion, let found = try? Origin.Pin(from: &rest) { (pin, list) = (found, rest) }
+            if version >= Self.cheatsVersion, pin == nil, !list.isAtEnd { cheats = try BlockCheats(from: &list) }
         }
         try list.finish()
     }

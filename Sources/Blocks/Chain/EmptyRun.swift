@@ -18,8 +18,8 @@ public struct EmptyRun: Hashable, Sendable {
 }
 
 extension BlockExtension {
-    /// How many empty blocks follow this one.
-    public var runLength: UInt64 { cheats.run?.count ?? 0 }
+    /// How many empty blocks follow this one. After the genesis of a fork, they stand for the origin's blocks.
+    public var runLength: UInt64 { cheats.run?.count ?? pin?.number ?? 0 }
 
     /// The time of the last height that the block covers.
     public var lastMilliseconds: UInt64 {
@@ -27,7 +27,9 @@ extension BlockExtension {
     }
 
     /// The hash that the next sealed block names as its parent, if this is the extension of the block with `hash`.
-    public func lastHash(ofBlock hash: Hash32) -> Hash32 { EmptyRun.hash(hash, movedBy: Int64(clamping: runLength)) }
+    public func lastHash(ofBlock hash: Hash32) -> Hash32 {
+        pin?.hash ?? EmptyRun.hash(hash, movedBy: Int64(clamping: runLength))
+    }
 }
 
 extension Block {

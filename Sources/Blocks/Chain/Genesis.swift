@@ -118,6 +118,9 @@ public final class Genesis: Sendable {
     /// In ascending order of address, `Predeploys` among them; the slots of each ascend too, and hold no zeros.
     public let accounts: [GenesisAccount]
 
+    /// Nil unless the chain is a fork.
+    public let origin: Origin?
+
     private let header: Header
     /// The hash of block 0, by which nodes know that they are on one chain. Every vote is signed for it.
     public let hash: Hash32
@@ -130,6 +133,7 @@ public final class Genesis: Sendable {
     ) throws(GenesisError) {
         try Genesis.check(rules, gasLimit: gasLimit)
         self.rules = rules
+        origin = rules.origin
         self.council = council
         self.timestampMilliseconds = timestampMilliseconds
         self.gasLimit = gasLimit
@@ -141,7 +145,7 @@ public final class Genesis: Sendable {
         if rules.economy != nil { try SupplySlots.note(&canonical) }
         self.accounts = canonical
         let leaves = self.accounts.map { (key: keccak256($0.address).bytes, value: $0.leaf.rlp) }
-        let blockExtension = Genesis.blockExtension(council, timestampMilliseconds)
+        let blockExtension = Genesis.blockExtension(council, timestampMilliseconds, origin)
         header = Header(
             stateRoot: MerkleTrie.root(of: leaves), number: 0, gasLimit: gasLimit,
             timestamp: timestampMilliseconds / 1_000, extraData: blockExtension.hash.bytes,
@@ -156,13 +160,17 @@ public final class Genesis: Sendable {
     public func block() -> Block {
         Block(
             header: header, transactions: [],
-            extension: Genesis.blockExtension(council, timestampMilliseconds))
+            extension: Genesis.blockExtension(council, timestampMilliseconds, origin))
     }
 
-    private static func blockExtension(_ council: Council, _ timestampMilliseconds: UInt64) -> BlockExtension {
-        BlockExtension(
+    private static func blockExtension(_ council: Council, _ timestampMilliseconds: UInt64, _ origin: Origin?)
+        -> BlockExtension
+    {
+        var blockExtension: BlockExtension = BlockExtension(
             nextCouncilHash: council.hash, accessListRoot: BlockAccessList.empty.root,
             timestampMilliseconds: timestampMilliseconds)
+        if let origin { (blockExtension.version, blockExtension.pin) = (BlockExtension.forkVersion, origin.pin) }
+        return blockExtension
     }
 
     /// Accounts that follow from the rules, whatever a description says of them.

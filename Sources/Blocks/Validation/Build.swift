@@ -52,14 +52,27 @@ public func build<Ledger: LedgerReader>(
 func fillBlock<Ledger: LedgerReader>(
     _ request: BuildRequest, reading ledger: Ledger, on chain: ChainSpec, elapsed: (_ gasUsed: Gas) -> Duration
 ) throws(Ledger.Failure) -> ValidatedBlock {
-    var draft = try BlockDraft(request, reading: ledger, on: chain)
-    for candidate in request.candidates {
-        guard !draft.isFull else { break }
-        guard draft.hasTime(for: candidate, after: elapsed(draft.gasUsed)) else { continue }
-        try draft.appendIfPossible(candidate)
+    var (request, restarts): (BuildRequest, Int) = (request, 0)
+    attempts: while true {
+        var draft = try BlockDraft(request, reading: ledger, on: chain)
+        for (position, candidate) in request.candidates.enumerated() {
+            guard !draft.isFull else { break }
+            guard draft.hasTime(for: candidate, after: elapsed(draft.gasUsed)) else { continue }
+            do throws(Ledger.Failure) { try draft.appendIfPossible(candidate) } catch {
+                guard error.isOfOrigin else { throw error }
+                // It waits for a fork's origin, and must not hold up others. The draft ends within a transaction.
+                restarts += 1
+                let others: [SentTransaction] = request.candidates[position...].filter { $0.sender != candidate.sender }
+                request.candidates[position...] = restarts < draftRestartsMax ? others[...] : []
+                continue attempts
+            }
+        }
+        return try draft.finish(reading: ledger)
     }
-    return try draft.finish(reading: ledger)
 }
+
+/// After so many candidates that wait for a fork's origin, a block ends.
+private let draftRestartsMax: Int = 16
 
 /// A block that grows by a transaction at a time.
 package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
@@ -170,7 +183,7 @@ package struct BlockDraft<Ledger: LedgerReader>: ~Copyable {
     package mutating func finish(reading ledger: Ledger) throws(Ledger.Failure) -> ValidatedBlock {
         let outlook = try execution.close(header, on: chain)
         let effects = execution.finish()
-        return block(with: try BlockOutcome(effects, on: ledger), before: outlook)
+        return block(with: try BlockOutcome(effects, on: ledger, of: chain.fork), before: outlook)
     }
 
     /// The block that says what came of it.

@@ -11,26 +11,36 @@ public struct BlockState<Base: LedgerReader>: StagedProofReader {
     private let base: Base
     private let parentNumber: Height
     private let parentHash: Hash32
+    private let fork: ForkedState?
 
     /// - Parameter number: The block that starts from this state.
-    public init(before number: Height, parentHash: Hash32, on base: Base) {
-        self.base = base
+    public init(before number: Height, parentHash: Hash32, on base: Base, of fork: ForkedState? = nil) {
+        (self.base, self.fork) = (base, fork)
         parentNumber = number &- 1
         self.parentHash = parentHash
     }
 
-    public func account(_ address: Address) throws(Failure) -> Account? { try base.account(address) }
-
-    public func storage(_ address: Address, _ slot: UInt256) throws(Failure) -> UInt256 {
-        try base.storage(address, slot)
+    public func account(_ address: Address) throws(Failure) -> Account? {
+        guard let fork else { return try base.account(address) }
+        return try fork.account(address, in: base)
     }
 
-    public func code(_ hash: Hash32) throws(Failure) -> Bytes { try base.code(hash) }
+    public func storage(_ address: Address, _ slot: UInt256) throws(Failure) -> UInt256 {
+        guard let fork else { return try base.storage(address, slot) }
+        return try fork.storage(address, slot, in: base)
+    }
+
+    public func code(_ hash: Hash32) throws(Failure) -> Bytes {
+        guard let fork else { return try base.code(hash) }
+        return try fork.code(hash, in: base)
+    }
 
     public func hasStorage(_ address: Address) throws(Failure) -> Bool { try base.hasStorage(address) }
 
     public func blockHash(_ number: Height) throws(Failure) -> Hash32 {
-        number == parentNumber ? parentHash : try base.blockHash(number)
+        if number == parentNumber { return parentHash }
+        guard let fork else { return try base.blockHash(number) }
+        return try fork.blockHash(number, in: base)
     }
 
     public func beginStagedProof() throws(Failure) { try base.beginStagedProof() }
@@ -47,7 +57,7 @@ extension BlockExecution {
         self.init(
             in: BlockEnvironment(header, under: chain.rules), policy: TransactionPolicy(chain.rules),
             natives: chain.natives,
-            on: BlockState(before: header.number, parentHash: header.parentHash, on: ledger))
+            on: BlockState(before: header.number, parentHash: header.parentHash, on: ledger, of: chain.fork))
         (gasCapacity, runLength) = (chain.rules.gasCapacity(of: header), cheats.run?.count ?? 0)
         try apply(cheats, of: header)
         try open(with: chain.openingCalls(block, header))

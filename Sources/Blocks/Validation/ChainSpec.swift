@@ -34,6 +34,8 @@ public struct ChainSpec: Sendable {
     public var timekeeper: Timekeeper?
     /// The decisions by which the chain went on from a block of its past.
     public var eras: Eras
+    /// Nil unless the chain is a fork. A node connects it to the origin.
+    public var fork: ForkedState?
 
     /// Who seals the next height, if it is another council.
     public struct Succession: Sendable {
@@ -101,6 +103,7 @@ public struct ChainSpec: Sendable {
         self.closing = closing
         self.succession = succession
         eras = Eras(genesis.identity)
+        fork = ForkedState(genesis)
     }
 
     /// The calls before the first transaction of the block with `header`.

@@ -8,10 +8,16 @@ public protocol LedgerFailure: Error, Sendable {
     /// The bytes stored for `hash` are no trie node, or the leaf at it is no account, or the flat state and the
     /// trie contradict each other. An enum case of this name and shape is enough.
     static func malformedNode(_ hash: Hash32) -> Self
+    /// A value of a fork's origin is not known. An enum case will do here too.
+    static func origin(_ failure: OriginUnavailable) -> Self
+    /// Whether it was made by `origin`.
+    var isOfOrigin: Bool { get }
 }
 
 /// What validation reads: the state after one block, flat for execution and as trie nodes for the new roots.
-public protocol LedgerReader: StagedProofReader, TrieNodeSource where Failure: LedgerFailure {
+///
+/// On a fork, this is only the overlay. `BlockState` shows the whole state.
+public protocol LedgerReader: StagedProofReader, OverlayReader, TrieNodeSource where Failure: LedgerFailure {
     /// The root of the account trie. `account` and `storage` must say what this trie says.
     var stateRoot: Hash32 { get }
 

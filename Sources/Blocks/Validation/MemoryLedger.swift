@@ -43,7 +43,7 @@ public struct MemoryLedger: LedgerReader, Sendable {
     ///
     /// - Precondition: The block was validated or built on this very state.
     public mutating func apply(_ block: ValidatedBlock) {
-        apply(block.changes, Settlement(accountTrie: block.accountTrie, storageTries: block.storageTries))
+        apply(block.storedChanges, Settlement(accountTrie: block.accountTrie, storageTries: block.storageTries))
     }
 
     /// Moves on to the state after a block of any chain that was executed on this very state.

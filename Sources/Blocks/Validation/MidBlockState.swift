@@ -19,10 +19,9 @@ public final class MidBlockState<Base: LedgerReader, List: AccessListReader>: St
     /// - Parameters:
     ///   - index: The transaction's own in the list; what is below it has happened.
     ///   - header: The block's.
-    public init(at index: BlockAccessIndex, in header: Header, under rules: ChainRules, after base: Base, _ list: List)
-    {
-        deletesStorage = rules.hardfork == .shanghai
-        self.base = BlockState(before: header.number, parentHash: header.parentHash, on: base)
+    public init(at index: BlockAccessIndex, in header: Header, on chain: ChainSpec, after base: Base, _ list: List) {
+        deletesStorage = chain.rules.hardfork == .shanghai
+        self.base = BlockState(before: header.number, parentHash: header.parentHash, on: base, of: chain.fork)
         self.list = list
         self.index = index
     }

@@ -15,6 +15,7 @@ public final class RecordingLedger<Base: LedgerReader>: LedgerReader {
     private var recorded: Set<Hash32> = []
     private var preimages: [Bytes] = []
     private var stagedProof: [Bytes] = []
+    private var originRecords: [OriginKey: OriginRecord] = [:]
     /// Nil if the witness may have any size.
     private var weight: WitnessWeight?
 
@@ -56,6 +57,19 @@ public final class RecordingLedger<Base: LedgerReader>: LedgerReader {
 
     public func node(_ hash: Hash32, at path: TriePath, in owner: Hash32?) throws(Failure) -> Bytes {
         try record(try base.node(hash, at: path, in: owner), hash)
+    }
+
+    public func originRecord(_ key: OriginKey, of fork: ForkedState, signed: Bool) throws(Failure) -> OriginRecord {
+        if let known = originRecords[key] { return known }
+        let found: OriginRecord = try base.originRecord(key, of: fork, signed: true)
+        if let evidence = found.evidence { _ = try record(evidence, keccak256(evidence)) }
+        originRecords[key] = found
+        return found
+    }
+
+    public func originCode(_ hash: Hash32, of fork: ForkedState) throws(Failure) -> Bytes? {
+        guard let code = try base.originCode(hash, of: fork) else { return nil }
+        return try record(code, hash)
     }
 
     public func beginStagedProof() throws(Failure) {

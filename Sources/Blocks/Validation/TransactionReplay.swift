@@ -76,7 +76,7 @@ public func replay<Ledger: LedgerReader, List: AccessListReader>(
     on chain: ChainSpec
 ) throws(MidBlockFailure<Ledger.Failure>) -> TransactionReplay {
     var journal = Journal(
-        MidBlockState(at: subject.accessIndex, in: subject.header, under: chain.rules, after: ledger, list))
+        MidBlockState(at: subject.accessIndex, in: subject.header, on: chain, after: ledger, list))
     let context = TransactionContext(of: subject, on: chain)
     do throws(ValidationFailure<MidBlockFailure<Ledger.Failure>>) {
         let outcome = try runTransaction(
@@ -93,7 +93,7 @@ public func replay<Ledger: LedgerReader, List: AccessListReader>(
     on chain: ChainSpec, tracer: inout some Tracer
 ) throws(MidBlockFailure<Ledger.Failure>) -> TransactionReplay {
     var journal = Journal(
-        MidBlockState(at: subject.accessIndex, in: subject.header, under: chain.rules, after: ledger, list))
+        MidBlockState(at: subject.accessIndex, in: subject.header, on: chain, after: ledger, list))
     let context = TransactionContext(of: subject, on: chain)
     do throws(ValidationFailure<MidBlockFailure<Ledger.Failure>>) {
         let outcome = try runTransaction(

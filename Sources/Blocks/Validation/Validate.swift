@@ -91,7 +91,7 @@ private func checkExecution<Ledger: LedgerReader>(
     }
     let outcome: BlockOutcome
     do throws(Ledger.Failure) {
-        outcome = try BlockOutcome(effects, on: ledger)
+        outcome = try BlockOutcome(effects, on: ledger, of: chain.fork)
     } catch {
         throw .unreadable(error)
     }
@@ -138,7 +138,7 @@ public func execute<Ledger: LedgerReader>(
 ) throws(ValidationFailure<Ledger.Failure>) -> BlockOutcome {
     let effects = try effects(of: block, from: senders, reading: ledger, on: chain)
     do throws(Ledger.Failure) {
-        return try BlockOutcome(effects, on: ledger)
+        return try BlockOutcome(effects, on: ledger, of: chain.fork)
     } catch {
         throw .unreadable(error)
     }
@@ -167,6 +167,8 @@ public struct BlockOutcome: Sendable {
     public let receipts: [Receipt]
     public let senders: [Address]
     public let changes: StateChanges
+    /// What a ledger stores: `changes`, or on a fork what they do to its overlay.
+    public let storedChanges: StateChanges
     public let accessList: BlockAccessList
     public let accountTrie: TrieUpdate
     public let storageTries: [StorageTrieUpdate]
@@ -175,12 +177,15 @@ public struct BlockOutcome: Sendable {
     public var stateRoot: Hash32 { accountTrie.root }
 
     /// - Parameter ledger: The state before the block.
-    package init<Ledger: LedgerReader>(_ effects: BlockEffects, on ledger: Ledger) throws(Ledger.Failure) {
-        let (settled, settlement) = try settleBlock(effects.changes, on: ledger)
+    package init<Ledger: LedgerReader>(_ effects: BlockEffects, on ledger: Ledger, of fork: ForkedState?)
+        throws(Ledger.Failure)
+    {
+        let stored: StateChanges? = try fork?.overlayChanges(effects.changes, in: ledger)
+        let (settled, settlement) = try settleBlock(stored ?? effects.changes, on: ledger)
         gasUsed = effects.gasUsed
         receipts = effects.receipts
         senders = effects.senders
-        changes = settled
+        (changes, storedChanges) = (fork == nil ? settled : effects.changes, settled)
         accessList = effects.accessList
         remarks = effects.remarks
         accountTrie = settlement.accountTrie

@@ -24,6 +24,7 @@ public struct ValidatedBlock: Sendable {
     /// The sender of each transaction.
     public var senders: [Address] { outcome.senders }
     public var changes: StateChanges { outcome.changes }
+    public var storedChanges: StateChanges { outcome.storedChanges }
     /// What its contracts have told the node's operator.
     public var remarks: [ContractRemark] { outcome.remarks }
     /// What each transaction read and wrote; its root is in the block's extension.

@@ -10,12 +10,17 @@ public import Trie
 public struct WitnessLedger: LedgerReader, Sendable {
     public private(set) var stateRoot: Hash32
     private var preimages: [Hash32: Bytes] = [:]
+    /// The items that claim to be values of a fork's origin, by key. They are verified when they are read.
+    private var originItems: [Bytes: [Bytes]] = [:]
 
     /// - Parameter witness: In any order. Nothing in it is believed: each is looked up by its own hash.
     public init(root: Hash32, witness: [Bytes]) {
         stateRoot = root
         preimages.reserveCapacity(witness.count)
-        for preimage in witness { preimages[keccak256(preimage)] = preimage }
+        for preimage in witness {
+            preimages[keccak256(preimage)] = preimage
+            if let key = OriginRecord.keyBytes(of: preimage) { originItems[key, default: []].append(preimage) }
+        }
     }
 
     /// What the same preimages say of another state.
@@ -45,6 +50,16 @@ public struct WitnessLedger: LedgerReader, Sendable {
         guard let code = preimages[hash] else { throw .missing(hash) }
         return code
     }
+
+    public func originRecord(_ key: OriginKey, of fork: ForkedState, signed: Bool) throws(StateGap) -> OriginRecord {
+        // A cheat code can set code that looks like one.
+        for item in originItems[key.bytes] ?? [] {
+            if let record = OriginRecord(verifying: item, of: fork.origin) { return record }
+        }
+        throw .origin(OriginUnavailable("no value of \(key) that the fork's key has signed"))
+    }
+
+    public func originCode(_ hash: Hash32, of fork: ForkedState) throws(StateGap) -> Bytes? { preimages[hash] }
 
     public func node(_ hash: Hash32, at path: TriePath, in owner: Hash32?) throws(StateGap) -> Bytes {
         guard let node = preimages[hash] else { throw .missing(hash) }

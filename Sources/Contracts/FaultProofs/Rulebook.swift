@@ -31,9 +31,9 @@ struct Rulebook {
             return BlockFault(
                 rule: .number, expected: "\(accusation.height), the height that was signed", found: "\(header.number)")
         }
-        if header.number == 1, header.parentHash != chain.genesis.hash {
+        if header.number == chain.genesis.height + 1, header.parentHash != chain.genesis.lastHash {
             return BlockFault(
-                rule: .parentHash, expected: "genesis \(chain.genesis.hash)", found: "\(header.parentHash)")
+                rule: .parentHash, expected: "genesis \(chain.genesis.lastHash)", found: "\(header.parentHash)")
         }
         if let recovery = chain.eras.recovery(beginningAt: header.number),
             header.parentHash != recovery.block

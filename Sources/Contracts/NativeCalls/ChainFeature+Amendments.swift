@@ -13,7 +13,7 @@ extension ChainFeature {
 
     /// Entries without contracts that a chain has only if its manifest asks for them.
     static let options: [ChainFeature] =
-        [amendment(FeatureEntry.sendersWithCode.name)]
+        [amendment(FeatureEntry.sendersWithCode.name), amendment(Origin.featureName) { $0.forkProblem }]
         + Hardfork.allCases.compactMap(\.entry).map { entry in amendment(entry.name) { $0.hardforkProblem } }
 
     private static func amendment(

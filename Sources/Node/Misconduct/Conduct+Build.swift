@@ -35,7 +35,7 @@ extension Conduct {
         }
         do throws(Ledger.Failure) {
             let (effects, successors) = try run.finish(draft.header, &draft.execution)
-            return draft.block(with: try BlockOutcome(effects, on: ledger), before: successors)
+            return draft.block(with: try BlockOutcome(effects, on: ledger, of: chain.fork), before: successors)
         } catch {
             throw .unreadable(error)
         }

@@ -60,7 +60,7 @@ public struct Conduct: Hashable, Sendable {
         let outcome: BlockOutcome
         do throws(Ledger.Failure) {
             let effects = try run.finish(block.header, &execution).effects
-            outcome = try BlockOutcome(effects, on: ledger)
+            outcome = try BlockOutcome(effects, on: ledger, of: chain.fork)
         } catch {
             throw .unreadable(error)
         }

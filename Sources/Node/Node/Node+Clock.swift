@@ -25,7 +25,7 @@ extension Node {
     }
 
     private var headClockOffset: Int64 {
-        tail.height == 0 ? settings.initialClockOffset : tail.extension.cheats.clockOffset
+        tail.header.number == 0 ? settings.initialClockOffset : tail.extension.cheats.clockOffset
     }
 
     /// `BlockCheats.clockOffset` after these overrides.

@@ -61,12 +61,13 @@ extension Node {
         guard let known = recollection else { return }
         guard !isRanger else { return recollectUnseated(known) }
         guard takesPart, consensus.height == tail.height + 1 else { return }
-        if recollection?.noteLoss() == true { note(.votesLost) }
+        let start: Height = genesis.height
+        if recollection?.noteLoss(above: start) == true { note(.votesLost) }
         if let last = known.silentThrough, tail.height >= last { return speak(recalling: [], from: 0) }
         guard tail.height >= known.head, now >= Self.recallPatience, !sync.isFetching || now >= Self.fetchPatience
         else { return }
         let told = otherMembers.count(where: known.hasAnswer)
-        let isBeginning = tail.height == 0 && known.silentThrough == nil
+        let isBeginning = tail.header.number == 0 && known.silentThrough == nil
         if told == otherMembers.count {
             speakWithMemory()
         } else if told + 1 >= nextCouncil.whole.quorum {
@@ -95,7 +96,7 @@ extension Node {
     private mutating func speakWithMemory() {
         let heard = ranger.archive.votes(at: tail.height + 1)
         let own = (heard + ranger.archive.votes(at: tail.height + 2)).filter { $0.validator == address }
-        if tail.height == 0, own.isEmpty { return speak(recalling: [], from: 0) }
+        if tail.header.number == 0, own.isEmpty { return speak(recalling: [], from: 0) }
         // One liar cannot lure us into a round where nobody else is.
         let reached = nextCouncil.members
             .map { member in heard.filter { $0.validator == member.address }.map(\.vote.round).max() ?? 0 }

@@ -18,7 +18,7 @@ extension Node {
 
     /// Who agrees on the block at `height`; nil above the head's successor.
     public func committee(at height: Height) -> Committee? {
-        guard height >= 1, height <= tail.height + 1 else { return nil }
+        guard height > genesis.height, height <= tail.height + 1 else { return nil }
         // Below the whole council the draw depends on the parent, which only the disk knows for old heights.
         guard height == tail.height + 1 || council(at: height).isItsOwnCommittee(sizeMax: rules.committeeSizeMax) else {
             return nil

@@ -28,8 +28,8 @@ struct Recollection: Sendable {
     }
 
     /// Returns true once, as soon as votes may have been lost. At the beginning of a chain none were.
-    mutating func noteLoss() -> Bool {
-        guard !isNoted, head > 0 || silentThrough != nil else { return false }
+    mutating func noteLoss(above genesis: Height) -> Bool {
+        guard !isNoted, head > genesis || silentThrough != nil else { return false }
         isNoted = true
         return true
     }

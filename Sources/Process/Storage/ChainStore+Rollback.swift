@@ -24,9 +24,10 @@ extension ChainStore {
         try writeHeld()
         try flushState(isMoreComing: true)
         let own = try self.eras(of: eras.genesis)
-        let target = try own.lastShared(with: eras, head: head.height) { (height) throws(StorageError) in
+        let shared = try own.lastShared(with: eras, head: head.height) { (height) throws(StorageError) in
             try view.hash(at: height)
         }
+        let target: Height = max(shared, try view.pin()?.number ?? 0)
         let left = try readBlocks(above: target)
         guard let newHead = try view.head(endingAt: target) else { throw view.missing("block \(target)") }
         var (contracts, followed): (Set<Address>, [Block]) = ([], [])

@@ -12,7 +12,7 @@ extension StateStore {
         guard lacksCheckpoints else { return }
         // Where the chain has gone back, what lies between is not known any more.
         guard let lowest = try tables.trieHistory.checkpoint(from: 0), lowest.height > 0,
-            lowest.moment == lowest.height
+            lowest.moment == lowest.height, try view(upTo: height).pin() == nil
         else {
             lacksCheckpoints = false
             return

@@ -34,7 +34,7 @@ extension ChainStore {
         let lock = try lock(path)
         let database = try Database(path: path, mode: .owner)
         if try isEmpty(database) {
-            try create(database, identity, GenesisState(genesis)) { (tables) throws(StorageError) in
+            try create(database, identity, GenesisState(genesis), at: genesis.height) { (tables) throws(StorageError) in
                 try tables.blocks.insert(genesis.block(), certificate: nil, receipts: [], senders: [])
             }
         }
@@ -73,8 +73,10 @@ extension ChainStore {
     }
 
     /// Makes tables, block 0 and its state, in one transaction.
+    ///
+    /// - Parameter height: The last one that block 0 covers.
     static func create(
-        _ database: Database, _ identity: ChainIdentity, _ state: GenesisState,
+        _ database: Database, _ identity: ChainIdentity, _ state: GenesisState, at height: Height = 0,
         writeBlock: (Tables) throws(StorageError) -> Void
     ) throws(StorageError) {
         try database.execute(Schema.ownerPragmas)
@@ -85,9 +87,9 @@ extension ChainStore {
             try tables.meta.set(.schemaVersion, UInt64(Schema.version))
             try tables.meta.set(.chainID, identity.chainID)
             try tables.meta.set(.genesisHash, identity.genesis.hex)
-            try tables.meta.set(.stateHeight, 0)
+            try tables.meta.set(.stateHeight, height)
             try tables.meta.set(.stateRoot, state.settlement.stateRoot.hex)
-            try tables.trieHistory.writeCheckpoint(at: 0, root: state.settlement.stateRoot)
+            try tables.trieHistory.writeCheckpoint(at: height, root: state.settlement.stateRoot)
             try writeBlock(tables)
             try write(state, to: tables)
         }

@@ -19,7 +19,7 @@ final class RecentBlock: Sendable {
 
     convenience init(_ block: ValidatedBlock) {
         self.init(
-            block.number, block.block.transactions, block.changes,
+            block.number, block.block.transactions, block.storedChanges,
             Settlement(accountTrie: block.accountTrie, storageTries: block.storageTries),
             runLength: block.block.extension.runLength)
     }

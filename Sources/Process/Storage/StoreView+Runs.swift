@@ -23,8 +23,15 @@ extension StoreView {
         try head(at: height)?.extension.cheats.overrides ?? []
     }
 
+    /// Nil unless the chain is a fork.
+    func pin() throws(StorageError) -> Origin.Pin? {
+        try row(at: 0).flatMap { try? BlockExtension(rlp: $0.extension) }?.pin
+    }
+
     func height(ofDerivedBlock hash: Hash32) throws(StorageError) -> Height? {
-        guard let first = try tables.blocks.height(ofHashNear: hash), let run = try run(from: first) else { return nil }
+        guard let first = try tables.blocks.height(ofHashNear: hash), let run = try run(from: first) else {
+            return try pin().flatMap { $0.hash == hash ? $0.number : nil }
+        }
         let distance = run.hash.word3 &- hash.word3
         return distance < run.extension.runLength ? run.height - distance : nil
     }

@@ -83,6 +83,7 @@ public struct StoreView {
 
     public func hash(at height: Height) throws(StorageError) -> Hash32? {
         guard height <= headHeight else { return nil }
+        if height == 0, let pin = try pin(), pin.number == 0 { return pin.hash }
         if let hash = try tables.blocks.hash(at: height) { return hash }
         return try run(containing: height)?.hash(at: height)
     }

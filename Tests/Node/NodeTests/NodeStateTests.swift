@@ -188,7 +188,7 @@ import Validation
         var recollection = Recollection(silentThrough: nil)
         let noted = [0, 5, 3].map { (head: Height) in
             recollection.addAnswer(from: .zero, head: head)
-            return recollection.noteLoss()
+            return recollection.noteLoss(above: 0)
         }
         #expect(noted == [false, true, false])
         #expect(recollection.head == 5)

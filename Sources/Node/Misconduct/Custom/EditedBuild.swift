@@ -37,9 +37,10 @@ struct EditContext: Sendable {
                 ).truncatedToUInt64
             extensionEdits["timestampMilliseconds"] = .set(UInt256(request.timestampMilliseconds))
         }
+        let state: BlockState<Ledger> = honest.parentState(in: ledger, on: chain)
         for edit in definition.conduct.state where edit.record == .override {
             for change in try edit.changes(
-                account: ledger.account(edit.address), storage: { try ledger.storage(edit.address, $0) })
+                account: state.account(edit.address), storage: { try state.storage(edit.address, $0) })
             {
                 request.overrides.insert(
                     Override(id: injection.height << 16 &+ UInt64(request.overrides.count), change),
@@ -85,13 +86,14 @@ struct EditContext: Sendable {
             (SentTransaction($0, from: $1), false)
         }
         let pending: OverriddenState = OverriddenState(request.overrides)
+        let state: BlockState<Ledger> = request.parentState(in: ledger, on: chain)
         var insertions: Int = 0
         for edit in definition.transactions {
             guard edit.operation == .remove || edit.operation == .change else {
                 let first: Int = min(edit.position ?? insertions, list.count)
                 for position in first..<first + edit.copies {
                     let sent: SentTransaction = try edit.inserted(in: self) { sender in
-                        try (pending.account(sender, before: ledger.account(sender)) { false }?.nonce ?? 0)
+                        try (pending.account(sender, before: state.account(sender)) { false }?.nonce ?? 0)
                             &+ UInt64(list[..<position].count { $0.sent.sender == sender })
                     }
                     list.insert((sent, true), at: position)
@@ -112,5 +114,11 @@ struct EditContext: Sendable {
         }
         request.candidates = list.map(\.sent)
         return Set(list.indices.filter { list[$0].isForced })
+    }
+}
+
+extension BuildRequest {
+    fileprivate func parentState<Ledger: LedgerReader>(in ledger: Ledger, on chain: ChainSpec) -> BlockState<Ledger> {
+        BlockState(before: ancestry.height, parentHash: ancestry.parentHash, on: ledger, of: chain.fork)
     }
 }

@@ -40,6 +40,10 @@ public enum StorageError: LedgerFailure, DiskFailure, Hashable {
     case unknownCode(Hash32)
     /// More of this than the limit allows.
     case tooMany(String, countMax: Int)
+    /// A value of a fork's origin is not known.
+    case origin(OriginUnavailable)
+
+    public var isOfOrigin: Bool { if case .origin = self { true } else { false } }
 
     public var description: String {
         switch self {
@@ -86,6 +90,8 @@ public enum StorageError: LedgerFailure, DiskFailure, Hashable {
             "no code with hash \(hash.hex)"
         case .tooMany(let what, let countMax):
             "more than \(countMax.grouped) \(what)"
+        case .origin(let failure):
+            failure.description
         }
     }
 
