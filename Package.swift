@@ -265,6 +265,13 @@ let featureServices: [Target] = [
             "RPCServer", "EthRPC", "Configuration", "ChainClient", "NodeHost", "ServiceHost", .nio, .nioPosix,
             .nioHTTP1, .nioWebSocket,
         ]),
+    shell(
+        "ForkService",
+        uses: [
+            "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "Calls",
+            "ChainAccess", "Storage", "RPCServer", "ToolProfiles", "EthRPC", "Configuration", "ChainClient", "NodeHost",
+            .logging,
+        ]),
 ]
 
 // Many nodes, simulated or as processes, what befalls them, and the program that people start.
@@ -412,9 +419,15 @@ let featureCommands: [Target] = [
     shell(
         "GatewayCommands",
         uses: [
-            "Waiting", "Primitives", "JSON", "RPCServer", "Configuration", "ChainClient", "NodeHost", "ServiceHost",
-            "GatewayService", "Launcher", "Commands", .arguments,
+            "Waiting", "Primitives", "JSON", "Chain", "RPCServer", "Configuration", "ChainClient", "NodeHost",
+            "ServiceHost", "GatewayService", "Launcher", "Commands", .arguments,
         ], excluding: ["Dashboard"]),
+    shell(
+        "ForkCommands",
+        uses: [
+            "Primitives", "JSON", "Chain", "Configuration", "ChainClient", "NodeHost", "ForkService", "Launcher",
+            "Commands", .arguments,
+        ]),
     shell(
         "ShardCommands",
         uses: [
@@ -431,7 +444,7 @@ let executable: [Target] = [
         "NodeCommand", in: "Sources/NodeCommand",
         uses: [
             "Commands", "EconomyCommands", "ChildChainCommands", "BridgeCommands", "CourtCommands", "ChannelCommands",
-            "PlasmaCommands", "ReserveCommands", "GatewayCommands", "ShardCommands",
+            "PlasmaCommands", "ReserveCommands", "GatewayCommands", "ForkCommands", "ShardCommands",
         ])
 ]
 
@@ -788,7 +801,7 @@ extension [SwiftSetting] {
         // These wait for nodes or people, and optimizing would make their build four times as long.
         let waiting = ["Configuration", "ClientProfiles", "Lab", "Scenarios", "Launcher", "LabRunner", "Examples"]
         // These handle thousands of messages a second.
-        let busy = ["ServiceHost", "ChannelService", "PlasmaService", "ShardService", "GatewayService"]
+        let busy = ["ServiceHost", "ChannelService", "PlasmaService", "ShardService", "GatewayService", "ForkService"]
         let isIdleService = module.hasSuffix("Service") && !busy.contains(module)
         if waiting.contains(module) || module.hasSuffix("Commands") || isIdleService {
             release += ["-Onone"]

@@ -4,10 +4,13 @@ import ChildChainCommands
 import Commands
 import CourtCommands
 import EconomyCommands
+import ForkCommands
 import GatewayCommands
 import PlasmaCommands
 import ReserveCommands
 import ShardCommands
 
 /// The features of the program. This list and Package.swift are the only places outside a feature's folder that name it.
-let features: [Feature] = [.economy, .childChains, .bridge, .court, .channels, .plasma, .reserve, .shards, .gateway]
+let features: [Feature] = [
+    .economy, .childChains, .bridge, .court, .channels, .plasma, .reserve, .shards, .gateway, .fork,
+]

@@ -45,6 +45,16 @@ export interface StartOptions {
   blockBaseFeePerGas?: number | bigint;
   codeSizeLimit?: number;
   hardfork?: string;
+  /** Continue from a block of the chain at this URL. */
+  forkUrl?: string;
+  /** Default: the latest. A negative number counts back. */
+  forkBlockNumber?: number | bigint;
+  /** Headers for the origin, such as "Authorization: Bearer TOKEN". */
+  forkHeader?: readonly string[];
+  /** A file for the origin's values, in place of the shared cache. */
+  forkCache?: string;
+  /** Never connect to the origin. What is not cached is an error. */
+  offline?: boolean;
   /** Further arguments for `firetower anvil`, such as `["--disable-code-size-limit"]`. */
   args?: readonly string[];
   /** How long to wait for the network, in milliseconds. Default: 60000. */

@@ -16,6 +16,8 @@ const DEFAULT_TIMEOUT = 60_000;
 // A longer delay makes setTimeout fire at once.
 const TIMEOUT_MAX = 2 ** 31 - 1;
 
+const SECRET_OPTION = /^(-f|--fork-url|--rpc-url|--fork-header)$/;
+
 // The shell becomes the program. It leaves a subshell that sends SIGTERM to their process group when the standard input
 // closes. Unlike an exit handler, this also works if Node.js is killed or a worker thread is terminated.
 const GUARD = `
@@ -53,7 +55,11 @@ function launch(words) {
 /** @param {string[]} words @param {Outcome} outcome */
 function failure(words, { code, signal, stdout, stderr }) {
   const end = signal ? `was ended by ${signal}` : `exited with code ${code}`;
-  return new FiretowerError(`firetower ${words.join(" ")} ${end}:\n${stdout}${stderr}`, { exitCode: code, stdout, stderr });
+  // The URL and the headers of a fork's origin may hold keys, and test reports are often public.
+  const command = words
+    .map((word, index) => (SECRET_OPTION.test(words[index - 1]) ? "…" : word))
+    .map((word) => (SECRET_OPTION.test(word.split("=")[0]) ? word.replace(/=.*/s, "=…") : word));
+  return new FiretowerError(`firetower ${command.join(" ")} ${end}:\n${stdout}${stderr}`, { exitCode: code, stdout, stderr });
 }
 
 /**

@@ -45,6 +45,7 @@ FEATURES = {
         "FollowerTests", "SealsTests", "ProcessTests.FollowProgramTests",
         "ProcessTests.Processes/`Following a council`", "follow-recordings",
     ],
+    "fork": ["forks", "fork-origins", "fork-recordings"],
     "gateway": ["gateway-faults", "gateway-chaos"],
     "health": ["HealthTests"],
     "launcher": [
@@ -90,5 +91,5 @@ SECOND_TIER: list[str] = [
     "dashboard-incidents", "web3-clients", "court-tasks", "shard-clients",
     # Searches, load and long scenarios. Each of these features has other tests on real processes in the first tier.
     "gateway-chaos", "random-faults", "soak-step", "child-chain-clients", "economy-clients", "court-dogecoin", "bridge-contracts",
-    "bridge-deployment",
+    "bridge-deployment", "fork-origins", "fork-recordings",
 ]

@@ -161,6 +161,7 @@ class Plan:
         web3 = ["web3_transfers", "vyper_erc20", "shuffled", "pool", "web3_tools", "web3_websocket", "roots", "page"]
         shard_basics = ["transfers_arrive", "token_works_while_it_moves", "klay_leaves_from_any_shard"]
         bridge, frameworks = "Tests/Clients/bridge_command.py", "Tests/Clients/frameworks.py"
+        forks, usdc = "Tests/Clients/forks.py", "Mainnet.test_a_forged_usdc_balance_is_proven_without_origin_or_cache"
         return [
             client("web3-clients", STEPS, "run_clients", "{}", *web3, installs=["chromium"]),
             client("web3-basics", STEPS, "run_clients", "{}", "web3_transfers", "web3_tools", "web3_websocket"),
@@ -202,6 +203,9 @@ class Plan:
             client("klaytn-signing", PYTHON, "Tests/Clients/klaytn_signing.py"),
             client("anvil", *with_program("Tests/Clients/anvil.py")),
             client("anvil-compatibility", *with_program("Tests/Clients/anvil_compatibility.py")),
+            client("forks", *with_program(forks, "History", "Cache", "Network", usdc)),
+            client("fork-origins", *with_program(forks, "BadOrigin")),
+            client("fork-recordings", *with_program(forks, "Mainnet")),
             client("barriers", *with_program("Tests/Clients/barriers.py")),
             client("custom-faults", *with_program("Tests/Clients/custom_faults.py")),
             client("random-faults", *with_program("Tests/Clients/random_faults.py")),

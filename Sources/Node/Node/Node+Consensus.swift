@@ -139,6 +139,8 @@ extension Node {
             timestampMilliseconds: orders?.timestamp ?? timestamp(ofBlockWith: cheats), timeMax: settings.timeouts.base,
             rulesVersion: dueRulesVersion)
         (request.overrides, request.clockOffset) = (cheats.overrides, cheats.clockOffset)
+        // What a requested block holds must not depend on the speed of the machine.
+        if cheats.overrides.last?.isMining == true { request.timeMax = nil }
         guard !next.isFull, cheats.run == nil else { return request }
         if let batch = nextReplay {
             // They have fitted into a block before, and leaving one out would change the order.

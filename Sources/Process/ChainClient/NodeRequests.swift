@@ -16,6 +16,7 @@ extension RPCRequest {
     package static var poolStatus: RPCRequest { RPCRequest("txpool_status") }
     package static var injections: RPCRequest { RPCRequest("testnet_injections") }
     package static var cancelInjections: RPCRequest { RPCRequest("testnet_callOff") }
+    package static var forkStatus: RPCRequest { RPCRequest("fork_status") }
     package static var mine: RPCRequest { RPCRequest("evm_mine") }
     package static var currentRound: RPCRequest { RPCRequest("council_roundSummary") }
 

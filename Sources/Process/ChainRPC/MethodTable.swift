@@ -29,17 +29,17 @@ private func methodTable(_ context: RPCContext, testnet: (any TestnetService)?) 
     if case .ethereum(let rules) = context.profile.rules { table += testingMethods(context, under: rules) }
     if let testnet { table += testnetMethods(context, testnet) }
     if let eras = context.eras { table += snapshotMethods(context, eras) + eraMethods(context, eras) }
-    var unsupported: [RPCMethod] = []
+    var hasCheatCodes: Bool = false
     if case .own(let chain) = context.profile.rules, chain.rules.isForDevelopment {
         table += developmentMethods(context)
         table += anvilAliases(of: table)
-        unsupported = unsupportedCheatCodes(besides: table)
+        hasCheatCodes = true
     }
     if let network = context.network { table += networkMethods(network, commanding: testnet != nil) }
-    table += context.featureMethods
+    table = context.adapted(table + context.featureMethods)
     table += discoveryMethods(documenting: table, as: Vocabulary.api(version: context.clientVersion))
     // rpc.discover lists only the methods that work.
-    return table + unsupported
+    return table + (hasCheatCodes ? unsupportedCheatCodes(besides: table) : [])
 }
 
 extension Dispatcher {

@@ -21,11 +21,28 @@ extension RPCServer {
         return try await start(
             options, dispatcher: Dispatcher(context, testnet: testnet),
             status: NodeStatusReports(context: context, webSocketPort: configuration.webSocketPort),
-            subscriptions: context.subscriptions
-        ) { sink in
-            let feed = EventFeed(context: context, sink: sink)
-            feed.begin(reading: events)
-            return feed
-        }
+            subscriptions: context.subscriptions, startFeed: context.startFeed)
+    }
+
+    /// Makes a suspended server serve this chain. Its addresses and limits stay as they were.
+    package func resume(
+        _ configuration: RPCConfiguration, chain: any ChainReader, node: any NodeService, events: EventHub,
+        testnet: (any TestnetService)?
+    ) {
+        var configuration: RPCConfiguration = configuration
+        configuration.subscriptions = subscriptions as? Subscriptions<Topic>
+        let context = RPCContext(configuration: configuration, chain: chain, node: node, events: events)
+        resume(
+            dispatcher: Dispatcher(context, testnet: testnet),
+            status: NodeStatusReports(context: context, webSocketPort: configuration.webSocketPort),
+            startFeed: context.startFeed)
+    }
+}
+
+extension RPCContext {
+    fileprivate func startFeed(_ sink: NotificationSink) -> any NotificationSource {
+        let feed: EventFeed = EventFeed(context: self, sink: sink)
+        feed.begin(reading: events)
+        return feed
     }
 }

@@ -93,6 +93,12 @@ public struct TestnetManifest: Hashable, Sendable {
     /// A later version of the chain's rules, which the council takes up at a height; nil: none.
     public var rulesChange: RulesChange?
     public var emulation = ToolEmulation()
+    /// Nil unless the chain is a fork.
+    public var fork: ForkSettings?
+    /// Nil until the origin of the fork was asked.
+    public var pinned: PinnedFork?
+    /// The keys that options have set.
+    package var optionKeys: Set<String> = []
     /// The keys that its file names, as they stand there: what is asked of a network that exists already.
     public private(set) var document: [String: JSONTree] = [:]
 
@@ -114,7 +120,7 @@ public struct TestnetManifest: Hashable, Sendable {
         "logLevel", "allowFaultInjection", "limits", "rpcHost", "rpcHostNames", "rpcOrigins", "unlockAccounts",
         "allowUnprotected", "recoverByItself", "rulesChange", "hosts", "development", "codeBytesMax",
         "economy", "children", "parent", "parentNode", "klaytnTransactions", "court", "rangersChallenge", "features",
-        "shards", "validators", "hardfork", "timestamp",
+        "shards", "validators", "hardfork", "timestamp", "fork",
     ]
 
     /// Reads `file` over the defaults.
@@ -161,6 +167,9 @@ public struct TestnetManifest: Hashable, Sendable {
         chainID = try root["chainId"].present?.unsigned(Self.chainIDs) ?? chainID
         hardfork = try root["hardfork"].present?.choice(Hardfork.self) ?? hardfork
         timestamp = try root["timestamp"].present?.unsigned(0...Override.timestampMax)
+        fork = try root["fork"].present.map(ForkSettings.init)
+        // Networks keep the document, also in their snapshots, and the URL may hold a key.
+        self.document["fork"] = nil
         try readEconomy(root)
         logLevel = try root["logLevel"].present?.choice(LogLevel.self) ?? logLevel
         allowFaultInjection = try root["allowFaultInjection"].present?.bool() ?? allowFaultInjection
@@ -202,6 +211,12 @@ public struct TestnetManifest: Hashable, Sendable {
                 "code of at most \(Genesis.encodedCodeBytesMax.grouped) bytes (EIP-170) at \(account.address)")
         }
     }
+
+    /// Whether the file or an option has set this key.
+    package func isChosen(_ key: String) -> Bool { document[key] != nil || optionKeys.contains(key) }
+
+    /// The time of block 0, if it is set. On a fork the pinned second is over, so that the next block is later.
+    package var startMilliseconds: UInt64? { timestamp.map { $0 * 1_000 + ($0 == pinned?.origin.timestamp ? 999 : 0) } }
 
     /// The name of the k-th node, from 0, the council first.
     public func nodeName(_ k: Int) -> String { k < council ? "cn\(k + 1)" : "rn\(k - council + 1)" }

@@ -92,6 +92,12 @@ extension TestnetManifest {
         if document["accounts"] == nil { accounts = tool.profile.accounts }
     }
 
+    /// Raises the gas of calls to a block's, as the tools have it.
+    package mutating func allowCallsOfBlockSize() {
+        guard emulation.tool != nil, gasLimit > limits[.callGasMax] ?? NodeLimit.callGasMax.usual else { return }
+        limits[.callGasMax] = min(gasLimit, NodeLimit.callGasMax.range.upperBound)
+    }
+
     /// Takes from a genesis file of geth what anvil takes.
     ///
     /// - Returns: What only a running chain can be given.

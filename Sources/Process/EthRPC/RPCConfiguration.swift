@@ -49,6 +49,12 @@ public struct RPCConfiguration: Sendable {
     public var signers: SignerMemo = SignerMemo()
     /// Each returns the methods of one feature, or none if the served chain lacks that feature.
     package var featureMethods: [@Sendable (RPCContext) -> [RPCMethod]] = []
+    /// Each may replace rows of the whole table.
+    package var methodAdapters: [@Sendable ([RPCMethod], RPCContext) -> [RPCMethod]] = []
+    /// Nil unless the chain is a fork.
+    package var origin: (any OriginService)?
+    /// Those of a server that has served another chain before.
+    package var subscriptions: Subscriptions<Topic>?
     /// Receives each eth_call and its gas limit after it has run or failed, before the response is sent.
     package var callObserver: (@Sendable (CallRun, Gas) -> Void)?
     /// Each runs the health checks of one feature.

@@ -6,7 +6,7 @@ package import EthereumChain
 package import Primitives
 import RPCServer
 package import Storage
-import Validation
+package import Validation
 
 /// A block of the store as it was before it was written.
 package struct BlockAtHand: Sendable {
@@ -20,6 +20,8 @@ package protocol FiledChain: ChainReader {
     var readers: StoreReaderPool { get }
     /// What need not be read.
     var atHand: [BlockAtHand] { get }
+    /// Nil unless the store has only the overlay of a fork.
+    var fork: ForkedState? { get }
 
     /// - Throws: `.notRetained` where the state after that block is not there.
     func checkState(at height: Height) throws(ChainReadError)
@@ -27,6 +29,7 @@ package protocol FiledChain: ChainReader {
 
 extension FiledChain {
     package var atHand: [BlockAtHand] { [] }
+    package var fork: ForkedState? { nil }
 
     package func checkState(at height: Height) throws(ChainReadError) {}
 
@@ -54,7 +57,11 @@ extension FiledChain {
     }
 
     package func hash(ofBlockAt height: Height) throws(ChainReadError) -> Hash32? {
-        try read { (view) throws(StorageError) in try view.hash(at: height) }
+        if let fork, height <= fork.origin.pin.number {
+            return try readOverlay(at: height) { overlay throws(StorageError) in try fork.blockHash(height, in: overlay)
+            }
+        }
+        return try read { (view) throws(StorageError) in try view.hash(at: height) }
     }
 
     package func height(ofBlock hash: Hash32) throws(ChainReadError) -> Height? {
@@ -116,12 +123,13 @@ extension FiledChain {
         try sealedStateRoot(at: height, after: changes, clearing: cleared)
     }
 
-    package func code(_ hash: Hash32) throws(ChainReadError) -> Bytes {
-        try read { (view) throws(StorageError) in try view.code(hash) }
-    }
+    package func code(_ hash: Hash32) throws(ChainReadError) -> Bytes { try sealedCode(hash) }
 
     package func proof(of address: Address, slots: [UInt256], at height: Height) throws(ChainReadError) -> AccountProof
     {
+        guard fork == nil else {
+            throw .notRetained("a fork has no Merkle proofs: its trie holds only what has changed")
+        }
         try checkState(at: height)
         let stored = try readFarBack { (view) throws(StorageError) in
             try view.proof(of: address, slots: slots, at: height)
@@ -136,11 +144,22 @@ extension FiledChain {
 extension FiledChain {
     func sealedAccount(_ address: Address, at height: Height) throws(ChainReadError) -> Account? {
         try checkState(at: height)
-        return try read { (view) throws(StorageError) in try view.account(address, at: height) }
+        guard let fork else { return try read { (view) throws(StorageError) in try view.account(address, at: height) } }
+        return try readOverlay(at: height) { overlay throws(StorageError) in try fork.account(address, in: overlay) }
+    }
+
+    func sealedCode(_ hash: Hash32) throws(ChainReadError) -> Bytes {
+        guard let fork else { return try read { (view) throws(StorageError) in try view.code(hash) } }
+        return try readOverlay(at: headHeight) { overlay throws(StorageError) in try fork.code(hash, in: overlay) }
     }
 
     func sealedStorage(_ address: Address, _ slot: UInt256, at height: Height) throws(ChainReadError) -> UInt256 {
         try checkState(at: height)
+        if let fork {
+            return try readOverlay(at: height) { overlay throws(StorageError) in
+                try fork.storage(address, slot, in: overlay)
+            }
+        }
         return try read { (view) throws(StorageError) in try view.storage(address, slot, at: height) }
     }
 
@@ -165,6 +184,16 @@ extension FiledChain {
         at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
     ) throws(ChainReadError) -> Hash32 {
         try checkState(at: height)
+        if let fork {
+            let whole: StateChanges = StateChanges(
+                accounts: changes.accounts, storage: changes.storage, destroyed: cleared.sorted())
+            let stored: StateChanges = try readOverlay(at: height) { overlay throws(StorageError) in
+                try fork.overlayChanges(whole, in: overlay)
+            }
+            return try readFarBack { (view) throws(StorageError) in
+                try settleBlock(stored, on: view.ledger(at: height)).settlement.stateRoot
+            }
+        }
         return try readFarBack { (view) throws(StorageError) in
             try settle(changes, on: view.ledger(at: height), clearing: cleared).stateRoot
         }

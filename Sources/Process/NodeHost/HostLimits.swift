@@ -7,8 +7,12 @@ import ToolProfiles
 
 extension NodeConfiguration {
     /// The limits of the node's pool.
-    var poolLimits: PoolLimits {
+    var poolLimits: PoolLimits { poolLimits(isFork: false) }
+
+    func poolLimits(isFork: Bool) -> PoolLimits {
         var limits = PoolLimits()
+        // Real blocks have tips of zero, and several transactions of one delegated account.
+        if isFork { (limits.isDefensive, limits.tipMin) = (false, 0) }
         limits.allowsUnprotected = allowUnprotected
         limits.ordersByArrival = emulation.profile.ordersByArrival
         if let open = emulation.profile.openPool {
@@ -21,8 +25,10 @@ extension NodeConfiguration {
     }
 
     /// The limits of its JSON-RPC.
-    var rpcLimits: RPCLimits {
+    func rpcLimits(isFork: Bool) -> RPCLimits {
         var limits = RPCLimits()
+        // A call keeps its worker while it fetches hundreds of values, one after the other.
+        if isFork { (limits.workerThreads, limits.answerTimeout) = (16, .minutes(10)) }
         for (limit, value) in self.limits { limit.set(value, in: &limits) }
         return limits
     }

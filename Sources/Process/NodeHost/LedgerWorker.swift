@@ -9,6 +9,7 @@ import Primitives
 import Storage
 import Synchronization
 import Validation
+import Waiting
 
 /// Execution and SQLite on one thread of their own, in the order in which the node asked (architecture.md D10).
 ///
@@ -20,6 +21,8 @@ actor LedgerWorker {
 
     private let store: ChainStore
     private let board: Board
+    /// Nil unless the chain is a fork.
+    private let origin: (any OriginConnection)?
     /// Nil unless the chain is for development.
     private let console: ConsoleWorker?
     /// Evidence that waits for the disk: what a node stores beside the chain.
@@ -35,7 +38,11 @@ actor LedgerWorker {
     /// The number of the last append that the store was given.
     private var appended: Int = 0
 
-    init(store: sending ChainStore, board: Board, console: ConsoleWorker?, loop: any EventLoop) {
+    init(
+        store: sending ChainStore, board: Board, console: ConsoleWorker?, origin: (any OriginConnection)?,
+        loop: any EventLoop
+    ) {
+        self.origin = origin
         self.store = store
         self.board = board
         self.console = console
@@ -175,7 +182,7 @@ actor LedgerWorker {
     nonisolated func withHead<Value: Sendable>(
         _ work: @escaping @Sendable (HostedChain<StoredLedger>) -> Value, then answer: CheckedContinuation<Value, Never>
     ) {
-        enqueue { answer.resume(returning: work($0.hosted)) }
+        enqueue { answer.resume(returning: work($0.hostedForBuilding)) }
     }
 
     nonisolated func examine(
@@ -227,6 +234,11 @@ actor LedgerWorker {
         HostedChain(board.chain, head: store.head.hash, ledger: store.ledger)
     }
 
+    /// The same for work that can be left undone, and so does not wait for the origin of a fork.
+    private var hostedForBuilding: HostedChain<StoredLedger> {
+        HostedChain(board.chain.reading(origin, as: .proposer), head: store.head.hash, ledger: store.ledger)
+    }
+
     /// Blocks that cannot be executed again from the chain alone: their state is written at once.
     private var unrepeatable: [Hash32] = []
 
@@ -241,8 +253,8 @@ actor LedgerWorker {
     private func built(
         _ request: BuildRequest, by executor: any BlockExecutor
     ) -> Result<ValidatedBlock, BuildFailure> {
-        let begin = ContinuousClock.now
-        let result = hosted.block(for: request, by: executor) { _ in ContinuousClock.now - begin }
+        let begin = WorkClock.now
+        let result = hostedForBuilding.block(for: request, by: executor) { _ in WorkClock.now - begin }
         if !executor.isRepeatable, case .success(let block) = result { unrepeatable.append(block.hash) }
         return result
     }

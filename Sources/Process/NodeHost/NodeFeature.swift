@@ -30,6 +30,8 @@ package struct ProposedRollback: Sendable {
 package struct NodeExtension: Sendable {
     /// Nil if the feature has no methods.
     package var methods: (@Sendable (RPCContext) -> [RPCMethod])?
+    /// Replaces rows of the whole method table.
+    package var methodAdapter: (@Sendable ([RPCMethod], RPCContext) -> [RPCMethod])?
     /// Each runs in a task of its own once JSON-RPC is served. It must return soon after that task is cancelled.
     package var agents: [@Sendable () async -> Void]
     /// Runs for `council_health` and `/metrics`, and must return within a few seconds. It never affects `/ready`.
@@ -60,6 +62,10 @@ package struct NodeContext: Sendable {
     package let log: Logger
     /// Nil if no launcher has started the node.
     package let network: (any LaunchedNetwork)?
+    /// Nil unless the chain is a fork.
+    package let origin: (any OriginConnection)?
+    /// Nil if the node cannot be restarted within its process.
+    package let runner: NodeRunner?
     let host: Host
     let stored: StoredChain
 

@@ -8,7 +8,7 @@ import EconomyAgents
 import EthRPC
 import FaultProofs
 import Health
-package import Logging
+import Logging
 import Misconduct
 import NIOCore
 import NIOPosix
@@ -44,7 +44,7 @@ enum StartError: Error, CustomStringConvertible {
 }
 
 /// Everything that runs in one node's process, put together and taken apart in the right order.
-package struct RunningNode {
+package struct RunningNode: Sendable {
     package static let version = "0.1.0"
 
     private let group: MultiThreadedEventLoopGroup
@@ -61,26 +61,37 @@ package struct RunningNode {
     private let events: HostNetwork
     /// The background agents of the features.
     private var agents: [Task<Void, Never>] = []
+    private let origin: (any OriginConnection)?
+
+    /// What a node is started with, besides its files.
+    struct Setup: Sendable {
+        let program: NodeRunner.Program
+        var runner: NodeRunner?
+        /// That of the node before it in this process.
+        var server: RPCServer?
+    }
 
     /// Opens the disk, catches up with it, listens, and begins.
     ///
     /// - Parameter neighbours: The launcher's view of this node's network. Nil if no launcher has started the node.
     /// - Throws: Also `CancellationError`, where the task is cancelled before the disk is ready.
-    package static func start(
-        _ settings: NodeConfiguration, features: [NodeFeature], neighbours: (any LaunchedNetwork)?, log: Logger
+    static func start(
+        _ settings: NodeConfiguration, _ setup: Setup, neighbours: (any LaunchedNetwork)?, log: Logger
     ) async throws -> RunningNode {
         let genesis = try GenesisFile(file: settings.genesisPath).genesis.spec(features: InstalledFeatures.all)
         let key = try NodeKeyFile.read(settings.keyPath)
         try check(settings, key, genesis)
         try FileManager.default.createDirectory(atPath: settings.dataDirectory, withIntermediateDirectories: true)
 
-        let disk = try NodeDisk.open(settings, chain: genesis, key: key, log: log)
-        let chain = disk.chain
-        let board = Board(chain: chain, head: disk.store.head.height, faults: disk.faults)
+        let origin: (any OriginConnection)? =
+            genesis.fork == nil ? nil : try setup.program.connectOrigin?(settings, genesis, log)
+        let disk = try NodeDisk.open(settings, chain: genesis.reading(origin, as: .validator), key: key, log: log)
+        let chain = disk.chain.reading(origin, as: .client)
+        let board = Board(chain: disk.chain, head: disk.store.head.height, faults: disk.faults)
         func pool() throws -> StoreReaderPool {
             StoreReaderPool(
                 readers: try (0..<Crew.threadCount).map { _ in try disk.store.reader() }, rules: chain.rules,
-                signers: board.signers
+                signers: board.signers, fork: chain.reading(origin, as: .proposer).fork
             ) { log.error("the chain cannot be read: \($0)") }
         }
         let (readers, rpcReaders) = (try pool(), try pool())
@@ -88,14 +99,14 @@ package struct RunningNode {
             .pending(in: chain.eras.identity.genesis, above: disk.store.head.height)
         let replay: ReplayQueue = try ReplayFile(in: settings.dataDirectory).read(
             era: chain.eras.identity.genesis, on: disk.store.view)
-        var process = assemble(settings, chain, key, disk, board, readers, log)
+        var process = assemble(settings, chain, key, disk, board, readers, origin, log)
         // The host holds these back until it has started.
         if !replay.isEmpty { await process.host.handle(.replay(replay)) }
         if let pending = disk.overrides?.pending, !pending.isEmpty { await process.host.handle(.overridden(pending)) }
         for injection in injections where settings.allowFaultInjection { await process.host.obey(injection) }
         do {
             try await process.begin(
-                settings, chain, key, recalling: disk.recalled, disk.memory.proofs, board, rpcReaders, features,
+                settings, chain, key, recalling: disk.recalled, disk.memory.proofs, board, rpcReaders, setup,
                 neighbours)
             return process
         } catch {
@@ -108,7 +119,7 @@ package struct RunningNode {
     /// Puts the parts together. None of them does anything yet, but all have their threads: `stop` ends those.
     private static func assemble(
         _ settings: NodeConfiguration, _ chain: ChainSpec, _ key: NodeKey, _ disk: NodeDisk, _ board: Board,
-        _ readers: StoreReaderPool, _ log: Logger
+        _ readers: StoreReaderPool, _ origin: (any OriginConnection)?, _ log: Logger
     ) -> RunningNode {
         // One loop decides and talks, one executes and stores, one syncs votes, one keeps the journal
         // (architecture.md D10).
@@ -121,7 +132,7 @@ package struct RunningNode {
         nonisolated(unsafe) let (store, voteLog) = (disk.store, disk.voteLog)
         let stored = StoredChain(chain: chain, readers: readers, board: board) { board.head }
         let console = chain.rules.isForDevelopment ? ConsoleWorker(chain: stored, log: log) : nil
-        let ledger = unsafe LedgerWorker(store: store, board: board, console: console, loop: ledgerLoop)
+        let ledger = unsafe LedgerWorker(store: store, board: board, console: console, origin: origin, loop: ledgerLoop)
         var votes: VoteLogWorker?
         if let log = unsafe voteLog {
             nonisolated(unsafe) let log = log
@@ -144,13 +155,13 @@ package struct RunningNode {
         let network = PeerNetwork(configuration: configuration, eventLoop: hostLoop, events: events)
         return RunningNode(
             group: group, host: host, network: network, server: nil, ledger: ledger, console: console, crew: crew,
-            patience: disk.patience, log: log, events: events)
+            patience: disk.patience, log: log, events: events, origin: origin)
     }
 
     private mutating func begin(
         _ settings: NodeConfiguration, _ chain: ChainSpec, _ key: NodeKey, recalling envelopes: [Bytes],
         _ knownProofs: [(proof: FaultProof, fault: ProvenFault)], _ board: Board, _ readers: StoreReaderPool,
-        _ features: [NodeFeature], _ neighbours: (any LaunchedNetwork)?
+        _ setup: Setup, _ neighbours: (any LaunchedNetwork)?
     ) async throws {
         let listening = try await network.start()
         if let economy = chain.rules.economy, let secret = settings.account {
@@ -166,12 +177,13 @@ package struct RunningNode {
         await host.recall(envelopes)
         let stored = StoredChain(chain: chain, readers: readers, board: board) { board.head }
         let context = NodeContext(
-            settings: settings, chain: chain, key: key, log: log, network: neighbours, host: host, stored: stored)
-        let extensions = try features.map { try $0(context) }
+            settings: settings, chain: chain, key: key, log: log, network: neighbours, origin: origin,
+            runner: setup.runner, host: host, stored: stored)
+        let extensions = try setup.program.features.map { try $0(context) }
         let coordinator: Coordinator = Coordinator(
             settings.name, host: host, network: neighbours, extensions: extensions)
         // Clients come last: whoever gets an answer talks to a node that has begun.
-        server = try await Self.serve(settings, chain, key, coordinator, readers, console)
+        server = try await serve(settings, chain, key, coordinator, readers, resuming: setup.server)
         if settings.recoverByItself, let rollbacks = Self.rollbacks(settings, coordinator, readers) {
             await host.recover(by: rollbacks)
         }
@@ -209,7 +221,7 @@ package struct RunningNode {
             bootstrap: settings.peers.map(\.description),
             blockTime: .milliseconds(settings.blockTimeMilliseconds),
             idlePeriod: .milliseconds(settings.idlePeriodMilliseconds), wallClockStart: WallClock.milliseconds,
-            pool: settings.poolLimits, rulesChange: settings.rulesChange,
+            pool: settings.poolLimits(isFork: chain.fork != nil), rulesChange: settings.rulesChange,
             deciders: settings.deciders + (settings.decider.map { [$0.publicKey] } ?? []))
         if chain.rules.isForDevelopment { nodeSettings.initialMining = settings.initialMining }
         nodeSettings.sharesTimestamps = settings.emulation.profile.sharesTimestamps
@@ -226,9 +238,9 @@ package struct RunningNode {
         return NetworkRollbacks(coordinator: coordinator, readers: readers, key: key)
     }
 
-    private static func serve(
+    private func serve(
         _ settings: NodeConfiguration, _ chain: ChainSpec, _ key: NodeKey, _ coordinator: Coordinator,
-        _ readers: StoreReaderPool, _ console: ConsoleWorker?
+        _ readers: StoreReaderPool, resuming suspended: RPCServer?
     ) async throws -> RPCServer {
         let (host, board): (Host, Board) = (coordinator.host, coordinator.host.board)
         let (extensions, neighbours): ([NodeExtension], (any LaunchedNetwork)?) = (
@@ -237,7 +249,7 @@ package struct RunningNode {
         let service = HostService(host: host, board: board, accounts: readers)
         let tool = settings.emulation.profile.clientVersionPrefix
         var configuration = RPCConfiguration(
-            port: settings.rpc.port, clientVersion: "\(tool)Firetower/\(version)/\(settings.name)", chain: chain)
+            port: settings.rpc.port, clientVersion: "\(tool)Firetower/\(Self.version)/\(settings.name)", chain: chain)
         if chain.rules.isForDevelopment {
             configuration.cheatCodes = settings.cheatCodes
             configuration.cheatCodes.barrier = coordinator
@@ -256,7 +268,8 @@ package struct RunningNode {
             (configuration.webSocketHost, configuration.webSocketPort) = (webSocket.host, webSocket.port)
         }
         (configuration.otherEndpoints, configuration.ipcPath) = (settings.otherRPC, settings.ipcPath)
-        configuration.limits = settings.rpcLimits
+        (configuration.limits, configuration.origin) = (settings.rpcLimits(isFork: origin != nil), origin)
+        configuration.methodAdapters = extensions.compactMap(\.methodAdapter)
         configuration.signers = board.signers
         configuration.rhythm = BlockRhythm(
             blockTime: .milliseconds(settings.blockTimeMilliseconds),
@@ -275,25 +288,32 @@ package struct RunningNode {
         configuration.featureHealthChecks.append { [host] _ in
             HealthCheck.agent("staking", of: settings.name, blockedBy: await host.stakingProblem)
         }
-        configuration.eras = rollbacks(settings, coordinator, readers)
+        configuration.eras = Self.rollbacks(settings, coordinator, readers)
         configuration.developmentAccounts = try settings.developmentAccounts?.keys ?? []
         if let wallet = settings.developmentAccounts {
             configuration.rewardKey = { wallet.key(of: $0, among: DevelopmentWallet.rewardAccounts) }
             configuration.serviceKey = { wallet.key(of: $0, among: DevelopmentWallet.serviceAccounts) }
         }
-        let testnet = HostTestnet(host: host, file: InjectionFile(in: settings.dataDirectory))
+        let testnet: HostTestnet? =
+            settings.allowFaultInjection
+            ? HostTestnet(host: host, file: InjectionFile(in: settings.dataDirectory)) : nil
+        let stored: StoredChain = StoredChain(chain: chain, readers: readers, board: board) { board.head }
+        suspended?.resume(configuration, chain: stored, node: service, events: board.events, testnet: testnet)
+        if let suspended { return suspended }
         return try await RPCServer.start(
-            configuration,
-            chain: StoredChain(chain: chain, readers: readers, board: board) { board.head },
-            node: service,
-            events: board.events, testnet: settings.allowFaultInjection ? testnet : nil)
+            configuration, chain: stored, node: service, events: board.events, testnet: testnet)
     }
 
     /// Ends everything, outside first, so that nothing is lost: clients, peers, decisions, disk.
-    package func stop() async {
+    ///
+    /// - Parameter reason: If there is one, clients stay connected and are told it.
+    /// - Returns: Their server.
+    @discardableResult
+    func stop(suspendingClients reason: String? = nil) async -> RPCServer? {
+        origin?.end()
         for agent in agents { agent.cancel() }
         for agent in agents { await agent.value }
-        await server?.stop()
+        if let reason { await server?.suspend(because: reason) } else { await server?.stop() }
         await host.stop()
         await network.shutdown()
         // What the disk refuses now is lost as in a crash: such blocks are executed again, such votes were never sent.
@@ -313,6 +333,7 @@ package struct RunningNode {
         } catch {
             log.error("error during shutdown: \(error.readableDescription)")
         }
+        return server
     }
 
     /// Waits until each thread has done what it was given. The host's comes last: all others answer to it, and it gives

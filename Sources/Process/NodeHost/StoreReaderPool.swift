@@ -5,13 +5,14 @@ import Primitives
 import RPCServer
 package import Storage
 import Synchronization
-import Validation
+package import Validation
 
 /// A few read-only connections to the chain's file, for threads that must not wait for each other.
 package final class StoreReaderPool: Sendable {
     private let readers: [StoreReader]
     private let rules: ChainRules?
     private let signers: SignerMemo?
+    private let fork: ForkedState?
     private let report: @Sendable (StorageError) -> Void
     private let turn = Atomic<Int>(0)
 
@@ -19,10 +20,10 @@ package final class StoreReaderPool: Sendable {
     ///   - rules: Say whose word counts for the sender of a transaction; nil: only its signature does.
     ///   - report: Told what went wrong where the answer has no room for it.
     package init(
-        readers: [StoreReader], rules: ChainRules? = nil, signers: SignerMemo? = nil,
+        readers: [StoreReader], rules: ChainRules? = nil, signers: SignerMemo? = nil, fork: ForkedState? = nil,
         report: @escaping @Sendable (StorageError) -> Void
     ) {
-        (self.rules, self.signers, self.report) = (rules, signers, report)
+        (self.rules, self.signers, self.fork, self.report) = (rules, signers, fork, report)
         precondition(!readers.isEmpty, "a pool has at least one reader")
         self.readers = readers
     }
@@ -77,7 +78,10 @@ package final class StoreReaderPool: Sendable {
         let found = readOrReport { (view) throws(StorageError) in
             try transactions.map { (sent) throws(StorageError) -> OfferedTransaction? in
                 guard let sent else { return nil }
-                return try entry(for: sent, in: view)
+                do throws(StorageError) { return try entry(for: sent, in: state(of: view)) } catch {
+                    guard error.isOfOrigin else { throw error }
+                    return nil
+                }
             }
         }
         return transactions.indices.map { index in
@@ -92,7 +96,7 @@ package final class StoreReaderPool: Sendable {
         guard !accounts.isEmpty else { return [] }
         let found = readOrReport { (view) throws(StorageError) in
             var missing: Set<Address> = []
-            for address in accounts where try view.account(address, at: view.stateHeight)?.hasCode != true {
+            for address in accounts where try state(of: view).account(address)?.hasCode != true {
                 missing.insert(address)
             }
             return missing
@@ -100,20 +104,27 @@ package final class StoreReaderPool: Sendable {
         return found ?? accounts
     }
 
-    private func entry(for sent: SentTransaction, in view: StoreView) throws(StorageError) -> OfferedTransaction {
-        let height = view.stateHeight
-        let account = try view.account(sent.sender, at: height)
-        let code = try view.code(account?.codeHash ?? Account.emptyCodeHash)
+    /// The latest state. Nobody asks it for the hash of a block.
+    private func state(of view: StoreView) -> BlockState<PastState> {
+        BlockState(
+            before: view.stateHeight + 1, parentHash: .zero, on: PastState(view, after: view.stateHeight), of: fork)
+    }
+
+    private func entry(for sent: SentTransaction, in state: BlockState<PastState>) throws(StorageError)
+        -> OfferedTransaction
+    {
+        let account = try state.account(sent.sender)
+        let code = try state.code(account?.codeHash ?? Account.emptyCodeHash)
         var entry = OfferedTransaction(
             sent, account: account,
             isFromContract: !code.isEmpty && !isDelegation(code) && !sent.transaction.claimsSender)
         entry.foreignHome = try rules?.shard?.foreignSender(sent.sender, of: sent.transaction) {
-            (slot) throws(StorageError) in try view.storage(SystemAddress.shards, slot, at: height)
+            (slot) throws(StorageError) in try state.storage(SystemAddress.shards, slot)
         }
         guard rules?.hasKlaytnTransactions == true else { return entry }
         try entry.readParties(
-            account: { (address) throws(StorageError) in try view.account(address, at: height) },
-            storage: { (address, slot) throws(StorageError) in try view.storage(address, slot, at: height) })
+            account: { (address) throws(StorageError) in try state.account(address) },
+            storage: { (address, slot) throws(StorageError) in try state.storage(address, slot) })
         return entry
     }
 

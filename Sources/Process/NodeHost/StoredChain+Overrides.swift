@@ -67,7 +67,7 @@ extension StoredChain {
 
     func code(_ hash: Hash32) throws(ChainReadError) -> Bytes {
         if let code = try overridden(above: headHeight)?.code(hash) { return code }
-        return try read { (view) throws(StorageError) in try view.code(hash) }
+        return try sealedCode(hash)
     }
 
     func slots(of address: Address, at height: Height, countMax: Int) throws(ChainReadError) -> [UInt256] {

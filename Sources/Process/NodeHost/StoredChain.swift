@@ -28,11 +28,21 @@ struct StoredChain: FiledChain {
     var headHeight: Height { head() }
     var rollbacks: RollbackHistory { board?.rollbacks ?? RollbackHistory() }
     var atHand: [BlockAtHand] { board?.atHand ?? [] }
+    var fork: ForkedState? { chain.fork }
+    var oldestState: Height { chain.genesis.height }
+
+    func checkState(at height: Height) throws(ChainReadError) {
+        guard height < oldestState else { return }
+        throw .notRetained("the state of block \(height) is before the fork at block \(oldestState): ask the origin")
+    }
 
     func block(at height: Height) throws(ChainReadError) -> EthereumBlock? {
         if let known = atHand.first(where: { $0.block.number == height }) { return EthereumBlock(known.block) }
         return try read { (view) throws(StorageError) -> EthereumBlock? in
-            if let block = try view.block(at: height) { return EthereumBlock(block) }
+            if let block = try view.block(at: height) {
+                guard let pin = block.extension.pin, pin.number == 0 else { return EthereumBlock(block) }
+                return EthereumBlock(block).named(pin.hash)
+            }
             guard let run = try view.run(containing: height) else { return nil }
             return EthereumBlock(header: EthereumHeader(run.derivedHeader(at: height)), transactions: [])
                 .named(run.hash(at: height))
@@ -73,6 +83,9 @@ struct StoredChain: FiledChain {
     }
 
     func witness(ofBlockAt height: Height) throws(ChainReadError) -> ExecutionWitness? {
+        guard fork == nil else {
+            throw .notRetained("a fork has no execution witnesses: its trie holds only what has changed")
+        }
         guard height > 0 else { return nil }
         var chain = chain.amended(by: try amendments(above: height - 1))
         chain.eras = try read { [genesis = chain.genesis] (view) throws(StorageError) in

@@ -62,6 +62,11 @@ final class File {
         return isLocked
     }
 
+    func waitForLock() throws(FileError) {
+        while flock(descriptor, LOCK_EX) != 0 { guard errno == EINTR else { throw failure("flock") } }
+        isLocked = true
+    }
+
     func byteCount() throws(FileError) -> Int {
         let end = lseek(descriptor, 0, SEEK_END)
         guard end >= 0 else { throw failure("lseek") }
@@ -121,6 +126,12 @@ final class File {
             unsafe target.withCString { new in unsafe renameFile(old, new) }
         }
         guard code == 0 else { throw FileError(operation: "rename", path: from, errno: errno) }
+    }
+
+    /// Does nothing if it exists.
+    static func makeDirectory(_ path: String) throws(FileError) {
+        guard unsafe mkdir(path, 0o755) != 0, errno != EEXIST else { return }
+        throw FileError(operation: "mkdir", path: path, errno: errno)
     }
 
     static func exists(_ path: String) -> Bool {

@@ -91,6 +91,8 @@ public struct ToolProfile: Sendable {
     public var miningStep: UInt64?
     /// Whether the metadata has `forkedNetwork` and `snapshots`.
     public var hasLongMetadata: Bool = false
+    /// Whether a fork has the chain id of its origin.
+    public var takesOriginChainID: Bool = false
 
     public static let geth: ToolProfile = ToolProfile()
 
@@ -109,6 +111,7 @@ public struct ToolProfile: Sendable {
         (tool.refusesLowFeeCap, tool.defaultGas) = (.always, .estimateOrBlockLimit)
         (tool.skipsCallChecks, tool.signsToBytes, tool.tracesUnknownHashes) = (true, true, true)
         (tool.confirmsGanacheNames, tool.intervalUnit, tool.hasLongMetadata) = (false, 1_000, true)
+        tool.takesOriginChainID = true
         return tool
     }()
 

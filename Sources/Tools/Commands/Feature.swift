@@ -29,6 +29,11 @@ package struct Feature: Sendable {
     package var demos: [Demo]
     /// Completes the options of a new child chain before `up` creates it. It also gets the chain ids that are in use.
     package var beforeCreate: (@Sendable (Up.Wishes, _ takenChainIDs: [UInt64]) async throws -> Up.Wishes)?
+    /// For the feature that forks other chains: it asks the origin before a network is created, and opens it in a node.
+    package var pinOrigin: OriginPinning.Pin?
+    package var connectOrigin: OriginConnector?
+    /// Adds its files to the directory of a snapshot that is being saved.
+    package var addToSnapshot: (@Sendable (NetworkFolder, _ snapshot: String) throws -> Void)?
     /// Runs in `up` before the nodes of an existing network start.
     package var beforeUp: (@Sendable (LocalNetwork) async throws -> Void)?
     /// The processes that it runs beside a network's nodes.
@@ -81,6 +86,7 @@ package struct Feature: Sendable {
         list.withLock { $0 = features }
         InstalledFeatures.install(features.compactMap(\.chain))
         EntryPoint.install(features.compactMap(\.entryPoint))
+        OriginPinning.install(features.compactMap(\.pinOrigin).first)
         PageFile.install(features.flatMap { $0.dashboardFiles })
     }
 

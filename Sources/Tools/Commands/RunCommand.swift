@@ -27,20 +27,23 @@ struct RunCommand: AsyncParsableCommand {
         log.logLevel = Logger.Level(rawValue: settings.logLevel.rawValue) ?? .info
         // From here on a signal ends the node in order, also while it is still starting.
         let signals = StopSignals()
-        let start = Task { [log] in
+        let runner: NodeRunner = NodeRunner(
+            settings: { [configuration] in try configuration.settings() },
+            program: NodeRunner.Program(
+                features: Feature.installed.compactMap(\.node),
+                connectOrigin: Feature.installed.compactMap(\.connectOrigin).first),
+            neighbours: HostNeighbours(name: settings.name, keyPath: settings.keyPath), log: log)
+        let start = Task {
             try requireDigests()
-            return try await RunningNode.start(
-                settings, features: Feature.installed.compactMap(\.node),
-                neighbours: HostNeighbours(name: settings.name, keyPath: settings.keyPath), log: log)
+            try await runner.start()
         }
         let end = Task {
             let signal = await signals.first()
             start.cancel()
             return signal
         }
-        let process: RunningNode
         do {
-            process = try await start.value
+            try await start.value
         } catch is CancellationError {
             let signal = await end.value
             return log.info("stopped while starting: \(signal)")
@@ -50,7 +53,7 @@ struct RunCommand: AsyncParsableCommand {
         }
         let signal = await end.value
         log.info("stopping: \(signal)")
-        await process.stop()
+        await runner.stop()
         log.info("stopped")
     }
 }

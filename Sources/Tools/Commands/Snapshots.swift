@@ -85,12 +85,13 @@ struct Snapshots {
     private func copyTree(_ folder: NetworkFolder, to target: String) throws -> [Height] {
         try files.createDirectory(atPath: target, withIntermediateDirectories: true)
         let heights = try folder.record().nodes.map { try copy($0.name, of: folder, to: "\(target)/\($0.name)") }
-        for file in ["genesis.json", "manifest.json", ".env", NetworkFolder.deletedChainsName]
+        for file in ["genesis.json", "manifest.json", ".env", NetworkFolder.deletedChainsName, ForkSettings.keyName]
         where files.fileExists(atPath: "\(folder.path)/\(file)") {
             try files.copyItem(atPath: "\(folder.path)/\(file)", toPath: "\(target)/\(file)")
         }
         try files.copyItem(atPath: folder.recordPath, toPath: "\(target)/\(Self.recordName)")
         try copyServices(of: folder, to: target)
+        for add in Feature.installed.compactMap(\.addToSnapshot) { try add(folder, target) }
         for (name, child) in folder.children where try Self.canRollBack(child) {
             _ = try copyTree(child, to: "\(target)/\(NetworkFolder.childrenName)/\(name)")
         }

@@ -70,6 +70,7 @@ struct UpCommand: ResultCommand {
             "How long to wait without progress (default: 60s, or more with a long block time).", valueName: "time"))
     var timeout: DurationArgument?
     @OptionGroup var genesis: GenesisOptions
+    @OptionGroup(title: "Fork") var fork: ForkOptions
     @OptionGroup var program: ExecutableOptions
     @OptionGroup var place: FolderOptions
     @OptionGroup var format: FormatOptions
@@ -92,6 +93,8 @@ struct UpCommand: ResultCommand {
         var wishes = Up.Wishes()
         wishes.manifest = try manifest.map { try TestnetManifest(file: $0) }
         (wishes.council, wishes.genesis) = (council, genesis.choices)
+        wishes.fork = fork.settings(over: wishes.manifest?.fork)
+        wishes.genesis.chainID = wishes.genesis.chainID ?? fork.chainID
         (wishes.rangers, wishes.shards) = (rangers, shards.map(UInt8.init))
         wishes.blockTime = blockTime?.duration
         wishes.basePort = basePort

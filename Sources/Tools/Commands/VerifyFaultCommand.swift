@@ -10,6 +10,7 @@ import Launcher
 import Platform
 import Primitives
 import SystemContracts
+import Validation
 
 /// `node verify-fault FILE [--genesis FILE | --genesis-hash 0x…]`: checks a fault proof with nothing but the genesis.
 struct VerifyFaultCommand: ResultCommand {
@@ -56,6 +57,8 @@ struct VerifyFaultCommand: ResultCommand {
             let fault = try verify(bundle, genesis: known, spec: { _ in chain }, scheme: P256())
             report(fault, bundle.proof, input, took: clock.now - start)
             say("genesis:  \(source)")
+            let trusted: Int = bundle.proof.originValueCount
+            if let origin = genesis.origin { say("trusts:   \(Self.trust(in: origin, values: trusted))") }
             return try verdict(
                 true,
                 [
@@ -63,11 +66,25 @@ struct VerifyFaultCommand: ResultCommand {
                     "block": .string("\(fault.block)"), "sealed": .bool(fault.isSealed), "guilty": .texts(fault.guilty),
                     "genesisHash": .string(genesis.hash.hex),
                     "genesisTrusted": .bool(known != nil || expectedHash != nil),
+                    "origin": genesis.origin.map {
+                        [
+                            "chainId": .count($0.chainID), "number": .count($0.pin.number),
+                            "hash": .string($0.pin.hash.hex), "signer": .string($0.signer.hex),
+                            "trustedValues": .count(trusted),
+                        ]
+                    } ?? .null,
                 ])
         } catch let rejection as ProofRejection {
             say("refused: \(rejection)")
             return try verdict(false, ["reason": .string("\(rejection)")])
         }
+    }
+
+    private static func trust(in origin: Origin, values: Int) -> String {
+        guard values > 0 else { return "nothing from the origin of this fork" }
+        return "the fork's key \(origin.signer), which the genesis names and all its nodes hold, for "
+            + "\(values.counted("value")) of chain \(origin.chainID) at block \(origin.pin.number) (\(origin.pin.hash)). "
+            + "They are signed, not proven against that block's state root"
     }
 
     /// Ends the command with exit code 2 if an input cannot be read.
@@ -114,5 +131,16 @@ struct VerifyFaultCommand: ResultCommand {
         guard data.starts(with: "0x".utf8) else { return data }
         let digits = data.prefix { $0 != 10 && $0 != 13 }
         return try Bytes(hex: String(decoding: digits, as: UTF8.self))
+    }
+}
+
+extension FaultProof {
+    /// How many values of a fork's origin its witness has.
+    fileprivate var originValueCount: Int {
+        switch evidence {
+        case .transaction(let evidence): OriginRecord.count(in: evidence.execution?.witness.preimages ?? [])
+        case .execution(let evidence): OriginRecord.count(in: evidence.witness)
+        case .pair, .header, .body, .justification, .fork: 0
+        }
     }
 }

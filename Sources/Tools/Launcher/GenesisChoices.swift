@@ -22,6 +22,7 @@ package struct GenesisChoices: Sendable {
     }
 
     package func apply(to manifest: inout TestnetManifest) {
+        manifest.optionKeys.formUnion(keys)
         manifest.chainID = chainID ?? manifest.chainID
         manifest.gasLimit = gasLimit ?? manifest.gasLimit
         manifest.accounts = accounts ?? manifest.accounts

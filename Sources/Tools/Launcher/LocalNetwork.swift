@@ -101,7 +101,7 @@ public struct LocalNetwork: Sendable {
     }
 
     /// Where a node keeps its data: a folder with nothing else in it that matters.
-    private func dataDirectory(of node: NodeRecord) throws(TestnetError) -> String {
+    func dataDirectory(of node: NodeRecord) throws(TestnetError) -> String {
         let settings = try configured { () throws(ConfigurationError) in
             try NodeConfiguration(file: folder.configPath(of: node.name))
         }

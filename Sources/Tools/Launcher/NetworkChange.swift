@@ -23,6 +23,7 @@ extension LocalNetwork {
         if let difference = demand.difference(from: network.record, genesis) {
             throw .otherShape(directory: folder.path, difference: difference)
         }
+        if let fork = demand.manifest.fork { try network.adopt(fork, genesis) }
         let changed = try network.reconfigured(demand, genesis, report)
         try changed.grantDecisions()
         try configured { () throws(ConfigurationError) in try changed.completeEnvironment() }
@@ -149,7 +150,9 @@ struct Demand {
         }
         if newKeys.contains("like"), manifest.emulation.tool != nil {
             // The tool's defaults are asked for as well, unless the network was given other values.
-            let implied = ["chainId", "gasLimit", "baseFeePerGas"].filter { last[$0] == nil }
+            let implied = ["chainId", "gasLimit", "baseFeePerGas"].filter {
+                last[$0] == nil && wishes.merged.fork == nil
+            }
             keys.formUnion(implied)
             newKeys.formUnion(implied)
         }

@@ -108,7 +108,7 @@ extension LocalNetwork {
             let client: RPCClient = client(node, timeout: .seconds(1))
             defer { client.close() }
             do throws(RPCClientError) {
-                if try await client.call(.block(.height(0)))["hash"]?.text == record.genesisHash.hex { return true }
+                if try await client.genesisHash() == record.genesisHash.hex { return true }
             } catch {
                 // Some other program has the port.
                 continue

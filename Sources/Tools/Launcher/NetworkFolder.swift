@@ -11,6 +11,7 @@ internal import Waiting
 ///     .testnet/genesis.json
 ///     .testnet/manifest.json     the manifest that was given last
 ///     .testnet/links.json        links that are disturbed on purpose
+///     .testnet/origin.json       how a fork reaches its origin, mode 600; fork.key signs the origin's values
 ///     .testnet/children/         networks whose chains stand below this one, each a folder like this
 ///     .testnet/deleted-chains.json   the descendants that a rollback must not bring back
 ///     .testnet/snapshots/        whole networks at a moment of their past

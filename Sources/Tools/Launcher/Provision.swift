@@ -51,7 +51,7 @@ public struct Provision: Sendable {
         try Self.checkShards(of: manifest)
         var checked = manifest
         checked.mnemonic = mnemonic
-        let start: UInt64 = manifest.timestamp.map { $0 * 1_000 } ?? timestampMilliseconds
+        let start: UInt64 = manifest.startMilliseconds ?? timestampMilliseconds
         checked.emulation.clockOffset = Int64(start) - Int64(timestampMilliseconds)
         var provision = Provision(checked, in: folder)
         if manifest.allowFaultInjection { provision.decisionKey = NodeKey().secret }
@@ -107,6 +107,7 @@ public struct Provision: Sendable {
         let nodes = try nodeRecords(wallet, keys)
 
         try System.makeDirectory(folder.path)
+        try folder.write(manifest.fork, manifest.pinned)
         try configured { () throws(ConfigurationError) in try GenesisFile(genesis).write(to: folder.genesisPath) }
         for (index, node) in nodes.enumerated() {
             try System.makeDirectory(folder.directory(of: node.name))
@@ -251,9 +252,11 @@ public struct Provision: Sendable {
         }
         // What the manifest names replaces a development account, also by nothing.
         let named = Set(manifest.alloc.map(\.address))
+        // On a fork, a deployment with the nonce 0 would collide with an old contract.
+        let nonces: [Address: UInt64] = manifest.pinned?.nonces ?? [:]
         let funded =
             accounts.filter { !named.contains($0.address) && !$0.balance.isZero }
-            .map { GenesisAccount(address: $0.address, balance: $0.balance) }
+            .map { GenesisAccount(address: $0.address, nonce: nonces[$0.address] ?? 0, balance: $0.balance) }
             + manifest.alloc.filter { !$0.isEmpty || !$0.storage.isEmpty }
             + (try purses(wallet, except: named)) + shardOperatorAccounts(under: rules)
             + (try serviceAccounts(wallet, except: named))

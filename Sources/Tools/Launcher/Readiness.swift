@@ -69,8 +69,9 @@ public struct Readiness: Sendable {
 
     /// Refuses a node of another chain: somebody else may listen at the port.
     private func checkChain(_ node: NodeRecord, _ client: RPCClient) async throws(RPCClientError) {
-        let genesis = try await client.call(.block(.height(0)))
-        guard let hash = genesis["hash"]?.text else { throw .malformed(node.rpc, reason: "block 0 has no hash") }
+        guard let hash = try await client.genesisHash() else {
+            throw .malformed(node.rpc, reason: "block 0 has no hash")
+        }
         guard hash == network.record.genesisHash.hex else {
             throw .malformed(node.rpc, reason: "it runs a different chain, with genesis hash \(hash)")
         }
@@ -144,5 +145,15 @@ extension LocalNetwork {
         }
         guard let highest = heads.max(by: { $0.height < $1.height }) else { return latest?.height ?? 0 }
         return highest.height + (highest.isAwaiting ? 0 : newBlocks)
+    }
+}
+
+extension RPCClient {
+    /// Block 0 of a fork is the origin's, so a fork names its genesis elsewhere.
+    func genesisHash() async throws(RPCClientError) -> String? {
+        do { return try await call(.forkStatus)["genesisHash"]?.text } catch {
+            guard case .refused(let refusal) = error, refusal.code == RPCRefusal.unknownMethod else { throw error }
+        }
+        return try await call(.block(.height(0)))["hash"]?.text
     }
 }

@@ -39,6 +39,15 @@ package struct TemporaryNetwork: Sendable {
         try System.makeDirectory(folder.path, mode: 0o700)
     }
 
+    /// The manifest with what the origin of its fork says.
+    package func pin(_ manifest: TestnetManifest) async throws(TestnetError) -> TestnetManifest {
+        guard manifest.fork != nil else { return manifest }
+        // The lock's file marks the directory as a network's, whatever the cache adds to it.
+        let lock: FolderLock = try FolderLock(folder)
+        defer { _ = lock }
+        return try await OriginPinning.pin(manifest, in: folder)
+    }
+
     /// Starts the nodes. All ports are free ones, except for the manifest's `firstRPCPort`.
     package func start(_ manifest: TestnetManifest, executable: String) async throws(TestnetError) -> LocalNetwork {
         if let port = manifest.firstRPCPort {

@@ -46,6 +46,8 @@ public struct Up: Sendable {
         public var hosts: NodeHosts?
         /// Where JSON-RPC listens.
         public var rpcHost: String?
+        /// It replaces the manifest's.
+        public var fork: ForkSettings?
 
         public init() {}
 
@@ -58,7 +60,8 @@ public struct Up: Sendable {
             merged.basePort = basePort ?? merged.basePort
             if locksAccounts { merged.unlockAccounts = false }
             if hasEconomy { merged.economy = merged.economy ?? EconomyRules() }
-            if canHaveChildren { merged.children = true }
+            if canHaveChildren { (merged.children, merged.optionKeys) = (true, merged.optionKeys.union(["children"])) }
+            merged.fork = fork ?? merged.fork
             merged.shards = shards ?? merged.shards
             if let parent { merged.stand(below: parent) }
             genesis.apply(to: &merged)
@@ -153,7 +156,8 @@ public struct Up: Sendable {
         // Asked again: another launcher may have made it before the lock was ours.
         let isThere = try folder.holdsNetwork()
         if isThere { try await folder.endStrays(report) }
-        let network = try isThere ? LocalNetwork(folder).changed(to: wishes, report) : create(wishes, report)
+        let network =
+            try isThere ? LocalNetwork(folder).changed(to: wishes, report) : await pinAndCreate(wishes, report)
         try network.requireOwnProcesses(to: "start the nodes")
         let stopped = network.record.nodes.filter { network.process($0).state == .stopped }
         // A launcher that was killed leaves this file, and nodes that run but may not be ready.
@@ -196,8 +200,9 @@ public struct Up: Sendable {
         try folder.make()
         let lock = try FolderLock(folder)
         defer { _ = lock }
-        return try folder.holdsNetwork()
-            ? LocalNetwork(folder).changed(to: wishes, report) : create(wishes, report)
+        if try folder.holdsNetwork() { return try LocalNetwork(folder).changed(to: wishes, report) }
+        try folder.removeRemains()
+        return try create(wishes.merged, report)
     }
 
     /// Sees to it that a new network can have its ports, before anything of it is written.
@@ -210,9 +215,15 @@ public struct Up: Sendable {
         if let warning = Ports(base: manifest.basePort).warning(nodes: nodes) { report(warning) }
     }
 
-    private func create(_ wishes: Wishes, _ report: (String) -> Void) throws(TestnetError) -> LocalNetwork {
-        let manifest = wishes.merged
-        try folder.removeRemains()
+    private func pinAndCreate(_ wishes: Wishes, _ report: (String) -> Void) async throws(TestnetError) -> LocalNetwork {
+        // A fork that was pinned before may have its cache in this directory.
+        if wishes.merged.pinned == nil { try folder.removeRemains() }
+        let manifest: TestnetManifest = try await OriginPinning.pin(wishes.merged, in: folder)
+        for line in manifest.pinned.map({ $0.notes + $0.warnings.map { "Warning: \($0)" } }) ?? [] { report(line) }
+        return try create(manifest, report)
+    }
+
+    private func create(_ manifest: TestnetManifest, _ report: (String) -> Void) throws(TestnetError) -> LocalNetwork {
         let record = try Provision(manifest, in: folder).write(timestampMilliseconds: System.wallMilliseconds())
         report(
             "created \(folder.path): \(manifest.council.counted("validator")), \(manifest.rangers.counted("ranger")), "
@@ -242,7 +253,7 @@ public struct Up: Sendable {
         // A resumed network has block 1 on disk: it is up once it seals another block, or waits for somebody to want one.
         let (isIdle, hasNoInterval) = (try network.sealsOnlyTransactions(), try network.startsWithoutInterval())
         let newBlocks: Height = isIdle || hasNoInterval ? 0 : 1
-        var target = newBlocks
+        var target = try network.genesis().height + newBlocks
         if resumed {
             _ = try await together(nodes) { node throws(TestnetError) in try await waitFor(node, 0) }
             target = try await network.heightToAwait(afterStarting: nodes, newBlocks: newBlocks)

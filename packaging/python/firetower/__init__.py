@@ -17,6 +17,9 @@ from collections.abc import Iterator
 from typing import Any
 
 
+_ORIGIN_OPTIONS = ("-f", "--fork-url", "--rpc-url", "--fork-header")
+
+
 class FiretowerError(Exception):
     """A `firetower` command or a JSON-RPC call failed. The message includes its output."""
 
@@ -68,7 +71,7 @@ class Network:
             capture_output=True, encoding="utf-8", check=False)
         if done.returncode != 0:
             raise FiretowerError(
-                f"firetower {shlex.join(command)} exited with code {done.returncode}:\n{done.stdout}{done.stderr}")
+                f"firetower {shlex.join(_without_secrets(command))} exited with code {done.returncode}:\n{done.stdout}{done.stderr}")
         return done.stdout
 
     def rpc(self, method: str, *parameters: Any, node: str | None = None) -> Any:
@@ -150,6 +153,22 @@ class Network:
                 self.run(command, process["name"])
 
 
+def _without_secrets(command: tuple[str, ...]) -> list[str]:
+    """The URL and the headers of a fork's origin may hold keys, and test reports are often public."""
+    words: list[str] = []
+    for before, word in zip(("", *command), command):
+        name = word.partition("=")[0]
+        words.append("…" if before in _ORIGIN_OPTIONS else name + "=…" * ("=" in word) if name in _ORIGIN_OPTIONS else word)
+    return words
+
+
+def _with_variables(options: tuple[str, ...]) -> list[str]:
+    """Expands environment variables in the URL and the headers of an origin, so that no key is in a project's files."""
+    return [
+        os.path.expandvars(word) if before in _ORIGIN_OPTIONS or word.partition("=")[0] in _ORIGIN_OPTIONS else word
+        for before, word in zip(("", *options), options)]
+
+
 def program() -> str:
     """The path of the program that was installed together with this module."""
     # `pip install --target` moves it away from where the package's own list says.
@@ -178,12 +197,14 @@ def running(folder: str | os.PathLike[str], *options: str) -> Iterator[Network]:
     """Starts a network on free ports in the new directory `folder`, and stops it on exit. Its logs are kept.
 
     `options` are passed to `firetower up`. By default, a block is made as soon as there is a transaction.
+    `$VARIABLES` in `--fork-url` and `--fork-header` are expanded.
     """
     folder = pathlib.Path(folder).resolve()
     # Shards need blocks at a fixed interval.
     block_time = "500ms" if any(option.startswith("--shards") for option in options) else "0"
     keeper = subprocess.Popen(
-        ["/bin/sh", "-c", _KEEPER, "firetower", program(), str(folder), "--base-port", "0", "--block-time", block_time, *options],
+        ["/bin/sh", "-c", _KEEPER, "firetower", program(), str(folder), "--base-port", "0", "--block-time", block_time,
+         *_with_variables(options)],
         stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8",
         # Ctrl-C is for pytest, which then ends this in order.
         start_new_session=True)

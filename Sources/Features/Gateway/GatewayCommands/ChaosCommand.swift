@@ -15,6 +15,7 @@ struct ChaosCommand: AsyncParsableCommand {
 
     @OptionGroup var faults: ProviderFaultOptions
     @OptionGroup var entry: EntryPointOptions
+    @OptionGroup(title: "Fork") var fork: ForkOptions
     @Option(help: ArgumentHelp("Run so many seeds, from --seed on, until one fails.", valueName: "count"))
     var seeds: Int = 1
     @Flag(help: "After a failure, find the smallest set of faults with which the command still fails.")
@@ -37,7 +38,7 @@ struct ChaosCommand: AsyncParsableCommand {
         let (rules, first) = (try faults.rules(), faults.chosenSeed())
         let code: Int32 = await untilInterrupted { [self] in
             do {
-                let options: [String] = up.flatMap { $0.split(separator: " ") }.map { String($0) }
+                let options: [String] = up.flatMap { $0.split(separator: " ") }.map { String($0) } + fork.arguments
                 return try await run(ChaosRun(command, upOptions: options, entry: entry), rules, from: first)
             } catch {
                 guard !Task.isCancelled else { return 130 }

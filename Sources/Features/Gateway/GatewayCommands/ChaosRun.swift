@@ -1,3 +1,4 @@
+import Chain
 import Configuration
 import GatewayService
 import Launcher
@@ -19,6 +20,8 @@ struct ChaosRun: Sendable {
     private let entry: EntryPointOptions
     private let executable: String
     private let network: TemporaryNetwork
+    /// Makes later runs fork the same block as the first, although the origin moves on.
+    private let pinOptions: Memo<Int, [String]> = Memo(generationMax: 1)
 
     init(_ command: [String], upOptions: [String], entry: EntryPointOptions) async throws {
         self.entry = entry
@@ -44,10 +47,14 @@ struct ChaosRun: Sendable {
         let (path, log) = (network.folder.path, network.folder.path + ".log")
         if !System.exists(path) { try System.makeDirectory(path, mode: 0o700) }
         defer { System.removeFile(log) }
-        guard try await Spawn.run([executable, "up", "--dir", path, "--base-port", "0"] + upOptions, log: log) == 0
-        else {
+        let options: [String] = ["--dir", path, "--base-port", "0"] + upOptions + (pinOptions[0] ?? [])
+        guard try await Spawn.run([executable, "up"] + options, log: log) == 0 else {
             throw TestnetError.operation(
                 "cannot start a network", reason: String(decoding: try SettingsFile.read(log), as: UTF8.self))
+        }
+        if pinOptions[0] == nil, let number = try LocalNetwork(network.folder).genesis().origin?.pin.number {
+            _ = pinOptions.value(for: 0) { ["--fork-block-number=\(number)"] }
+            tellUser("forked block \(number)")
         }
         let served: EntryPoint? = try entry.chosen(in: LocalNetwork(network.folder))
         let settings = Gateway.Settings(

@@ -69,7 +69,7 @@ extension RPCContext {
         guard let block else { return writer.null() }
         let height = block.header.number
         let found = try reading { () throws(ChainReadError) in try chain.certificate(at: height) }
-        let committee = height == 0 ? nil : await node.sealers(at: height)?.committee
+        let committee = height <= firstHeight ? nil : await node.sealers(at: height)?.committee
         writer.mayGrow(largeAnswers, "request the block and its receipts separately")
         try writer.block(block, hydrated: true, asReceipts: profile.hasKlaytnTransactions) { writer in
             writer.name("round")

@@ -63,6 +63,7 @@ extension RPCContext {
     @discardableResult
     func submit(_ changes: [Override.Change], to service: any OverrideService) async throws(RPCError) -> [UInt64] {
         try check(changes)
+        try readOrigin(for: changes)
         return try await service.submit(changes)
     }
 

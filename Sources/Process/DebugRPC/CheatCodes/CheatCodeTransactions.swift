@@ -53,7 +53,11 @@ extension RPCContext {
     /// Throws if the chain stops growing before it has that block.
     func waitForBlock(_ last: Height) async throws(RPCError) {
         while case let height = chain.headHeight, height < last {
-            guard await waitForHead(height + 1, atMost: Self.orderPatience) else { throw Self.timeout("block \(last)") }
+            let fetched: UInt64? = origin?.fetchCount
+            // The proposer of a fork may still be fetching.
+            guard await waitForHead(height + 1, atMost: Self.orderPatience) || origin?.fetchCount != fetched else {
+                throw Self.timeout("block \(last)")
+            }
         }
     }
 

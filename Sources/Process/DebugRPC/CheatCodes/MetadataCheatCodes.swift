@@ -32,6 +32,15 @@ func metadataCheatCodes(_ context: RPCContext) -> [RPCMethod] {
     ]
 }
 
+extension Origin {
+    fileprivate var json: JSONValue {
+        [
+            "chainId": .number(String(chainID)), "forkBlockNumber": .number(String(pin.number)),
+            "forkBlockHash": .string(pin.hash.hex),
+        ]
+    }
+}
+
 extension JSONWriter {
     fileprivate mutating func metadata(_ context: RPCContext, in dialect: ToolProfile) throws(RPCError) {
         let head = try context.head()
@@ -46,9 +55,11 @@ extension JSONWriter {
         number(head.header.number)
         name("latestBlockHash")
         hex(head.hash)
-        if dialect.hasLongMetadata {
+        if dialect.hasLongMetadata || context.origin != nil {
             name("forkedNetwork")
-            null()
+            value(context.origin?.pinned.json ?? .null)
+        }
+        if dialect.hasLongMetadata {
             // A snapshot's id contains its block, so nodes keep no list of snapshots.
             name("snapshots")
             value([:])
@@ -81,7 +92,11 @@ extension JSONWriter {
         quantity(gasPrice)
         endObject()
         name("forkConfig")
-        value(["forkUrl": .null, "forkBlockNumber": .null, "forkRetryBackoff": .null])
+        value([
+            "forkUrl": context.origin.map { .string($0.name) } ?? .null,
+            "forkBlockNumber": context.origin.map { .number(String($0.pinned.pin.number)) } ?? .null,
+            "forkRetryBackoff": .null,
+        ])
         endObject()
     }
 }

@@ -9,16 +9,13 @@ import RPCServer
 /// The cheat codes that roll the whole network back without a snapshot.
 func rollbackCheatCodes(_ context: RPCContext, _ eras: any RollbackService) -> [RPCMethod] {
     var table = context.cheatCode(
-        bothTools("reset"), "Rolls the whole network back to block 0. Forking is not supported.",
-        [.optional("options", Parameter.Kind("empty object"))]
-    ) { arguments throws(RPCError) in
-        _ = try arguments.readOptional(0) { value throws(ArgumentError) in
-            guard try objectArgument(value).members.allSatisfy(\.value.isNull) else {
-                throw ArgumentError("a network cannot fork another chain")
-            }
-        }
+        bothTools("reset"),
+        "Rolls the whole network back to its first block, or starts it anew as the fork that is given.",
+        [.optional("options", Parameter.Kind("object: forking, with jsonRpcUrl and blockNumber"))]
+    ) { _ throws(RPCError) in
+        // The fork feature reads the options, and takes the calls that need another genesis.
         _ = try await eras.rollBack { () throws(RPCError) in
-            var request: RollbackRequest = try context.request(keeping: 0)
+            var request: RollbackRequest = try context.request(keeping: context.firstHeight)
             let mode: ChainClock.Rhythm = try context.miningMode(at: context.chain.headHeight)
             if context.cheatCodes.overrides != nil, mode != context.cheatCodes.initialMining {
                 request.restoring = [.miningMode(mode)]
@@ -101,7 +98,9 @@ extension RPCContext {
     /// It restores the cheat codes that were used while the last kept block was the head.
     fileprivate func request(discarding depth: UInt64) throws(RPCError) -> RollbackRequest {
         let head: Height = chain.headHeight
-        guard depth <= head else { throw .invalidArgument(0, "the depth exceeds the chain's height, \(head)") }
+        guard depth <= head - firstHeight else {
+            throw .invalidArgument(0, "the depth exceeds the chain's \((head - firstHeight).counted("block"))")
+        }
         var request: RollbackRequest = try request(keeping: head - depth)
         request.restoring = try lastingChanges(above: head - depth)
         return request

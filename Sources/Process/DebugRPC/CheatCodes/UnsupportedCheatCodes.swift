@@ -29,7 +29,7 @@ private let reasons: [(names: [String], reason: String)] = [
         ["eth_signRawTransaction", "anvil_dealTIP20", "anvil_setFeeToken", "anvil_setValidatorFeeToken"]
             + ["anvil_setFeeAmmLiquidity", "anvil_classifyTransaction"], "it belongs to the Tempo network"
     ),
-    (["anvil_setRpcUrl"], "a network cannot fork another chain"),
+    (["anvil_setRpcUrl"], "this network is no fork; make it one with anvil_reset"),
     (["anvil_impersonateSignature"], "every node verifies signatures; use anvil_impersonateAccount"),
     (
         ["anvil_getBlobByHash", "anvil_getBlobsByTransactionHash", "anvil_getBlobSidecarsByBlockId"],

@@ -4,6 +4,7 @@ package import EVM
 import JSON
 import Primitives
 package import RPCServer
+import Waiting
 
 extension RPCError {
     /// The code of a revert.
@@ -134,8 +135,8 @@ package func tracing<Answer: ~Copyable>(_ body: () throws(CallError) -> Answer) 
 extension TimeLimit {
     /// So long from now; over at once where nobody waits for the answer any more.
     package static func after(_ duration: Duration) -> TimeLimit {
-        let end = ContinuousClock.now + duration
-        return TimeLimit { Task.isCancelled || ContinuousClock.now >= end }
+        let end = WorkClock.now + duration
+        return TimeLimit { Task.isCancelled || WorkClock.now >= end }
     }
 }
 

@@ -33,7 +33,7 @@ extension RPCContext {
                 try chain.storage(SystemAddress.council, slot, at: head)
             }
         }
-        if height == 0 { terms.blockReward = 0 }
+        if height <= firstHeight { terms.blockReward = 0 }
         return terms
     }
 }

@@ -30,7 +30,7 @@ extension Arguments {
     }
 }
 
-func blockNumberArgument(_ value: JSONValue) throws(ArgumentError) -> BlockReference {
+package func blockNumberArgument(_ value: JSONValue) throws(ArgumentError) -> BlockReference {
     switch value {
     case .string("latest"), .string("safe"), .string("finalized"): .latest
     case .string("pending"): .pending
@@ -61,7 +61,11 @@ extension RPCContext {
     package func height(of reference: BlockReference) throws(RPCError) -> Height? {
         switch reference {
         case .latest, .pending: return chain.headHeight
-        case .height(let height): return visible(height)
+        case .height(let height):
+            guard height >= firstHeight else {
+                throw .server("block \(height) is before the fork at block \(firstHeight): ask the origin")
+            }
+            return visible(height)
         case .hash(let hash):
             return try visible(reading { () throws(ChainReadError) in try chain.height(ofBlock: hash) })
         }

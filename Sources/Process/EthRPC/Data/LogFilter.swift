@@ -12,9 +12,9 @@ package struct LogFilter: Sendable {
 
     var span: Span
     /// Logs of any of these; of all contracts where it is empty.
-    let addresses: [Address]
+    package let addresses: [Address]
     /// By position one of these; anything at a position where none is named.
-    let topics: [[Hash32]]
+    package let topics: [[Hash32]]
 
     /// Addresses and topics that it names.
     var termCount: Int { topics.reduce(addresses.count) { $0 + $1.count } }

@@ -137,7 +137,9 @@ extension RPCContext {
     }
 
     fileprivate func send(_ argument: CallArgument, by signer: Signer) async throws(RPCError) -> Hash32 {
-        try await sendInTurn(as: argument.tool) { () throws(RPCError) in
+        // Before the turn, so that it does not hold up other senders.
+        try readOrigin(for: argument.request.content, from: signer.address)
+        return try await sendInTurn(as: argument.tool) { () throws(RPCError) in
             SentTransaction(signer.transaction(try await filled(argument)), from: signer.address)
         }
     }

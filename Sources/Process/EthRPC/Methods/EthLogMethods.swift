@@ -27,14 +27,19 @@ package func ethLogMethods(_ context: RPCContext) -> [RPCMethod] {
 extension RPCContext {
     /// All logs that `filter` means, as an array: of one block all there are, since nobody can ask for less.
     package func logs(of filter: LogFilter, to writer: inout JSONWriter) throws(RPCError) {
-        guard let heights = try heights(filter.span) else {
+        guard var heights = try heights(filter.span) else {
             writer.beginArray()
             return writer.endArray()
         }
-        let first = heights.lowerBound
         let isOneBlock = heights.count == 1
         if isOneBlock { writer.mayGrow(largeAnswers, "filter by address or topic") }
         writer.beginArray()
+        if let origin, heights.lowerBound <= firstHeight {
+            for log in try origin.logs(of: filter, in: heights.clamped(to: 0...firstHeight)) { writer.value(log) }
+            guard heights.upperBound > firstHeight else { return writer.endArray() }
+            heights = firstHeight + 1...heights.upperBound
+        }
+        let first = heights.lowerBound
         let rest = try logs(
             of: filter, from: LogPlace(height: first), through: heights.upperBound,
             max: isOneBlock ? .max : limits.logsMax, to: &writer
@@ -100,7 +105,9 @@ extension RPCContext {
             let (from, to) = (asked(from, head), asked(to, head))
             guard from <= to else { throw .invalidBlockRange }
             guard to <= head else { throw .invalidParameters("block range extends beyond current head block") }
-            guard to - from < limits.logBlocksMax || cheatCodes.overrides != nil else { throw rangeTooWide }
+            guard to - from < limits.logBlocksMax || cheatCodes.overrides != nil || origin != nil else {
+                throw rangeTooWide
+            }
             return from...to
         }
     }

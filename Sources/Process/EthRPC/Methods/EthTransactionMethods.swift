@@ -199,13 +199,16 @@ extension RPCContext {
         do throws(RPCError) {
             let envelope = try arguments.data(0)
             let head = try head().header
+            let sent: SentTransaction
             do throws(TransactionError) {
                 let transaction = try profile.pooledTransaction(envelope)
                 try profile.check(transaction, after: head)
-                return .success(SentTransaction(transaction, from: try sender(of: transaction)))
+                sent = SentTransaction(transaction, from: try sender(of: transaction))
             } catch {
                 throw .server(error.gethMessage)
             }
+            if origin != nil { try readOrigin(for: sent.transaction.content, from: sent.sender) }
+            return .success(sent)
         } catch {
             return .failure(error)
         }

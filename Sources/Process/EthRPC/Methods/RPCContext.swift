@@ -60,7 +60,8 @@ package final class RPCContext: Sendable {
         (identity, network, rhythm) = (configuration.identity, configuration.network, configuration.rhythm)
         eras = configuration.eras
         pending = base?.pending ?? PendingBlocks()
-        subscriptions = base?.subscriptions ?? Subscriptions(limits: configuration.limits)
+        subscriptions =
+            base?.subscriptions ?? configuration.subscriptions ?? Subscriptions(limits: configuration.limits)
         largeAnswers = base?.largeAnswers ?? LargeAnswers(limits: configuration.limits)
     }
 
@@ -69,6 +70,17 @@ package final class RPCContext: Sendable {
 
     /// The methods that features add to the table.
     package var featureMethods: [RPCMethod] { configuration.featureMethods.flatMap { $0(self) } }
+
+    /// The table with the rows that features replace.
+    package func adapted(_ table: [RPCMethod]) -> [RPCMethod] {
+        configuration.methodAdapters.reduce(table) { $1($0, self) }
+    }
+
+    /// Nil unless the chain is a fork.
+    package var origin: (any OriginService)? { configuration.origin }
+
+    /// The height that the first sealed block follows: 0, or the pinned block of a fork.
+    package var firstHeight: Height { origin?.pinned.pin.number ?? 0 }
 
     /// Runs the health checks that features add.
     package func featureHealthChecks() async -> [HealthCheck] {
@@ -124,6 +136,6 @@ extension RPCContext {
 
     /// What the block at `height` means.
     package func profile(at height: Height) throws(RPCError) -> ChainProfile {
-        height == 0 ? profile : try profile(above: height - 1)
+        height <= firstHeight ? profile : try profile(above: height - 1)
     }
 }

@@ -4,6 +4,7 @@ import EthereumChain
 import Primitives
 package import RPCServer
 import Synchronization
+import Waiting
 
 /// The pending block: made when somebody asks for it, and kept until the head or the pool changes.
 ///
@@ -58,11 +59,11 @@ final class PendingBlocks: Sendable {
     private func make(
         _ next: NextBlock, after head: LoadedBlock, at moment: (overrides: Int, rollbacks: Int), in context: RPCContext
     ) throws(RPCError) -> RPCContext {
-        let start = ContinuousClock.now
+        let start = WorkClock.now
         let pending = try build(next, after: head, in: context)
         let view = context.over(PendingChain(base: context.chain, pending: pending))
         let end = ContinuousClock.now
-        let time = end - start
+        let time = WorkClock.now - start
         let rest = time > context.limits.pendingBlockShortTime ? time * context.limits.pendingBlockRestFactor : .zero
         latest.withLock {
             $0 = View(
@@ -82,9 +83,9 @@ extension PendingBlocks {
             after: head.block, beneficiary: next.beneficiary, timestamp: next.timestamp,
             overridden: context.overridden(above: head.header.number), on: context.chain,
             under: context.profile(above: head.header.number), within: .after(context.limits.pendingBlockTimeout))
-        let end = ContinuousClock.now + context.limits.pendingBlockTime
+        let end = WorkClock.now + context.limits.pendingBlockTime
         do {
-            return try draft.run(next.candidates, until: TimeLimit { ContinuousClock.now >= end })
+            return try draft.run(next.candidates, until: TimeLimit { WorkClock.now >= end })
         } catch {
             switch error {
             case .chain(let error): throw error.inRPCTerms

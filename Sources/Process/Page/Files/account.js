@@ -67,8 +67,8 @@ async function lastChange(read, upper) {
   const current = await read(upper);
   let [same, other] = [upper, upper - 1];
   for (let step = 2; (await read(other)) === current; step *= 2) {
-    if (other === 0) return 0;
-    [same, other] = [other, Math.max(0, other - step)];
+    if (other === network.firstHeight) return 0;
+    [same, other] = [other, Math.max(network.firstHeight, other - step)];
   }
   while (same - other > 1) {
     const middle = Math.floor((same + other) / 2);
@@ -113,7 +113,7 @@ async function readHistory(address, upper) {
       )
     ).join();
   const changes = [];
-  for (let next = upper; next > 0 && changes.length < changesMax; ) {
+  for (let next = upper; next > network.firstHeight && changes.length < changesMax; ) {
     const height = await lastChange(read, next);
     if (height) changes.push(await readChange(address, height));
     next = height - 1;

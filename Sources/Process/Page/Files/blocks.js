@@ -41,7 +41,7 @@ afterEachPoll(async () => {
   const head = network.height;
   if (head < (blocks.at(-1)?.height ?? 0)) clear();
   const [known, started] = [blocks.at(-1)?.height ?? 0, generation];
-  const count = Math.min(head - known, known ? blocksPerPollMax : blocksMax);
+  const count = Math.min(head - Math.max(known, network.firstHeight), known ? blocksPerPollMax : blocksMax);
   const read = await Promise.all(range(head - count + 1, count).map(readBlock));
   if (generation !== started) return;
   blocks.push(...read.flat());

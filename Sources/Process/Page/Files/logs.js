@@ -54,8 +54,8 @@ export class EventLog {
     if (head.hash === this.last.hash) return;
     const height = number(head.number);
     const continues =
-      head.parentHash === this.last.hash || (await header(hex(Math.max(0, this.last.height))))?.hash === this.last.hash;
-    const first = Math.max(continues ? this.last.height + 1 : 0, height - this.span + 1);
+      head.parentHash === this.last.hash || (await header(hex(Math.max(network.firstHeight, this.last.height))))?.hash === this.last.hash;
+    const first = Math.max(continues ? this.last.height : 0, height - this.span, network.firstHeight) + 1;
     if (first > height) return;
     const request = { ...filter, fromBlock: hex(first), toBlock: head.number };
     const logs = await callAt(url, ["eth_getLogs", request]).catch((error) => {

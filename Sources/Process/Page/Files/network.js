@@ -41,6 +41,8 @@ export const network = {
   chainId: 0,
   client: "",
   genesis: "",
+  /** The pinned block of a fork, or 0. Lists begin after it, so that they do not ask the origin. */
+  firstHeight: 0,
   /**
    * The JSON-RPC namespaces.
    * @type {Record<string, string>}
@@ -137,21 +139,24 @@ const newNode = (record) => ({
 let ownAddress = "";
 
 async function readIdentity() {
-  const [client, chainId, genesis, modules, accounts, address] = await Promise.all([
+  const [client, chainId, modules, accounts, address] = await Promise.all([
     call("web3_clientVersion"),
     call("eth_chainId"),
-    call("eth_getHeaderByNumber", "0x0"),
     call("rpc_modules"),
     tryCall("eth_accounts"),
     tryCall("klay_nodeAddress"),
   ]);
+  // Block 0 of a fork is the origin's.
+  const fork = "fork" in modules ? await call("fork_status") : null;
+  const genesis = fork?.genesisHash ?? (await call("eth_getHeaderByNumber", "0x0")).hash;
   // After a reset there is a different chain at the same address.
-  if (network.genesis && network.genesis !== genesis.hash) location.reload();
+  if (network.genesis && network.genesis !== genesis) location.reload();
   ownAddress = address ?? "";
   Object.assign(network, {
     client,
     chainId: number(chainId),
-    genesis: genesis.hash,
+    genesis,
+    firstHeight: fork ? number(fork.number) : 0,
     modules,
     isProxy: "council" in modules && !("ranger" in modules),
     accounts: accounts ?? [],

@@ -87,7 +87,8 @@ export const transferTable = (transfers, namesTransaction = true) =>
  * @param {string} account
  */
 export async function readTokens(account) {
-  const span = { fromBlock: hex(Math.max(0, network.height - searchedBlocksMax)), toBlock: "latest" };
+  const first = Math.max(network.firstHeight + 1, network.height - searchedBlocksMax);
+  const span = { fromBlock: hex(first), toBlock: "latest" };
   const topic = `0x${word(account)}`;
   const [sent, received] = await Promise.all(
     [

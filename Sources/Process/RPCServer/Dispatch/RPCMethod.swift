@@ -46,6 +46,13 @@ package struct RPCMethod: Sendable {
         return method
     }
 
+    /// The same row with another body.
+    package func replacing(_ body: Body) -> RPCMethod {
+        var method: RPCMethod = RPCMethod(description, body)
+        method.recall = recall
+        return method
+    }
+
     /// The arguments of a call, if they fit the table.
     func arguments(_ values: [JSONValue]) throws(RPCError) -> Arguments {
         guard values.count <= parameters.count else { throw .tooManyArguments(max: parameters.count) }

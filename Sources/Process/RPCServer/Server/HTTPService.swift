@@ -2,6 +2,7 @@ import JSON
 import NIOCore
 import NIOHTTP1
 import Primitives
+import Synchronization
 
 /// What goes back over HTTP: status, body, and whether the connection ends with it.
 struct HTTPAnswer: Sendable {
@@ -37,16 +38,18 @@ struct HTTPAnswer: Sendable {
 
 /// What all connections share: the dispatcher, who may call it, and the manners of HTTP.
 final class HTTPService: Sendable {
-    let dispatcher: Dispatcher
     let access: HTTPAccess
     let limits: RPCLimits
     let workers: Workers
-    let reporter: Reporter
+    /// Replaced when the chain behind the server is.
+    let current: Mutex<Reporter>
 
-    init(dispatcher: Dispatcher, access: HTTPAccess, limits: RPCLimits, workers: Workers, reporter: Reporter) {
-        (self.dispatcher, self.access, self.limits, self.workers, self.reporter) = (
-            dispatcher, access, limits, workers, reporter
-        )
+    var reporter: Reporter { current.withLock { $0 } }
+    var dispatcher: Dispatcher { current.withLock { $0.dispatcher } }
+
+    init(access: HTTPAccess, limits: RPCLimits, workers: Workers, reporter: Reporter) {
+        (self.access, self.limits, self.workers) = (access, limits, workers)
+        current = Mutex(reporter)
     }
 
     enum Beginning {
@@ -56,6 +59,7 @@ final class HTTPService: Sendable {
 
     /// Answers a small request on the spot where that needs no waiting.
     func begin(_ body: Bytes, from caller: Caller? = nil) -> Beginning {
+        let dispatcher: Dispatcher = dispatcher
         do {
             let request = try dispatcher.parse(body)
             return dispatcher.answerAtOnce(request, from: caller).map(Beginning.answered) ?? .parsed(request)

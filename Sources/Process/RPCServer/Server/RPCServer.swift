@@ -1,6 +1,7 @@
 import NIOCore
 import NIOPosix
 package import Primitives
+import Synchronization
 import Waiting
 
 /// Where a server listens and who may call it.
@@ -43,16 +44,20 @@ public final class RPCServer: Sendable {
 
     private let group: MultiThreadedEventLoopGroup
     private let listeners: [any Channel]
-    private let workers: Workers
+    private let service: HTTPService
     private let connections: NIOLoopBound<Connections>
-    private let feed: any NotificationSource
+    private let feed: Mutex<(any NotificationSource)?>
+    package let subscriptions: any SubscriptionRegistry
     private let sweeping: RepeatedTask
 
     private init(
         group: MultiThreadedEventLoopGroup, http: any Channel, webSocket: (any Channel)?, others: [any Channel],
-        workers: Workers, connections: NIOLoopBound<Connections>, feed: any NotificationSource
+        listener: Listener, feed: any NotificationSource
     ) {
-        (self.group, self.workers, self.connections, self.feed) = (group, workers, connections, feed)
+        let connections: NIOLoopBound<Connections> = listener.connections
+        (self.group, service, self.connections) = (group, listener.service, connections)
+        self.feed = Mutex(feed)
+        subscriptions = listener.subscriptions
         listeners = [http] + (webSocket.map { [$0] } ?? []) + others
         port = http.localAddress?.port ?? 0
         webSocketPort = webSocket?.localAddress?.port
@@ -79,7 +84,7 @@ public final class RPCServer: Sendable {
         }
         let workers = Workers(threads: limits.workerThreads)
         let service = HTTPService(
-            dispatcher: dispatcher, access: options.access, limits: limits, workers: workers,
+            access: options.access, limits: limits, workers: workers,
             reporter: Reporter(
                 status: status, dispatcher: dispatcher, load: { await currentLoad(of: connections, on: loop) }))
         let listener = Listener(
@@ -95,8 +100,7 @@ public final class RPCServer: Sendable {
             if let path = options.ipcPath { others.append(try await listener.listen(path: path)) }
             let feed = startFeed(NotificationSink(loop: loop, connections: connections))
             return RPCServer(
-                group: group, http: http, webSocket: webSocket, others: others, workers: workers,
-                connections: connections, feed: feed)
+                group: group, http: http, webSocket: webSocket, others: others, listener: listener, feed: feed)
         } catch {
             try? await workers.stop()
             try? await group.shutdownGracefully()
@@ -112,10 +116,31 @@ public final class RPCServer: Sendable {
     /// Requests that are being answered hold up the end for so long at most.
     private static let answersDeadline = Duration.seconds(2)
 
+    /// Keeps its ports and connections, but refuses all further requests until `resume`. It is called for a request,
+    /// and waits for the others that are being answered.
+    package func suspend(because reason: String) async {
+        let refusing: [RPCMethod] = service.dispatcher.table.map { method in
+            RPCMethod(method.description, .immediate { _, _ throws(RPCError) in throw .server(reason) })
+        }
+        let dispatcher: Dispatcher = Dispatcher(refusing, limits: service.limits)
+        service.current.withLock { ($0.dispatcher, $0.suspension) = (dispatcher, reason) }
+        await feed.withLock { $0.take() }?.stop()
+        _ = await Poll(every: .milliseconds(5), atMost: Self.answersDeadline).until { await load.waiting <= 1 }
+    }
+
+    /// Serves another chain to the same connections and subscriptions.
+    package func resume(
+        dispatcher: Dispatcher, status: any ServerStatus, startFeed: (NotificationSink) -> any NotificationSource
+    ) {
+        let started: any NotificationSource = startFeed(NotificationSink(loop: group.next(), connections: connections))
+        feed.withLock { $0 = started }
+        service.current.withLock { ($0.dispatcher, $0.status, $0.suspension) = (dispatcher, status, nil) }
+    }
+
     /// Stops listening, closes every connection and ends the threads.
     public func stop() async {
         sweeping.cancel()
-        await feed.stop()
+        await feed.withLock { $0.take() }?.stop()
         for listener in listeners { try? await listener.close().get() }
         let connections = connections
         try? await group.next().submit { connections.value.closeAll() }.get()
@@ -123,7 +148,7 @@ public final class RPCServer: Sendable {
         _ = await Task {
             await Poll(every: .milliseconds(5), atMost: Self.answersDeadline).until { await load.waiting == 0 }
         }.value
-        try? await workers.stop()
+        try? await service.workers.stop()
         try? await group.shutdownGracefully()
     }
 }

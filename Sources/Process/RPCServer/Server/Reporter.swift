@@ -30,13 +30,16 @@ package protocol ServerStatus: Sendable {
 
 /// Writes the reports. Asks the node, so on a worker.
 struct Reporter: Sendable {
-    let status: any ServerStatus
-    let dispatcher: Dispatcher
+    var status: any ServerStatus
+    var dispatcher: Dispatcher
     /// What the event loop knows of its connections.
     let load: @Sendable () async -> ServerLoad
+    /// Why the node cannot be asked now. Nil if it can.
+    var suspension: String?
 
     func answer(_ report: Report, host: String?) async -> HTTPAnswer {
-        switch report {
+        if let suspension { return .text(.serviceUnavailable, suspension) }
+        return switch report {
         case .page, .methods: page(host: host)
         case .health: await health()
         case .ready: await ready()

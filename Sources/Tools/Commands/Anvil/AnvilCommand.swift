@@ -1,11 +1,13 @@
 import ArgumentParser
 import Chain
+import ChainClient
 import Configuration
 import JSON
 import Launcher
 import NodeHost
 import Primitives
 import ToolProfiles
+import Waiting
 
 /// `firetower anvil`, and the program if it is started under the name `anvil`.
 struct AnvilCommand: AsyncParsableCommand {
@@ -43,7 +45,10 @@ struct AnvilCommand: AsyncParsableCommand {
             }
             plan = AnvilPlan()
             let periodic: Task<Void, Never> = Task { await writer?.writePeriodically(from: network) }
+            let progress: Task<Void, Never>? =
+                quiet || options.fork.arguments.isEmpty ? nil : Task { await showFetching(by: network) }
             _ = await signals.first()
+            progress?.cancel()
             periodic.cancel()
             await periodic.value
             try await writer?.write(from: LocalNetwork(network.folder))
@@ -58,7 +63,8 @@ struct AnvilCommand: AsyncParsableCommand {
     private func start(_ plan: AnvilPlan, in temporary: TemporaryNetwork, executable: String) async throws
         -> LocalNetwork
     {
-        var (manifest, late): (TestnetManifest, [String]) = (plan.manifest, options.hosts)
+        var (manifest, late): (TestnetManifest, [String]) = (try await temporary.pin(plan.manifest), options.hosts)
+        for warning in manifest.pinned?.warnings ?? [] { warn(warning) }
         // Most frameworks wait only until the port answers, so it opens after the setup.
         if options.port == 0 || !plan.hasSetup, late.contains(manifest.rpcHost) {
             manifest.firstRPCPort = options.port == 0 ? nil : options.port
@@ -76,8 +82,22 @@ struct AnvilCommand: AsyncParsableCommand {
         if let path = options.configOut {
             try SettingsFile.write(try configuration(of: network, manifest).json(pretty: true), to: path, mode: 0o600)
         }
-        if !quiet { say(try banner(of: network, port: port)) }
+        if !quiet { say(try banner(of: network, port: port, fork: manifest.pinned)) }
         return network
+    }
+
+    /// Prints a line for each interval in which the nodes of a fork have fetched something.
+    private func showFetching(by network: LocalNetwork) async {
+        let (client, poll): (RPCClient, Poll) = (network.client(network.record.nodes[0]), Poll(every: .seconds(2)))
+        var shown: UInt64?
+        repeat {
+            let status: JSONTree
+            // The node does not answer while it is reset, or stopped on purpose.
+            do { status = try await client.call(.forkStatus) } catch { continue }
+            guard let count = status["cachedValues"]?.unsigned else { continue }
+            if let shown, count > shown { say("fetched \((count - shown).counted("value")) from the origin") }
+            shown = count
+        } while await poll.next()
     }
 
     /// What anvil writes for --config-out.
@@ -97,7 +117,7 @@ struct AnvilCommand: AsyncParsableCommand {
     }
 
     /// In anvil's layout, from which tools read the keys, the chain id and the address. They wait for the last line.
-    private func banner(of network: LocalNetwork, port: Int) throws -> String {
+    private func banner(of network: LocalNetwork, port: Int, fork: PinnedFork?) throws -> String {
         func section(_ title: String, _ lines: [String]) -> [String] {
             [title, "==================", ""] + lines + [""]
         }
@@ -109,6 +129,7 @@ struct AnvilCommand: AsyncParsableCommand {
         lines += section("Private Keys", accounts.map { "(\($0)) \($1.secret.hex)" })
         lines += section(
             "Wallet", ["Mnemonic:          \(record.mnemonic)", "Derivation path:   \(AnvilOptions.derivationPath)/"])
+        if let fork { lines += section("Fork", ["Block number:   \(fork.origin.pin.number)"] + fork.notes) }
         lines += ["Chain ID: \(record.chainID)", ""]
         let genesis: Genesis = try network.genesis()
         lines += section("Base Fee", ["\(genesis.baseFeePerGas)"]) + section("Gas Limit", ["\(genesis.gasLimit)"])

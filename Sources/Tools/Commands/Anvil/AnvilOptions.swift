@@ -98,9 +98,10 @@ struct AnvilOptions: ParsableArguments {
     var blockGasLimit: UInt64?
     @Option(help: .hidden)
     var chain: UInt64?
-    @Option(
-        name: [.customShort("f"), .customLong("fork-url"), .customLong("rpc-url")], defaultAsFlag: "", help: .hidden)
-    var forkURL: String? = nil
+
+    @OptionGroup(title: "Fork") var fork: ForkOptions
+    @Option(help: ArgumentHelp("The timeout of a request to the origin (default: 45000).", valueName: "milliseconds"))
+    var timeout: UInt64?
 
     /// The addresses to listen on.
     var hosts: [String] {
@@ -127,6 +128,7 @@ struct AnvilOptions: ParsableArguments {
         try checkOption(number, 0...EmptyRun.countMax, "number")
         try checkOption(slotsInAnEpoch, 0...ToolEmulation.slotsPerEpochMax, "slots-in-an-epoch")
         try checkOption(blockGasLimit, TestnetManifest.gasLimits, "block-gas-limit")
+        try checkOption(timeout, 1...86_400_000, "timeout")
         try checkOption(chain, TestnetManifest.chainIDs, "chain")
         try check(derivationPath, among: [Self.derivationPath, Self.derivationPath + "/"], "derivation-path")
         try check(order, among: ToolEmulation.TransactionOrder.allCases.map(\.rawValue), "order")
@@ -134,7 +136,10 @@ struct AnvilOptions: ParsableArguments {
         try check("\(mnemonicRandom ?? 12)", among: Mnemonic.lengths.map(String.init), "mnemonic-random")
         _ = try funded()
         let conflicts: [(Bool, String)] = [
-            (forkURL != nil, "--fork-url is not supported: \(UnusedAnvilOption.noForks)"),
+            (
+                !fork.arguments.isEmpty && (number != nil || genesisFile != nil),
+                "a fork conflicts with --number and --init"
+            ),
             (blockTime != nil && noMining, "--no-mining conflicts with --block-time"),
             (
                 genesisFile != nil && state.state ?? state.loadState ?? state.dumpState != nil,
@@ -174,7 +179,15 @@ struct AnvilOptions: ParsableArguments {
     }
 
     private func applyChainOptions(to manifest: inout TestnetManifest) throws {
-        (manifest.chainID, manifest.gasLimit) = (chain ?? manifest.chainID, blockGasLimit ?? manifest.gasLimit)
+        (manifest.chainID, manifest.gasLimit) = (
+            chain ?? fork.chainID ?? manifest.chainID, blockGasLimit ?? manifest.gasLimit
+        )
+        let chosen: [String: Bool] = [
+            "chainId": chain ?? fork.chainID != nil, "gasLimit": blockGasLimit != nil || disableBlockGasLimit,
+            "baseFeePerGas": baseFee != nil,
+        ]
+        (manifest.optionKeys, manifest.fork) = (Set(chosen.filter(\.value).keys), fork.settings(over: nil))
+        if let timeout { manifest.fork?.timeout = .milliseconds(timeout) }
         genesis.choices.apply(to: &manifest)
         if let mnemonicRandom { manifest.mnemonic = Mnemonic(randomWords: mnemonicRandom).text }
         if let baseFee { manifest.baseFeePerGas = UInt256(baseFee) }
@@ -200,9 +213,7 @@ struct AnvilOptions: ParsableArguments {
         // Clients in other containers use whatever name this one has there.
         if hosts.contains(where: { !$0.hasPrefix("127.") && $0 != "::1" }) { manifest.rpcHostNames = ["*"] }
         if hosts.contains(Container.rpcHost) { manifest.rpcHost = Container.rpcHost }
-        if manifest.gasLimit > NodeLimit.callGasMax.usual {
-            manifest.limits[.callGasMax] = min(manifest.gasLimit, NodeLimit.callGasMax.range.upperBound)
-        }
+        manifest.allowCallsOfBlockSize()
         if let blockTime {
             let interval: Duration = .milliseconds(Int64((blockTime * 1_000).rounded()))
             if mixedMining { manifest.idlePeriod = interval } else { manifest.blockTime = interval }

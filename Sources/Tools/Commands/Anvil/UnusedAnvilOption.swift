@@ -8,26 +8,19 @@ struct UnusedAnvilOption {
     /// Why it is refused. Nil if it only tunes anvil's internals or output.
     var refusal: String?
 
-    static let noForks: String = "a network cannot fork another chain"
-
     private static let all: [UnusedAnvilOption] = [
         UnusedAnvilOption(names: [
             "--preserve-historical-states", "--no-cors", "--no-request-size-limit", "--disable-console-log",
             "--no-console-log", "--print-traces", "--enable-trace-printing", "--verbosity", "--json", "--format-json",
-            "--md", "--markdown",
+            "--md", "--markdown", "--no-rate-limit", "--no-rpc-rate-limit", "--no-fork-node-info", "--no-bal",
         ]),
         UnusedAnvilOption(
             names: [
                 "--max-persisted-states", "--cache-path", "--memory-limit", "--max-transactions",
-                "--transaction-coalescing-window", "--color", "-j", "--threads", "--jobs",
+                "--transaction-coalescing-window", "--color", "-j", "--threads", "--jobs", "--compute-units-per-second",
+                "--cups",
             ], hasValue: true),
-        UnusedAnvilOption(
-            names: [
-                "--fork-header", "--timeout", "--retries", "--fork-block-number",
-                "--fork-transaction-hash", "--fork-retry-backoff", "--fork-chain-id", "--compute-units-per-second",
-                "--cups", "--no-rate-limit", "--no-rpc-rate-limit", "--no-storage-caching", "--no-fork-node-info",
-                "--no-bal", "--fork-state-by-number",
-            ], refusal: noForks),
+        UnusedAnvilOption(names: ["--fork-transaction-hash"], refusal: "a fork starts at the end of a block"),
         UnusedAnvilOption(
             names: [
                 "-n", "--network", "--optimism", "--celo", "--tempo", "--monad", "--base", "--odyssey", "--alphanet",

@@ -1,0 +1,62 @@
+import ArgumentParser
+import Chain
+import Commands
+import Configuration
+import ForkService
+import JSON
+import Launcher
+import Primitives
+
+struct ForkCommand: ParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "fork", abstract: "Export the cache of a fork. To start one, use up --fork-url.",
+        subcommands: [Export.self, Replace.self])
+
+    struct Export: ResultCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            commandName: "export", abstract: "Save what was fetched for this fork in one file.",
+            discussion: "The file has no URL or key. To repeat a run from it, use --offline --fork-cache FILE.")
+
+        @Argument(help: "The file. If it is an earlier export, the values are added to it.")
+        var file: String
+        @OptionGroup var options: FolderOptions
+        @OptionGroup var format: FormatOptions
+
+        func result() async throws -> JSONTree {
+            let network: LocalNetwork = try options.network()
+            guard let origin = try network.genesis().origin else {
+                throw TestnetError.operation("cannot export the cache", reason: "the network is no fork")
+            }
+            let count: Int = try OriginCache.open(of: origin, network: network.folder.path)
+                .export(of: origin, to: file, network: network.folder.path)
+            say("saved \(count.counted("value")) of block \(origin.pin.number) in \(file)")
+            return ["file": .string(file), "values": .count(count), "number": .count(origin.pin.number)]
+        }
+    }
+
+    /// The part of `anvil_reset` that only the launcher can do.
+    struct Replace: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            commandName: "replace", abstract: "Give all nodes another genesis.", shouldDisplay: false)
+
+        @Option(help: ArgumentHelp("The node that asks, and restarts itself.", valueName: "node"))
+        var besides: String
+        @Flag(help: "Only ask the origin, and check that it can be done.")
+        var check: Bool = false
+        @OptionGroup var options: FolderOptions
+
+        func run() async throws {
+            let network: LocalNetwork = try options.network()
+            let request: String = "\(network.folder.directory(of: besides))/\(ForkSettings.requestName)"
+            var settings: ForkSettings? = System.exists(request) ? try ForkSettings(file: request) : nil
+            let prefersCache: Bool = settings?.prefersCache ?? false
+            // The node has just asked for the block.
+            settings?.prefersCache = true
+            var replacement: GenesisReplacement = try await GenesisReplacement(of: network, forking: settings)
+            guard !check else { return }
+            replacement.fork?.prefersCache = prefersCache
+            System.removeFile(request)
+            try await replacement.apply(besides: besides, executable: try ThisProgram.path())
+        }
+    }
+}

@@ -1,0 +1,36 @@
+import Chain
+import ChainClient
+package import Commands
+import Configuration
+import ForkService
+import Launcher
+import NodeHost
+import Primitives
+
+extension Feature {
+    /// A chain that continues from a block of another chain.
+    package static var fork: Feature {
+        var feature: Feature = Feature(
+            node: { forkExtension(in: $0) }, commands: [FeatureCommand(ForkCommand.self, in: "Network")])
+        feature.connectOrigin = { try ForkService.connectOrigin($0, $1, $2) }
+        feature.pinOrigin = { try await $0.pinningOrigin(reading: $1, network: $2.path) }
+        feature.addToSnapshot = { folder, snapshot in
+            guard let origin = try LocalNetwork(folder).genesis().origin else { return }
+            _ = try OriginCache.open(of: origin, network: folder.path)
+                .export(of: origin, to: "\(snapshot)/\(ForkSettings.cacheName)", network: folder.path)
+        }
+        feature.statusLines = { network in
+            do {
+                guard let origin = try network.genesis().origin else { return [] }
+                let cache: OriginCache = try .open(of: origin, network: network.folder.path)
+                return [
+                    "fork of chain \(origin.chainID) at block \(origin.pin.number): \(try cache.count().grouped) "
+                        + "values in \(cache.path)"
+                ]
+            } catch {
+                return ["fork: \(error.readableDescription)"]
+            }
+        }
+        return feature
+    }
+}

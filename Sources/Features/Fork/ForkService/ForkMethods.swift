@@ -1,0 +1,74 @@
+import Chain
+import ChainClient
+import Configuration
+import EthRPC
+import Health
+import JSON
+package import NodeHost
+import Primitives
+import RPCServer
+import Validation
+
+/// The methods and the health check of a fork. Any development chain can become one by `anvil_reset`.
+package func forkExtension(in node: NodeContext) -> NodeExtension {
+    let origin: NodeOrigin? = node.origin as? NodeOrigin
+    var result: NodeExtension = NodeExtension()
+    result.methodAdapter = { table, context in
+        let table: [RPCMethod] = table.map { ForkReset(node: node, origin: origin).adapting($0) }
+        return origin.map { passingOnHistory(table, context, $0) } ?? table
+    }
+    guard let origin else { return result }
+    result.methods = { _ in
+        [statusMethod(origin, node.chain.genesis)]
+            + (node.chain.rules.isForDevelopment ? [urlMethod(origin, node.settings)] : [])
+    }
+    result.healthChecks = { _ in [HealthCheck("fork", origin.healthFinding(of: node.settings.name).map { [$0] } ?? [])]
+    }
+    return result
+}
+
+private func statusMethod(_ origin: NodeOrigin, _ genesis: Genesis) -> RPCMethod {
+    RPCMethod(
+        "fork_status",
+        "Returns the origin of a fork: origin, chainId, number, hash, cachedValues; and its genesisHash.",
+        result: "object",
+        .reading { _, writer throws(RPCError) in
+            let pinned: Origin = origin.pinned
+            writer.value([
+                "origin": .string(origin.name), "chainId": .string(pinned.chainID.quantity),
+                "number": .string(pinned.pin.number.quantity), "hash": .string(pinned.pin.hash.hex),
+                "cachedValues": .string(origin.fetchCount.quantity), "genesisHash": .string(genesis.hash.hex),
+            ])
+        })
+}
+
+private func urlMethod(_ origin: NodeOrigin, _ node: NodeConfiguration) -> RPCMethod {
+    RPCMethod(
+        "anvil_setRpcUrl", "Makes all nodes of a fork use another URL. It must have the pinned block.",
+        [.required("url", Parameter.Kind("string"))], result: "null",
+        .asking { arguments, writer throws(RPCError) in
+            let url: String = try arguments.read(0, textArgument)
+            do {
+                let settings: ForkSettings = try ForkSettings(network: node.networkDirectory).moved(to: url)
+                guard let client = try OriginClient(settings) else { throw OriginUnavailable("the fork is offline") }
+                try origin.fetcher.requirePin(await client.ask(.originBlock(origin.pinned.pin.number)), at: client)
+                try settings.write(to: "\(node.networkDirectory)/\(ForkSettings.fileName)")
+            } catch {
+                throw .server(error.readableDescription)
+            }
+            writer.null()
+        })
+}
+
+extension ForkSettings {
+    /// Any client of a node can name the URL, so the headers, which hold keys, go to no other server.
+    func moved(to url: String) -> ForkSettings {
+        var settings: ForkSettings = self
+        let (old, new): (RPCAddress?, RPCAddress?) = (
+            self.url.flatMap { try? RPCAddress(parsing: $0) }, try? RPCAddress(parsing: url)
+        )
+        if old?.description != new?.description { settings.headers = [] }
+        settings.url = url
+        return settings
+    }
+}

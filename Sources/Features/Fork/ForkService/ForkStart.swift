@@ -1,0 +1,86 @@
+import Chain
+import ChainAccess
+import ChainClient
+package import Configuration
+import Crypto
+import EVM
+import JSON
+import Platform
+package import Primitives
+import ToolProfiles
+package import Validation
+
+extension TestnetManifest {
+    /// The same after asking the origin, with the pinned block's values for all settings that the user has not chosen.
+    ///
+    /// - Parameters:
+    ///   - accounts: Those that the genesis funds and that blocks pay. With them cached, an empty block fetches nothing.
+    ///   - network: The network's directory.
+    package func pinningOrigin(reading accounts: [Address], network: String) async throws(OriginUnavailable)
+        -> TestnetManifest
+    {
+        guard var settings = fork else { return self }
+        if let problem = forkProblem { throw OriginUnavailable(problem) }
+        // Nodes may be started with another environment.
+        settings.cacheDirectory = settings.cacheDirectory ?? URL(filePath: OriginCache.usualDirectory).path
+        let (block, fetcher, warning) = try await PinnedBlock.find(settings, network: network)
+        let deployer: Address? = try? DeploymentProxy().genesisAccounts.first { !$0.code.isEmpty }?.address
+        // The zero address is the sender of most calls.
+        let others: [Address] = [.zero, PinnedBlock.optimismContract] + (deployer.map { [$0] } ?? [])
+        try await fetcher.fetch((accounts + others).map(OriginKey.account))
+        func account(_ address: Address) throws(OriginUnavailable) -> Account? {
+            try fetcher.cached(.account(address))?.account
+        }
+        let signer: AccountKey
+        do { signer = try AccountKey(NodeKey().secret) } catch { throw OriginUnavailable(error.description) }
+        var pinned: PinnedFork = PinnedFork(
+            Origin(
+                chainID: block.chainID, pin: block.pin, stateRoot: block.fields["stateRoot"]?.word?.hash ?? .zero,
+                timestamp: block.timestamp, signer: signer.address), key: signer.secret)
+        for address in accounts { pinned.nonces[address] = try account(address)?.nonce }
+        var manifest: TestnetManifest = continuing(from: block)
+        if let deployer, try account(deployer)?.hasCode == true { manifest.omitsCreate2Deployer = true }
+        pinned.notes =
+            [
+                "forked block \(block.pin.number) (\(block.pin.hash.hex)) of chain \(block.chainID), under Ethereum's rules of \(manifest.hardfork)"
+            ]
+            + block.differences(hasOptimismContract: try account(PinnedBlock.optimismContract)?.hasCode == true)
+        pinned.warnings = (warning.map { [$0] } ?? []) + block.ruleWarnings
+        if manifest.chainID == block.chainID {
+            pinned.warnings.append(
+                "the fork has the origin's chain id, \(block.chainID), so what is signed for it is also valid there")
+        }
+        (settings.blockNumber, settings.keepsHardfork) = (Int64(block.pin.number), isChosen("hardfork"))
+        (manifest.fork, manifest.pinned) = (settings, pinned)
+        return manifest
+    }
+
+    private var forkProblem: String? {
+        let refused: [(Bool, String)] = [
+            (economy != nil, "an economy"), (shards != nil, "shards"), (parent != nil || parentNode != nil, "a parent"),
+            (children && isChosen("children"), "child chains"),
+        ]
+        if let (_, feature) = refused.first(where: \.0) {
+            return "a fork cannot have \(feature): contracts would have to verify witnesses of the origin's state"
+        }
+        if hosts != nil { return "the nodes of a fork share a cache, so they must run on one machine" }
+        guard let fork, fork.url == nil else { return nil }
+        return fork.isOffline && fork.cacheFile != nil ? nil : "a fork needs --fork-url, or --offline with --fork-cache"
+    }
+
+    private func continuing(from block: PinnedBlock) -> TestnetManifest {
+        var manifest: TestnetManifest = self
+        manifest.children = false
+        if emulation.profile.takesOriginChainID, !isChosen("chainId") { manifest.chainID = block.chainID }
+        if !isChosen("hardfork") { manifest.hardfork = block.hardfork ?? hardfork }
+        if !isChosen("baseFeePerGas") { manifest.baseFeePerGas = block.fields["baseFeePerGas"]?.word ?? 0 }
+        if !isChosen("gasLimit"), let limit = block.fields["gasLimit"]?.word?.asUInt64,
+            limit >= Self.gasLimits.lowerBound
+        {
+            manifest.gasLimit = min(limit, Self.gasLimits.upperBound)
+        }
+        if isForDevelopment { manifest.timestamp = timestamp ?? block.timestamp }
+        manifest.allowCallsOfBlockSize()
+        return manifest
+    }
+}

@@ -1,0 +1,163 @@
+import Calls
+import Chain
+import EthRPC
+import JSON
+import Primitives
+import RPCServer
+
+/// What a method's arguments ask about, and so whether the origin must answer.
+private enum Subject {
+    /// The content of the block in argument 0. The pinned block is the origin's.
+    case block
+    /// The state after the block in this argument. That of the pinned block is ours, with the development accounts.
+    case state(Int)
+    /// A Merkle proof against the block in this argument.
+    case proof(Int)
+    /// The transaction in argument 0.
+    case transaction
+    /// The logs of a block that the filter names by hash. Ranges are split where logs are collected.
+    case logs
+}
+
+private let subjects: [(methods: [String], subject: Subject)] = [
+    (
+        [
+            "eth_getBlockByNumber", "eth_getBlockByHash", "eth_getHeaderByNumber", "eth_getHeaderByHash",
+            "eth_getBlockReceipts", "eth_getBlockTransactionCountByNumber", "eth_getBlockTransactionCountByHash",
+            "eth_getTransactionByBlockNumberAndIndex", "eth_getTransactionByBlockHashAndIndex",
+            "eth_getRawTransactionByBlockNumberAndIndex", "eth_getRawTransactionByBlockHashAndIndex",
+            "eth_getUncleByBlockNumberAndIndex", "eth_getUncleByBlockHashAndIndex", "eth_getUncleCountByBlockNumber",
+            "eth_getUncleCountByBlockHash", "debug_getRawBlock", "debug_getRawHeader", "debug_getRawReceipts",
+            "debug_traceBlockByNumber", "debug_traceBlockByHash", "trace_block", "trace_replayBlockTransactions",
+        ], .block
+    ),
+    (
+        [
+            "eth_getBalance", "eth_getTransactionCount", "eth_getCode", "eth_call", "eth_estimateGas",
+            "eth_createAccessList", "eth_simulateV1", "eth_feeHistory", "debug_traceCall",
+        ], .state(1)
+    ),
+    (["eth_getStorageAt", "trace_call"], .state(2)),
+    (["eth_getAccount"], .proof(1)),
+    (["eth_getProof"], .proof(2)),
+    (
+        [
+            "eth_getTransactionByHash", "eth_getTransactionReceipt", "eth_getRawTransactionByHash",
+            "debug_getRawTransaction", "debug_traceTransaction", "trace_transaction", "trace_replayTransaction",
+        ], .transaction
+    ),
+    (["eth_getLogs"], .logs),
+]
+
+/// The table, with rows that pass questions about the past on to the origin.
+func passingOnHistory(_ table: [RPCMethod], _ context: RPCContext, _ origin: NodeOrigin) -> [RPCMethod] {
+    table.map { method in
+        guard let subject = subjects.first(where: { $0.methods.contains(method.name) })?.subject else { return method }
+        let route: Route = Route(method: method.name, subject: subject, context: context, origin: origin)
+        switch (method.body, subject) {
+        case (.reading(let own), .transaction):
+            return method.replacing(
+                .asking { arguments, writer throws(RPCError) in
+                    guard let result = try await route.result(arguments) else { return try own(arguments, &writer) }
+                    writer.value(result)
+                })
+        case (.reading(let own), _):
+            return method.replacing(
+                .reading { arguments, writer throws(RPCError) in
+                    guard let result = try route.blockResult(arguments) else { return try own(arguments, &writer) }
+                    try writer.large(result, in: context)
+                })
+        case (.asking(let own), _):
+            return method.replacing(
+                .asking { arguments, writer throws(RPCError) in
+                    guard let result = try await route.result(arguments) else {
+                        return try await own(arguments, &writer)
+                    }
+                    try writer.large(result, in: context)
+                })
+        default: return method
+        }
+    }
+}
+
+extension JSONWriter {
+    fileprivate mutating func large(_ result: JSONValue, in context: RPCContext) throws(RPCError) {
+        mayGrow(context.largeAnswers, "ask the origin")
+        value(result)
+    }
+}
+
+/// Each function returns nil if the fork's own method must answer. That also reports invalid arguments.
+private struct Route: Sendable {
+    let method: String
+    let subject: Subject
+    let context: RPCContext
+    let origin: NodeOrigin
+
+    private var pin: Origin.Pin { origin.pinned.pin }
+
+    func result(_ arguments: Arguments) async throws(RPCError) -> JSONValue? {
+        guard case .transaction = subject else { return try blockResult(arguments) }
+        guard let hash = try? arguments.hash(0), try await context.envelope(of: hash) == nil,
+            try origin.hasTransaction(hash)
+        else { return nil }
+        return try origin.history(method, [.string(hash.hex)] + arguments.values.dropFirst())
+    }
+
+    func blockResult(_ arguments: Arguments) throws(RPCError) -> JSONValue? {
+        switch subject {
+        case .block: return try forward(arguments, blockAt: 0, includingPin: true)
+        case .state(let index): return try forward(arguments, blockAt: index, includingPin: false)
+        case .proof(let index):
+            // Cheat codes may have changed the state that "latest" means.
+            guard (try? arguments.blockOrHash(index)) != .latest else { return nil }
+            return try forward(arguments, blockAt: index, includingPin: true)
+        case .logs:
+            guard let hash = arguments[0]?["blockHash"]?.word?.hash, try height(of: .hash(hash)) != nil else {
+                return nil
+            }
+            return try origin.history(method, arguments.values, isNamedByHash: true)
+        case .transaction: return nil
+        }
+    }
+
+    private func forward(_ arguments: Arguments, blockAt index: Int, includingPin: Bool) throws(RPCError) -> JSONValue?
+    {
+        guard let reference = try? arguments.looseBlock(index), let height = try height(of: reference),
+            includingPin || height < pin.number
+        else { return nil }
+        func block(isWhole: Bool) throws(RPCError) -> JSONValue {
+            var hash: Hash32? = height == pin.number ? pin.hash : nil
+            if case .hash(let named) = reference { hash = named }
+            return try origin.history(
+                hash == nil ? "eth_getBlockByNumber" : "eth_getBlockByHash",
+                [.string(hash?.hex ?? height.quantity), .bool(isWhole)], isNamedByHash: hash != nil)
+        }
+        if method.hasPrefix("eth_getBlockBy") { return try block(isWhole: arguments.flag(1) ?? false) }
+        // These follow from the block, and many providers lack them.
+        if method.hasPrefix("eth_getHeaderBy") {
+            let fields: [JSONObject.Member]? = try block(isWhole: false).object?.members
+            return fields.map { .object(JSONObject($0.filter { $0.name != "transactions" })) } ?? .null
+        }
+        if method.hasPrefix("eth_getBlockTransactionCountBy") {
+            return try block(isWhole: false)["transactions"]?.array.map { .string(UInt64($0.count).quantity) } ?? .null
+        }
+        if case .hash = reference { return try origin.history(method, arguments.values, isNamedByHash: true) }
+        var values: [JSONValue] = arguments.values
+        values += [JSONValue](repeating: .null, count: max(0, index + 1 - values.count))
+        values[index] = .string(height.quantity)
+        return try origin.history(method, values)
+    }
+
+    /// Nil unless it is the pinned block or an earlier one.
+    private func height(of reference: BlockReference) throws(RPCError) -> Height? {
+        switch reference {
+        case .pending: return nil
+        case .latest: return context.chain.headHeight == pin.number ? pin.number : nil
+        case .height(let height): return height <= pin.number ? height : nil
+        case .hash(let hash):
+            if let own = try context.height(of: reference), own > pin.number { return nil }
+            return try origin.height(ofBlock: hash)
+        }
+    }
+}

@@ -1,0 +1,164 @@
+import Chain
+import ChainClient
+import Configuration
+import Crypto
+import EVM
+import JSON
+import Primitives
+import Storage
+import Synchronization
+import Validation
+import Waiting
+
+/// Fills the cache of one pinned block. Of all processes that need a value, one fetches it and the others wait.
+final class OriginFetcher: Sendable {
+    let pin: Origin.Pin
+    let cache: OriginCache
+    /// Nil while the fork is offline.
+    let client: @Sendable () throws(OriginUnavailable) -> OriginClient?
+    /// Nil until the origin has answered in one way or the other.
+    private let takesHashes: Mutex<Bool?> = Mutex(nil)
+
+    /// After this long, a value is fetched although another process has claimed it. That one may be paused.
+    private static let claimTimeout: Duration = .seconds(10)
+    private static let claimInterval: Duration = .milliseconds(2)
+
+    init(
+        _ pin: Origin.Pin, cache: OriginCache, client: @escaping @Sendable () throws(OriginUnavailable) -> OriginClient?
+    ) {
+        (self.pin, self.cache, self.client) = (pin, cache, client)
+    }
+
+    // MARK: The cache
+
+    /// Nil unless all of it is cached.
+    func cached(_ key: OriginKey) throws(OriginUnavailable) -> OriginValue? {
+        var words: [UInt256] = []
+        for field in Self.fields(of: key) {
+            guard let bytes = try cache.value(field.name) else { return nil }
+            guard bytes.count == 32 else { throw OriginUnavailable("the cache \(cache.path) is damaged: delete it") }
+            words.append(UInt256(bigEndian: bytes))
+        }
+        guard case .account = key else { return OriginValue(word: words[0]) }
+        return OriginValue(Account(nonce: words[1].truncatedToUInt64, balance: words[0], codeHash: words[2].hash))
+    }
+
+    func cachedCode(_ hash: Hash32) throws(OriginUnavailable) -> Bytes? {
+        guard let code = try cache.value(Self.name(ofCode: hash)) else { return nil }
+        guard keccak256(code) == hash else { throw OriginUnavailable("the cache \(cache.path) is damaged: delete it") }
+        return code
+    }
+
+    private static func name(ofCode hash: Hash32) -> String { "bytecode \(hash.hex)" }
+
+    private static func fields(of key: OriginKey) -> [OriginField] {
+        switch key {
+        case .account(let address): [.balance(address), .nonce(address), .code(address)]
+        case .slot(let address, let slot): [.slot(address, slot)]
+        case .blockHash(let number): [.blockHash(number)]
+        }
+    }
+
+    private func missing(_ keys: [OriginKey]) throws(OriginUnavailable) -> [OriginKey] {
+        var found: [OriginKey] = []
+        for key in keys where try cached(key) == nil { found.append(key) }
+        return found
+    }
+
+    // MARK: Fetching
+
+    /// Returns when all of them are cached.
+    func fetch(_ keys: [OriginKey]) async throws(OriginUnavailable) {
+        let poll: Poll = Poll(every: Self.claimInterval, atMost: Self.claimTimeout)
+        var (wanted, ignoresClaims): ([OriginKey], Bool) = (try missing(keys), false)
+        while let first = wanted.first {
+            guard let client = try client() else { throw offline("\(first)") }
+            var claims: [Int: SharedRecords.Claim] = [:]
+            for lock in Set(wanted.map { OriginCache.lock(for: $0.description) }) {
+                claims[lock] = try cache.claim(lock)
+            }
+            let own: [OriginKey] = wanted.filter {
+                ignoresClaims || claims[OriginCache.lock(for: $0.description)] != nil
+            }
+            // Whoever held a claim may have fetched its value just before.
+            try await download(try missing(own), from: client)
+            claims.removeAll()
+            if own.isEmpty { ignoresClaims = await !poll.next() }
+            guard !Task.isCancelled else { throw OriginUnavailable("fetching \(first) was cancelled") }
+            wanted = try missing(wanted)
+        }
+    }
+
+    func offline(_ subject: String) -> OriginUnavailable {
+        OriginUnavailable("the fork is offline, and its cache lacks \(subject) as of block \(pin.number)")
+    }
+
+    private func download(_ keys: [OriginKey], from client: OriginClient) async throws(OriginUnavailable) {
+        var seen: Set<OriginField> = []
+        var fields: [OriginField] = []
+        for field in keys.flatMap(Self.fields) where seen.insert(field).inserted {
+            if try cache.value(field.name) == nil { fields.append(field) }
+        }
+        guard !fields.isEmpty else { return }
+        let known: Bool? = client.settings.readsByNumber ? false : takesHashes.withLock { $0 }
+        var failures: [(field: OriginField, error: ProviderError)] = try await download(
+            fields, from: client, byHash: known ?? true)
+        if known == nil, fields.contains(where: \.isState) {
+            let isRefused: Bool = failures.allSatisfy { [.unsupported, .other].contains($0.error.cause) }
+            if failures.count == fields.count, isRefused {
+                failures = try await download(fields, from: client, byHash: false)
+                if failures.isEmpty { takesHashes.withLock { $0 = false } }
+            } else if failures.isEmpty {
+                takesHashes.withLock { $0 = true }
+            }
+        }
+        if let (field, error) = failures.first { throw client.failure("the \(field.name)", error) }
+    }
+
+    /// Caches the values that come, and returns the errors of the others.
+    private func download(_ fields: [OriginField], from client: OriginClient, byHash: Bool)
+        async throws(OriginUnavailable) -> [(field: OriginField, error: ProviderError)]
+    {
+        let requests: [RPCRequest] = fields.map { $0.request(at: pin, byHash: byHash) }
+        let outcomes: [OriginClient.Outcome] =
+            byHash && fields.allSatisfy(\.isState)
+            ? await client.ask(requests) : try await askByNumber(requests, client)
+        var (records, failures): ([SharedRecords.Record], [(field: OriginField, error: ProviderError)]) = ([], [])
+        for (field, outcome) in zip(fields, outcomes) {
+            switch outcome.map({ ($0, field.value(in: $0)) }) {
+            case .failure(let error): failures.append((field, error))
+            case .success((let result, nil)):
+                failures.append((field, ProviderError(.temporary, "the result is no such value, but \(result.kind)")))
+            case .success((_, let value?)):
+                guard case .code = field else {
+                    records.append((field.name, value))
+                    continue
+                }
+                let hash: Hash32 = keccak256(value)
+                records += [(field.name, hash.bytes)] + (value.isEmpty ? [] : [(Self.name(ofCode: hash), value)])
+            }
+        }
+        try cache.add(records)
+        return failures
+    }
+
+    /// A number means another block after a reorganization. So the answers count only if the origin still has the pin.
+    func askByNumber(_ requests: [RPCRequest], _ client: OriginClient, otherErrorsAreFinal: Bool = false)
+        async throws(OriginUnavailable) -> [OriginClient.Outcome]
+    {
+        var outcomes: [OriginClient.Outcome] = await client.ask(
+            requests + [.originBlock(pin.number)], otherErrorsAreFinal: otherErrorsAreFinal)
+        switch outcomes.removeLast() {
+        case .failure(let error): throw client.failure("block \(pin.number)", error)
+        case .success(let block): try requirePin(block, at: client)
+        }
+        return outcomes
+    }
+
+    func requirePin(_ block: JSONValue, at client: OriginClient) throws(OriginUnavailable) {
+        guard block["hash"]?.word?.hash != pin.hash else { return }
+        throw OriginUnavailable(
+            "the origin \(client.address) does not have the pinned block \(pin.number) (\(pin.hash.short)): it is "
+                + "another chain, or has reorganized. Fork it again")
+    }
+}

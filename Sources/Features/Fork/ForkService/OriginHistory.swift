@@ -1,0 +1,97 @@
+import Chain
+import ChainClient
+import Crypto
+import EthRPC
+import JSON
+import Primitives
+import RPCServer
+import Validation
+
+// The origin answers for the blocks up to the pinned one. Its results are passed on as they are, and cached.
+extension NodeOrigin {
+    /// - Parameter isNamedByHash: Whether a reorganization of the origin cannot change the answer.
+    func history(_ method: String, _ parameters: [JSONValue], isNamedByHash: Bool = false) throws(RPCError) -> JSONValue
+    {
+        let (name, fetcher): (String, OriginFetcher) = (OriginHistory.name(method, parameters), fetcher)
+        let outcome: OriginClient.Outcome
+        do throws(OriginUnavailable) {
+            if let known = try fetcher.cache.value(name).flatMap(JSONValue.init(encoded:)) { return known }
+            outcome = try wait { () throws(OriginUnavailable) in
+                try await OriginHistory.fetch(.forwarded(method, parameters), name, isNamedByHash, by: fetcher)
+            }
+        } catch {
+            throw .server(error.description)
+        }
+        do { return try outcome.get() } catch {
+            throw RPCError(
+                code: Int(error.refusal?.code ?? -32_000), message: error.refusal?.message ?? error.description,
+                data: error.refusal?.data.map(JSONValue.string))
+        }
+    }
+
+    func logs(of filter: LogFilter, in heights: ClosedRange<Height>) throws(RPCError) -> [JSONValue] {
+        var fields: [JSONObject.Member] = [
+            .init("fromBlock", .string(heights.lowerBound.quantity)),
+            .init("toBlock", .string(heights.upperBound.quantity)),
+        ]
+        if !filter.addresses.isEmpty {
+            fields.append(.init("address", .array(filter.addresses.map { .string($0.hex) })))
+        }
+        let topics: [JSONValue] = filter.topics.map { $0.isEmpty ? .null : .array($0.map { .string($0.hex) }) }
+        if !topics.isEmpty { fields.append(.init("topics", .array(topics))) }
+        let result: JSONValue = try history("eth_getLogs", [.object(JSONObject(fields))])
+        guard let logs = result.array else { throw .server("the origin returned \(result.kind) instead of logs") }
+        return logs
+    }
+
+    /// The height of the origin's block with this hash. Nil if there is none up to the pinned one.
+    func height(ofBlock hash: Hash32) throws(RPCError) -> Height? {
+        guard hash != pinned.pin.hash else { return pinned.pin.number }
+        let block: JSONValue = try history("eth_getBlockByHash", [.string(hash.hex), false], isNamedByHash: true)
+        return block["number"]?.word?.asUInt64.flatMap { $0 <= pinned.pin.number ? $0 : nil }
+    }
+
+    /// Whether a block up to the pinned one has this transaction.
+    func hasTransaction(_ hash: Hash32) throws(RPCError) -> Bool {
+        let found: JSONValue = try history("eth_getTransactionByHash", [.string(hash.hex)])
+        return found["blockNumber"]?.word.map { $0 <= UInt256(pinned.pin.number) } ?? false
+    }
+}
+
+enum OriginHistory {
+    /// The key of a result in the cache.
+    static func name(_ method: String, _ parameters: [JSONValue]) -> String {
+        "\(method) \(keccak256(JSONValue.array(parameters).encoded).hex)"
+    }
+
+    /// - Returns: An error only if it is the origin's own answer to this call.
+    fileprivate static func fetch(
+        _ request: RPCRequest, _ name: String, _ isNamedByHash: Bool, by fetcher: OriginFetcher
+    )
+        async throws(OriginUnavailable) -> OriginClient.Outcome
+    {
+        // A provider's node may lag, so null is believed again only when the origin cannot be asked.
+        let absence: String = "absent " + name
+        do throws(OriginUnavailable) {
+            guard let client = try fetcher.client() else {
+                let parameters: String = String(decoding: JSONTree.array(request.parameters).json(), as: UTF8.self)
+                throw fetcher.offline("the result of \(request.method) \(parameters.prefix(200))")
+            }
+            let outcome: OriginClient.Outcome =
+                isNamedByHash
+                ? await client.ask([request], otherErrorsAreFinal: true)[0]
+                : try await fetcher.askByNumber([request], client, otherErrorsAreFinal: true)[0]
+            switch outcome {
+            case .success(let result): try fetcher.cache.add([(result.isNull ? absence : name, result.encoded)])
+            case .failure(let error):
+                guard error.refusal != nil, [.other, .unsupported].contains(error.cause) else {
+                    throw client.failure(request.method, error)
+                }
+            }
+            return outcome
+        } catch {
+            guard try fetcher.cache.value(absence) != nil else { throw error }
+            return .success(.null)
+        }
+    }
+}

@@ -1,0 +1,82 @@
+import Chain
+import ChainClient
+import JSON
+import Primitives
+
+// The requests that a fork sends to its origin.
+extension RPCRequest {
+    static var originChainID: RPCRequest { RPCRequest("eth_chainId") }
+    static var originClient: RPCRequest { RPCRequest("web3_clientVersion") }
+
+    /// - Parameter number: Nil for the latest.
+    static func originBlock(_ number: Height?) -> RPCRequest {
+        RPCRequest("eth_getBlockByNumber", .string(number?.quantity ?? "latest"), false)
+    }
+
+    /// A client's request, passed on.
+    static func forwarded(_ method: String, _ parameters: [JSONValue]) -> RPCRequest {
+        RPCRequest(method, parameters: parameters.map { JSONTree($0) })
+    }
+}
+
+/// What one request asks of the pinned state.
+enum OriginField: Hashable, Sendable {
+    case balance(Address), nonce(Address), code(Address), slot(Address, UInt256), blockHash(Height)
+
+    /// Its key in the cache. It is part of the cache's format.
+    var name: String {
+        switch self {
+        case .balance(let address): "balance \(address.hex)"
+        case .nonce(let address): "nonce \(address.hex)"
+        case .code(let address): "code \(address.hex)"
+        case .slot(let address, let slot): "slot \(address.hex) \(slot.quantity)"
+        case .blockHash(let number): "hash \(number)"
+        }
+    }
+
+    var isState: Bool { if case .blockHash = self { false } else { true } }
+
+    func request(at pin: Origin.Pin, byHash: Bool) -> RPCRequest {
+        // EIP-1898
+        let block: JSONTree = byHash ? ["blockHash": .string(pin.hash.hex)] : .string(pin.number.quantity)
+        return switch self {
+        case .balance(let address): RPCRequest("eth_getBalance", .string(address.hex), block)
+        case .nonce(let address): RPCRequest("eth_getTransactionCount", .string(address.hex), block)
+        case .code(let address): RPCRequest("eth_getCode", .string(address.hex), block)
+        case .slot(let address, let slot):
+            RPCRequest("eth_getStorageAt", .string(address.hex), .string(slot.hash.hex), block)
+        case .blockHash(let number): .originBlock(number)
+        }
+    }
+
+    /// The code, or 32 bytes. Nil if the result is not of this field's kind, as null is not.
+    func value(in result: JSONValue) -> Bytes? {
+        switch self {
+        case .balance: result.word?.hash.bytes
+        case .nonce: result.word.flatMap { $0.asUInt64 == nil ? nil : $0.hash.bytes }
+        case .code: result.string.flatMap(Bytes.init(hexText:))
+        // Some clients answer so for a slot that was never written.
+        case .slot: result == .string("0x") ? Hash32.zero.bytes : result.word?.hash.bytes
+        case .blockHash(let number): result["number"]?.word == UInt256(number) ? result["hash"]?.word?.hash.bytes : nil
+        }
+    }
+}
+
+extension JSONValue {
+    /// A hex number of up to 256 bits, with or without leading zeros.
+    var word: UInt256? {
+        guard let text = string, text.hasPrefix("0x"), (3...66).contains(text.utf8.count) else { return nil }
+        let digits: Substring = text.dropFirst(2)
+        return Bytes(hexText: "0x" + (digits.utf8.count % 2 == 0 ? "" : "0") + digits).map { UInt256(bigEndian: $0) }
+    }
+
+    var encoded: Bytes { JSONTree(self).json() }
+
+    init?(encoded: Bytes) {
+        var limits: JSONLimits = JSONLimits()
+        // It has passed the limits of a response.
+        limits.valuesMax = .max
+        guard let value = try? JSONParser.parse(encoded, limits: limits) else { return nil }
+        self = value
+    }
+}

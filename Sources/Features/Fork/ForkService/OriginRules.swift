@@ -1,0 +1,71 @@
+import Chain
+import JSON
+import Primitives
+
+// What is known of the origin's own rules. A fork always runs Ethereum's.
+extension PinnedBlock {
+    /// The Unix times at which Shanghai, Cancun, Prague and Osaka began on mainnet, Sepolia, Holesky and Hoodi.
+    private static let schedules: [UInt64: [UInt64]] = [
+        1: [1_681_338_455, 1_710_338_135, 1_746_612_311, 1_764_798_551],
+        11_155_111: [1_677_557_088, 1_706_655_072, 1_741_159_776, 1_760_427_360],
+        17_000: [1_696_000_704, 1_707_305_664, 1_740_434_112, 1_759_308_480],
+        560_048: [0, 0, 1_742_999_832, 1_761_677_592],
+    ]
+    private static let slotSeconds: UInt64 = 12
+    private static let kaiaChains: Set<UInt64> = [8_217, 1_001]
+    private static let arbitrumChains: Set<UInt64> = [42_161, 42_170, 421_614]
+    /// OP Mainnet, Base, Unichain, World Chain, Zora, Mode and Ink, and the test networks of OP, Base and RISE.
+    private static let optimismChains: Set<UInt64> = [
+        10, 8_453, 130, 480, 7_777_777, 34_443, 57_073, 11_155_420, 84_532, 11_155_931,
+    ]
+    /// L1Block, which every OP Stack chain has.
+    static let optimismContract: Address = Address([0x42] + Bytes(repeating: 0, count: 18) + [0x15])
+
+    /// How many of our hardforks have begun by the next block. Nil if the chain's schedule is not known.
+    private var hardforksBegun: Int? { Self.schedules[chainID]?.count { $0 <= timestamp + Self.slotSeconds } }
+
+    /// That of the origin's next block, or the nearest that we have. Nil if it is not known.
+    var hardfork: Hardfork? { hardforksBegun.map { Hardfork.allCases[max($0, 1) - 1] } }
+
+    var ruleWarnings: [String] {
+        if hardforksBegun == 0 {
+            return ["block \(pin.number) is before Shanghai, the earliest rules that a fork can run"]
+        }
+        // EIP-7928 and EIP-7843
+        guard ["blockAccessListHash", "slotNumber"].contains(where: { fields[$0]?.isNull == false }) else { return [] }
+        return ["the origin is past Osaka, the latest rules that a fork can run"]
+    }
+
+    /// Sentences about what differs from the origin.
+    func differences(hasOptimismContract: Bool) -> [String] {
+        let client: String = clientVersion.lowercased()
+        let found: [(Bool, String)] = [
+            (
+                hasOptimismContract || Self.optimismChains.contains(chainID),
+                "OP Stack: no L1 fee is charged, there are no deposit transactions, and L1Block keeps its values."
+            ),
+            (
+                Self.arbitrumChains.contains(chainID) || fields["l1BlockNumber"] != nil,
+                "Arbitrum: its precompiled contracts are missing, and block.number is not the L1 height."
+            ),
+            (
+                Self.kaiaChains.contains(chainID) || client.hasPrefix("klaytn") || client.hasPrefix("kaia"),
+                "Kaia: Council and Rewards hide AddressBook (0x400) and Registry (0x401), account keys are not "
+                    + "fetched, and gas is Ethereum's."
+            ),
+            (
+                client.hasPrefix("besu") || client.contains("quorum"),
+                "Besu or GoQuorum: private state and permissions do not apply, and this council replaces the validators."
+            ),
+            (
+                client.contains("firetower"),
+                "Firetower: the origin's council, votes and account keys are not carried over."
+            ),
+            (
+                fields["parentBeaconBlockRoot"]?.word.map { !$0.isZero && !client.contains("firetower") } ?? false,
+                "Ethereum: blocks have no blobs or withdrawals, and old beacon roots are lost."
+            ),
+        ]
+        return found.filter(\.0).map(\.1)
+    }
+}

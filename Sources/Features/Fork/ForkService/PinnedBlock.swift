@@ -1,0 +1,126 @@
+import Chain
+import ChainClient
+import Configuration
+import JSON
+import Primitives
+import Validation
+
+/// The origin's block that a fork continues from, and what the origin has said of itself.
+struct PinnedBlock: Sendable {
+    let chainID: UInt64
+    /// Empty if the origin does not say.
+    let clientVersion: String
+    /// As the origin gave it. Its hash is not recomputed, because other chains have other headers.
+    let fields: JSONValue
+    let pin: Origin.Pin
+    /// In Unix seconds.
+    let timestamp: UInt64
+
+    private static let cacheKey: String = "pin"
+
+    private init(chainID: UInt64, clientVersion: String, fields: JSONValue) throws(OriginUnavailable) {
+        guard let number = fields["number"]?.word?.asUInt64, number <= Origin.numberMax,
+            let hash = fields["hash"]?.word?.hash, let time = fields["timestamp"]?.word?.asUInt64
+        else { throw OriginUnavailable("the origin's block has no valid number, hash or timestamp") }
+        (self.chainID, self.clientVersion, self.fields) = (chainID, clientVersion, fields)
+        pin = Origin.Pin(number: number, hash: hash)
+        // GoQuorum's Raft counts nanoseconds.
+        timestamp = time > Override.timestampMax ? time / 1_000_000_000 : time
+    }
+
+    /// Asks the origin, or finds the block in the cache.
+    ///
+    /// - Returns: Also a warning, if the origin should have been asked and could not be.
+    static func find(_ settings: ForkSettings, network: String) async throws(OriginUnavailable) -> (
+        block: PinnedBlock, fetcher: OriginFetcher, warning: String?
+    ) {
+        let place: OriginCache.Place = OriginCache.Place(settings, network: network)
+        let (client, index): (OriginClient?, PinIndex) = (
+            try OriginClient(settings), try PinIndex(place, url: settings.url)
+        )
+        var cached: PinnedBlock?
+        // Only a number always means the same block.
+        if client == nil || settings.blockNumber ?? -1 >= 0, let found = try index.find(settings.blockNumber) {
+            cached = try read(from: place.open(chainID: found.chainID, block: found.block))
+        }
+        var (block, warning): (PinnedBlock?, String?) = (cached, nil)
+        if let client, cached == nil || !settings.prefersCache {
+            do throws(OriginUnavailable) {
+                block = try await ask(client, for: settings.blockNumber, retries: cached == nil ? nil : 1)
+            } catch {
+                guard cached != nil else { throw error }
+                warning = "\(error). The fork starts from its cache"
+            }
+        }
+        guard let block else {
+            let which: String = settings.blockNumber.map { "block \($0)" } ?? "block"
+            throw OriginUnavailable(
+                "the fork is offline, and its cache has no \(which) of this origin: run it online once")
+        }
+        let cache: OriginCache = try place.open(chainID: block.chainID, block: block.pin.hash)
+        if client != nil {
+            try block.write(to: cache)
+            try index.remember(chainID: block.chainID, block.pin, asked: settings.blockNumber)
+        }
+        return (block, OriginFetcher(block.pin, cache: cache) { client }, warning)
+    }
+
+    private static func ask(_ client: OriginClient, for asked: Int64?, retries: Int?) async throws(OriginUnavailable)
+        -> PinnedBlock
+    {
+        var number: Height? = asked.flatMap { Height(exactly: $0) }
+        async let version: [OriginClient.Outcome] = client.ask(
+            [.originClient], otherErrorsAreFinal: true, retries: retries)
+        let outcomes: [OriginClient.Outcome] = await client.ask(
+            [.originChainID, .originBlock(number)], retries: retries)
+        var (chain, fields): (JSONValue, JSONValue)
+        do { (chain, fields) = (try outcomes[0].get(), try outcomes[1].get()) } catch {
+            throw client.failure(number.map { "block \($0)" } ?? "the latest block", error)
+        }
+        if let asked, asked < 0, let latest = fields["number"]?.word?.asUInt64 {
+            guard asked.magnitude <= latest else {
+                throw OriginUnavailable(
+                    "cannot go \(asked.magnitude) blocks back: the origin's latest block is \(latest)")
+            }
+            number = latest - asked.magnitude
+            fields = try await client.ask(.originBlock(number), retries: retries)
+        }
+        guard !fields.isNull else {
+            let latest: UInt64? = try await client.ask(.originBlock(nil), retries: retries)["number"]?.word?.asUInt64
+            throw OriginUnavailable(
+                "the origin \(client.address) has no block \(number ?? 0)"
+                    + (latest.map { ": its latest is \($0)" } ?? ""))
+        }
+        guard let chainID = chain.word?.asUInt64, TestnetManifest.chainIDs.contains(chainID) else {
+            throw OriginUnavailable("the origin \(client.address) has no valid chain id")
+        }
+        // It only serves to say what differs from the origin's rules, and many providers refuse it.
+        let name: String? = if case .success(let text) = await version[0] { text.string } else { nil }
+        let block: PinnedBlock = try PinnedBlock(chainID: chainID, clientVersion: name ?? "", fields: fields)
+        guard number ?? block.pin.number == block.pin.number else {
+            throw OriginUnavailable("the origin returned block \(block.pin.number) instead of \(number ?? 0)")
+        }
+        return block
+    }
+
+    private static func read(from cache: OriginCache) throws(OriginUnavailable) -> PinnedBlock? {
+        guard let stored = try cache.value(cacheKey).flatMap(JSONValue.init(encoded:)),
+            let chainID = stored["chainId"]?.word?.asUInt64, let fields = stored["block"]
+        else { return nil }
+        return try PinnedBlock(chainID: chainID, clientVersion: stored["client"]?.string ?? "", fields: fields)
+    }
+
+    private func write(to cache: OriginCache) throws(OriginUnavailable) {
+        let stored: JSONValue = [
+            "chainId": .string(chainID.quantity), "client": .string(clientVersion), "block": fields,
+        ]
+        var records: [(key: String, value: Bytes)] = [
+            (Self.cacheKey, stored.encoded),
+            (OriginHistory.name("eth_getBlockByHash", [.string(pin.hash.hex), false]), fields.encoded),
+        ]
+        if pin.number > 0, let parent = fields["parentHash"]?.word {
+            records.append((OriginField.blockHash(pin.number - 1).name, parent.hash.bytes))
+        }
+        try cache.add(records)
+    }
+}

@@ -1,0 +1,88 @@
+import ArgumentParser
+import Chain
+package import Configuration
+import Platform
+import Primitives
+
+/// The options of a fork that `up`, `anvil` and `chaos` share.
+package struct ForkOptions: ParsableArguments {
+    @Option(
+        name: [.customShort("f"), .customLong("fork-url"), .customLong("rpc-url")],
+        help: ArgumentHelp(
+            "Continue from a block of the chain at this URL. URL@NUMBER names the block.", valueName: "url"))
+    var url: String?
+    @Option(
+        name: .customLong("fork-block-number"), parsing: .unconditional,
+        help: ArgumentHelp(
+            "The block to fork. A negative number counts back (default: the latest).", valueName: "number"))
+    var blockNumber: Int64?
+    @Option(
+        name: .customLong("fork-header"),
+        help: ArgumentHelp("A header for the origin, such as 'Authorization: Bearer TOKEN'.", valueName: "header"))
+    var headers: [String] = []
+    @Option(
+        name: .customLong("fork-chain-id"),
+        help: ArgumentHelp("The fork's chain id. A cached block is then used without asking.", valueName: "number"))
+    var chainID: UInt64?
+    @Option(
+        name: .customLong("fork-cache"),
+        help: ArgumentHelp("Cache the origin's values in this file, not in $FIRETOWER_CACHE.", valueName: "file"))
+    var cacheFile: String?
+    @Flag(name: .customLong("offline"), help: "Never connect to the origin. What is not cached is an error.")
+    var isOffline: Bool = false
+    @Flag(name: .customLong("no-storage-caching"), help: "Cache the origin's values only in the network's directory.")
+    var cachesLocally: Bool = false
+    @Flag(name: .customLong("fork-state-by-number"), help: "Ask the origin for state by block number, not by hash.")
+    var readsByNumber: Bool = false
+    @Option(
+        help: ArgumentHelp("How often a failed request to the origin is repeated (default: 5).", valueName: "number"))
+    var retries: Int?
+    @Option(
+        name: .customLong("fork-retry-backoff"),
+        help: ArgumentHelp("The delay before the first retry (default: 100).", valueName: "milliseconds"))
+    var retryBackoff: UInt64?
+
+    package init() {}
+
+    package func validate() throws {
+        try checkOption(chainID, TestnetManifest.chainIDs, "fork-chain-id")
+        try checkOption(retries, 0...ForkSettings.retriesMax, "retries")
+        try checkOption(retryBackoff, 0...60_000, "fork-retry-backoff")
+        // As a shell leaves it of a variable that is not set.
+        guard url != "" else { throw ValidationError("--fork-url: expected a URL, found an empty string") }
+        guard !cachesLocally || cacheFile == nil else {
+            throw ValidationError("--no-storage-caching conflicts with --fork-cache")
+        }
+    }
+
+    /// The same for another command of this program.
+    package var arguments: [String] {
+        let values: [(String, String?)] =
+            [
+                ("fork-url", url), ("fork-block-number", blockNumber.map(String.init)),
+                ("fork-chain-id", chainID.map(String.init)), ("fork-cache", cacheFile),
+                ("retries", retries.map(String.init)), ("fork-retry-backoff", retryBackoff.map(String.init)),
+            ] + headers.map { ("fork-header", $0) }
+        let flags: [(String, Bool)] = [
+            ("offline", isOffline), ("no-storage-caching", cachesLocally), ("fork-state-by-number", readsByNumber),
+        ]
+        return values.compactMap { name, value in value.map { "--\(name)=\($0)" } }
+            + flags.filter(\.1).map { "--\($0.0)" }
+    }
+
+    /// `base` with these options. Nil if neither asks for a fork.
+    package func settings(over base: ForkSettings?) -> ForkSettings? {
+        guard base != nil || !arguments.isEmpty else { return nil }
+        var settings: ForkSettings = base ?? ForkSettings()
+        if let url { settings.setURL(url) }
+        settings.blockNumber = blockNumber ?? settings.blockNumber
+        settings.headers += headers
+        (settings.cacheFile, settings.retries) = (cacheFile ?? settings.cacheFile, retries ?? settings.retries)
+        settings.retryBackoff = retryBackoff.map { .milliseconds($0) } ?? settings.retryBackoff
+        if isOffline { settings.isOffline = true }
+        if chainID != nil { settings.prefersCache = true }
+        if readsByNumber { settings.readsByNumber = true }
+        if cachesLocally { (settings.cacheFile, settings.cacheDirectory) = (nil, "") }
+        return settings
+    }
+}

@@ -1,0 +1,89 @@
+internal import Chain
+internal import ChainClient
+package import Configuration
+internal import Crypto
+package import Primitives
+internal import Synchronization
+
+/// Asks the origin before a fork is created. The fork feature supplies how.
+package enum OriginPinning {
+    /// Gets the accounts that the genesis funds and that blocks pay.
+    package typealias Pin = @Sendable (TestnetManifest, [Address], NetworkFolder) async throws -> TestnetManifest
+
+    private static let installed: Mutex<Pin?> = Mutex(nil)
+
+    package static func install(_ pin: Pin?) { installed.withLock { $0 = pin } }
+
+    /// The manifest with what its origin says. It is unchanged if it is no fork, or was pinned before.
+    package static func pin(_ manifest: TestnetManifest, in folder: NetworkFolder) async throws(TestnetError)
+        -> TestnetManifest
+    {
+        guard manifest.fork != nil, manifest.pinned == nil else { return manifest }
+        let wallet: HDWallet = HDWallet(mnemonic: try Provision.mnemonic(of: manifest))
+        let rewards: [UInt32] = (0..<UInt32(manifest.council)).map { Provision.rewardAccountsFrom + $0 }
+        let indices: [UInt32] =
+            Array(0..<UInt32(manifest.accounts)) + rewards + [Provision.pocFundAccount, Provision.kirFundAccount]
+        let accounts: [Address] = try indices.map { index throws(TestnetError) in
+            try Provision.account(index, of: wallet).address
+        }
+        return try await pin(manifest, reading: accounts, in: folder)
+    }
+
+    static func pin(_ manifest: TestnetManifest, reading accounts: [Address], in folder: NetworkFolder)
+        async throws(TestnetError) -> TestnetManifest
+    {
+        guard let pin = installed.withLock({ $0 }) else {
+            throw .operation("cannot fork", reason: "this program lacks forks")
+        }
+        var manifest: TestnetManifest = manifest
+        manifest.fork = manifest.fork?.withAbsolutePaths
+        do { return try await pin(manifest, accounts, folder) } catch {
+            throw .operation("cannot fork", reason: error.readableDescription)
+        }
+    }
+}
+
+extension ForkSettings {
+    /// Nodes may be started from another directory.
+    var withAbsolutePaths: ForkSettings {
+        var settings: ForkSettings = self
+        settings.cacheFile = cacheFile.map { System.absolute($0) }
+        settings.cacheDirectory = cacheDirectory.map { $0.isEmpty ? $0 : System.absolute($0) }
+        return settings
+    }
+}
+
+extension NetworkFolder {
+    var originPath: String { "\(path)/\(ForkSettings.fileName)" }
+
+    /// Writes how the nodes reach the origin, and the key with which they sign its values.
+    func write(_ settings: ForkSettings?, _ pinned: PinnedFork?) throws(TestnetError) {
+        guard let settings else { return }
+        guard let pinned else { throw .operation("cannot fork", reason: "only `up` and `anvil` can start a fork") }
+        try configured { () throws(ConfigurationError) in
+            try SettingsFile.write(
+                Bytes("\(pinned.key.hex)\n".utf8), to: "\(path)/\(ForkSettings.keyName)", mode: 0o600)
+            try settings.write(to: originPath)
+        }
+    }
+}
+
+extension LocalNetwork {
+    /// Takes another URL, cache or offline mode for a fork that exists. Its nodes notice a URL without a restart.
+    func adopt(_ wanted: ForkSettings, _ genesis: Genesis) throws(TestnetError) {
+        guard let origin = genesis.origin else { throw .otherShape(directory: folder.path, difference: "no origin") }
+        if let number = wanted.blockNumber, number >= 0, number != origin.pin.number {
+            throw .otherShape(directory: folder.path, difference: "a fork of block \(origin.pin.number)")
+        }
+        try configured { () throws(ConfigurationError) in
+            var (settings, old): (ForkSettings, ForkSettings) = (wanted.withAbsolutePaths, ForkSettings())
+            old.cacheDirectory = ""
+            if System.exists(folder.originPath) { old = try ForkSettings(file: folder.originPath) }
+            if settings.url == nil { (settings.url, settings.headers) = (old.url, old.headers) }
+            // Running nodes have their cache open.
+            (settings.cacheFile, settings.cacheDirectory) = (settings.cacheFile ?? old.cacheFile, old.cacheDirectory)
+            (settings.blockNumber, settings.keepsHardfork) = (Int64(origin.pin.number), old.keepsHardfork)
+            try settings.write(to: folder.originPath)
+        }
+    }
+}
