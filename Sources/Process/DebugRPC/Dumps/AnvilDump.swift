@@ -67,9 +67,9 @@ package struct AnvilDump: Sendable {
         let existing: Set<Address> = Set(genesis.accounts.filter { $0.nonce > 0 || !$0.code.isEmpty }.map(\.address))
         var (batches, weight): ([[String]], Int) = ([], .max / 2)
         for change in changes {
-            // A new chain has these values already.
-            if case .nonce(let address, 0) = change, !existing.contains(address) { continue }
-            if case .code(let address, []) = change, !existing.contains(address) { continue }
+            // A new chain has these values already, unless it is a fork.
+            if case .nonce(let address, 0) = change, genesis.origin == nil, !existing.contains(address) { continue }
+            if case .code(let address, []) = change, genesis.origin == nil, !existing.contains(address) { continue }
             let own: Int = Override(id: 0, change).weight
             if weight + own > limits.weight || batches.last?.count == limits.count {
                 batches.append([])

@@ -59,7 +59,10 @@ extension RPCContext {
         for address in required.union(addresses).filter({ $0 >= cursor.address }).sorted()
         where !AnvilDump.isChains(address) {
             let found: Account? = try account(address, at: cursor.height)
-            guard let account = found ?? (required.contains(address) ? Account() : nil) else { continue }
+            // On a fork, what a dump leaves out would be the origin's again.
+            guard let account = found ?? (required.contains(address) || origin != nil ? Account() : nil) else {
+                continue
+            }
             cursor.address = address
             isComplete = text.count < Self.partBytes
             if isComplete, cursor.slot == nil {
@@ -86,7 +89,7 @@ extension RPCContext {
         }
         for slot in slots.filter({ slot in cursor.slot.map { slot > $0 } ?? true }).sorted() {
             let value: UInt256 = try word(slot, of: cursor.address, at: cursor.height)
-            guard !value.isZero else { continue }
+            guard !value.isZero || origin != nil else { continue }
             text += #"\#(cursor.slot == nil ? "" : ",")"\#(slot.hash.hex)":"\#(value.hash.hex)""#.utf8
             cursor.slot = slot
             if text.count >= Self.partBytes { return false }
