@@ -86,16 +86,29 @@ struct ReserveClient: Sendable {
     init(_ network: LocalNetwork, timeout: Duration = .seconds(30)) throws {
         (self.network, chain, proxy) = (network, network.chainClient(timeout: timeout), try DeploymentProxy())
         dealer = try network.signer(account: 0, keyFile: nil)
-        let (tokenCode, issuer) = (try ShippedFile.compiled("contracts", "BasketToken", in: "reserve"), dealer.address)
-        let tokenCodes: [Bytes] = Self.basket.map {
-            tokenCode + ABIValue.encode([$0.symbol.abiValue, issuer.abiValue, Self.tokenSupply.abiValue])
+        (address, tokens, creationCodes) = try Self.deployment(by: dealer.address)
+    }
+
+    typealias Deployment = (address: Address, tokens: [Address], creationCodes: [Bytes])
+
+    /// Every health check needs it, and parsing the contracts took a fifth of the time of a check.
+    private static let deployments: Memo<Address, Deployment> = Memo(generationMax: 1)
+
+    static func deployment(by issuer: Address) throws -> Deployment {
+        try deployments.value(for: issuer) {
+            let proxy: DeploymentProxy = try DeploymentProxy()
+            let tokenCode: Bytes = try ShippedFile.compiled("contracts", "BasketToken", in: "reserve")
+            let tokenCodes: [Bytes] = basket.map {
+                tokenCode + ABIValue.encode([$0.symbol.abiValue, issuer.abiValue, tokenSupply.abiValue])
+            }
+            let tokens: [Address] = tokenCodes.map(proxy.address(of:))
+            let arguments: [ABIValue] = [
+                [issuer].abiValue, tokens.abiValue, basket.map { $0.tenths.klay / 10 }.abiValue,
+            ]
+            let code: Bytes =
+                try ShippedFile.compiled("contracts", "Reserve", in: "reserve") + ABIValue.encode(arguments)
+            return (proxy.address(of: code), tokens, tokenCodes + [code])
         }
-        tokens = tokenCodes.map(proxy.address(of:))
-        let arguments: [ABIValue] = [
-            [issuer].abiValue, tokens.abiValue, Self.basket.map { $0.tenths.klay / 10 }.abiValue,
-        ]
-        let code: Bytes = try ShippedFile.compiled("contracts", "Reserve", in: "reserve") + ABIValue.encode(arguments)
-        (address, creationCodes) = (proxy.address(of: code), tokenCodes + [code])
     }
 
     func deploy() async throws {
