@@ -5,6 +5,7 @@
 """
 
 import concurrent.futures
+import contextlib
 import http.client
 import http.server
 import json
@@ -71,6 +72,11 @@ class Proxy(http.server.ThreadingHTTPServer):
 
 class ProxyHandler(http.server.BaseHTTPRequestHandler):
     protocol_version, disable_nagle_algorithm = "HTTP/1.1", True
+
+    def handle(self):
+        # Forks are killed while they are connected.
+        with contextlib.suppress(ConnectionError):
+            super().handle()
 
     def log_message(self, *_):
         pass
@@ -187,7 +193,8 @@ class Cache(WithOrigin):
             anvil.expect_no_remains(temporary)
         self.proxy.calls.clear()
         _, rpc, _ = self.fork("--offline")
-        self.assertEqual(slot_of(rpc, 3), 13)
+        rpc("evm_mine")
+        self.assertEqual((slot_of(rpc, 3), rpc("council_health")["status"]), (13, "healthy"))
         self.assertIn(hex(1234), rpc.answer("eth_getStorageAt", CONTRACT, hex(1234), "latest")["error"]["message"])
         self.assertEqual(self.proxy.calls, [])
 
@@ -199,6 +206,19 @@ class Cache(WithOrigin):
         self.assertNotIn(SECRET.encode(), copy.read_bytes())
         _, rpc, _ = start_anvil(self.addCleanup, *ONE_NODE, "--offline", "--fork-cache", copy)
         self.assertEqual((store(rpc, 2, 0)["gasUsed"], rpc("eth_getLogs", {"fromBlock": "0x1", "toBlock": "0x4"})), expected)
+
+    def test_a_state_file_keeps_what_was_cleared(self):
+        state = self.folder / "state.json"
+        self.origin("anvil_rollback", 2)
+        self.origin.pay()
+        process, rpc, _ = self.fork("--state", state)
+        self.assertEqual(rpc("eth_getBalance", STRANGER), "0x1")
+        rpc("anvil_setBalance", STRANGER, "0x0")
+        store(rpc, 1, 0)
+        process.terminate()
+        self.assertEqual(process.wait(DEADLINE), 0)
+        _, rpc, _ = self.fork("--state", state)
+        self.assertEqual((rpc("eth_getBalance", STRANGER), slot_of(rpc, 1), slot_of(rpc, 2)), ("0x0", 0, 12))
 
     def test_another_file_is_refused_and_left_alone(self):
         file = self.folder / "notes.txt"
@@ -223,14 +243,17 @@ class BadOrigin(WithOrigin):
 
     def test_a_node_without_the_values_waits_and_accuses_nobody(self):
         network, nodes = self.up("--validators", 1, "--rangers", 1, "--like", "anvil", "--fork-url", f"{self.proxy.url}@4")
+        nodes["cn1"]("evm_mine")
         run("stop", "rn1", "--dir", network)
         store(nodes["cn1"], 2, 0)
         shutil.rmtree(self.folder / "cache")
         self.proxy.is_down = True
-        run("start", "rn1", "--dir", network, check=False)
+        start = subprocess.Popen([anvil.PROGRAM, "start", "rn1", "--dir", network], stdout=subprocess.DEVNULL)
+        self.addCleanup(start.wait)
+        self.addCleanup(start.kill)
         wait_until("a finding", lambda: "fork.blocked" in run("status", "--json", "--dir", network, check=False).stdout)
         self.proxy.is_down = False
-        wait_until("the ranger has the block", lambda: nodes["rn1"].head("number") == 5)
+        wait_until("the ranger has the block", lambda: nodes["rn1"].head("number") == 6)
         self.assertEqual((slot_of(nodes["rn1"], 2), nodes["rn1"]("ranger_faults")), (0, []))
 
     def test_each_profile_of_the_gateway_gives_the_same_values(self):
@@ -298,7 +321,7 @@ class Network(WithOrigin):
         run("kill", "cn2", "--dir", network)
         run("snapshot", "save", "one", "--dir", network)
         run("down", "--dir", network)
-        self.up("--manifest", manifest)
+        self.up("--like", "anvil")
         run("add", "ranger", "--dir", network)
         run("wait", "--dir", network)
         for name, node in self.clients(network).items():

@@ -32,6 +32,9 @@ package struct Feature: Sendable {
     /// For the feature that forks other chains: it asks the origin before a network is created, and opens it in a node.
     package var pinOrigin: OriginPinning.Pin?
     package var connectOrigin: OriginConnector?
+    /// The account that its health check reads, given the first development account. A fork fetches it at the start, so
+    /// that health needs no origin.
+    package var checkedAccount: (@Sendable (Address) throws -> Address)?
     /// Adds its files to the directory of a snapshot that is being saved.
     package var addToSnapshot: (@Sendable (NetworkFolder, _ snapshot: String) throws -> Void)?
     /// Runs in `up` before the nodes of an existing network start.
@@ -86,7 +89,11 @@ package struct Feature: Sendable {
         list.withLock { $0 = features }
         InstalledFeatures.install(features.compactMap(\.chain))
         EntryPoint.install(features.compactMap(\.entryPoint))
-        OriginPinning.install(features.compactMap(\.pinOrigin).first)
+        if let pin = features.compactMap(\.pinOrigin).first {
+            OriginPinning.install { manifest, accounts, folder in
+                try await pin(manifest, accounts + features.compactMap { try $0.checkedAccount?(accounts[0]) }, folder)
+            }
+        }
         PageFile.install(features.flatMap { $0.dashboardFiles })
     }
 

@@ -19,7 +19,7 @@ extension LocalNetwork {
         // Earlier versions let everybody read the mnemonic in them. Who is not the owner has no say in this.
         for node in record.nodes { try? SettingsFile.makePrivate(folder.configPath(of: node.name)) }
         let network = try adopting(genesis, report)
-        let demand = Demand(wishes, after: folder.lastManifest)
+        let demand = Demand(wishes, after: folder.lastManifest, isFork: genesis.origin != nil)
         if let difference = demand.difference(from: network.record, genesis) {
             throw .otherShape(directory: folder.path, difference: difference)
         }
@@ -127,7 +127,7 @@ struct Demand {
     /// The keys of the last manifest.
     private let last: [String: JSONTree]
 
-    init(_ wishes: Up.Wishes, after last: [String: JSONTree]) {
+    init(_ wishes: Up.Wishes, after last: [String: JSONTree], isFork: Bool = false) {
         manifest = wishes.merged
         var options: Set<String> = Set(wishes.genesis.keys)
         if wishes.council != nil { options.insert("council") }
@@ -148,10 +148,10 @@ struct Demand {
             keys.formUnion(last.keys)
             newKeys.formUnion(keys.filter { given[$0] != last[$0] })
         }
-        if newKeys.contains("like"), manifest.emulation.tool != nil {
-            // The tool's defaults are asked for as well, unless the network was given other values.
+        if newKeys.contains("like"), manifest.emulation.tool != nil, !isFork {
+            // The tool's defaults are asked for as well, unless the network was given other values or has the origin's.
             let implied = ["chainId", "gasLimit", "baseFeePerGas"].filter {
-                last[$0] == nil && wishes.merged.fork == nil
+                last[$0] == nil
             }
             keys.formUnion(implied)
             newKeys.formUnion(implied)

@@ -33,6 +33,7 @@ extension Feature {
                     ).run()
                 }
             ])
+        feature.checkedAccount = { _ in try ShippedTaskMarket().market.address }
         feature.afterUp = { network, isNew in
             if !isNew { try await network.restoreChallengerFunds { say($0) } }
         }

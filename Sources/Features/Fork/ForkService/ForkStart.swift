@@ -25,8 +25,9 @@ extension TestnetManifest {
         settings.cacheDirectory = settings.cacheDirectory ?? URL(filePath: OriginCache.usualDirectory).path
         let (block, fetcher, warning) = try await PinnedBlock.find(settings, network: network)
         let deployer: Address? = try? DeploymentProxy().genesisAccounts.first { !$0.code.isEmpty }?.address
-        // The zero address is the sender of most calls.
-        let others: [Address] = [.zero, PinnedBlock.optimismContract] + (deployer.map { [$0] } ?? [])
+        // Every block and most calls come from the first two.
+        let others: [Address] =
+            [SystemAddress.caller, .zero, PinnedBlock.optimismContract] + (deployer.map { [$0] } ?? [])
         try await fetcher.fetch((accounts + others).map(OriginKey.account))
         func account(_ address: Address) throws(OriginUnavailable) -> Account? {
             try fetcher.cached(.account(address))?.account

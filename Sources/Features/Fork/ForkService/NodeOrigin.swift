@@ -86,7 +86,8 @@ final class NodeOrigin: OriginConnection {
 
     func healthFinding(of node: String) -> HealthFinding? {
         let (blocked, failure) = state.withLock { ($0.blocked, $0.failure) }
-        let advice: String = "Restore the origin, or set another URL with anvil_setRpcUrl or `firetower up --fork-url`."
+        let advice: String =
+            "Restore the origin, or set another URL with anvil_setRpcUrl or `firetower up --fork-url URL`."
         if let blocked {
             return HealthFinding(.forkBlocked, .critical, subject: node, "a block waits: \(blocked)", advice: advice)
         }

@@ -112,7 +112,7 @@ final class OriginFetcher: Sendable {
                 takesHashes.withLock { $0 = true }
             }
         }
-        if let (field, error) = failures.first { throw client.failure("the \(field.name)", error) }
+        if let (field, error) = failures.first { throw client.failure(field.text, error) }
     }
 
     /// Caches the values that come, and returns the errors of the others.

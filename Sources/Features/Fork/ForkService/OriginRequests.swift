@@ -2,6 +2,7 @@ import Chain
 import ChainClient
 import JSON
 import Primitives
+import Validation
 
 // The requests that a fork sends to its origin.
 extension RPCRequest {
@@ -31,6 +32,15 @@ enum OriginField: Hashable, Sendable {
         case .code(let address): "code \(address.hex)"
         case .slot(let address, let slot): "slot \(address.hex) \(slot.quantity)"
         case .blockHash(let number): "hash \(number)"
+        }
+    }
+
+    /// For messages.
+    var text: String {
+        switch self {
+        case .balance(let address), .nonce(let address), .code(let address): "\(OriginKey.account(address))"
+        case .slot(let address, let slot): "\(OriginKey.slot(address, slot))"
+        case .blockHash(let number): "\(OriginKey.blockHash(number))"
         }
     }
 

@@ -14,6 +14,7 @@ extension Feature {
             commands: [FeatureCommand(ReserveCommand.self, in: "Reserve")],
             demos: [Demo("reserve", summary: summary) { try await ReserveDemo($0).run() }])
         feature.healthChecks = { await reserveChecks(of: $0) }
+        feature.checkedAccount = { try ReserveClient.deployment(by: $0).address }
         return feature
     }
 }

@@ -10,7 +10,7 @@ import RPCServer
 func rollbackCheatCodes(_ context: RPCContext, _ eras: any RollbackService) -> [RPCMethod] {
     var table = context.cheatCode(
         bothTools("reset"),
-        "Rolls the whole network back to its first block, or starts it anew as the fork that is given.",
+        "Rolls the whole network back to its first block, or starts it again as the fork that is given.",
         [.optional("options", Parameter.Kind("object: forking, with jsonRpcUrl and blockNumber"))]
     ) { _ throws(RPCError) in
         // The fork feature reads the options, and takes the calls that need another genesis.

@@ -24,7 +24,9 @@ extension RPCContext {
     /// Runs a transaction on the head, only to fill the cache of a fork.
     func readOrigin(for content: Transaction.Content, from sender: Address) throws(RPCError) {
         guard let origin else { return }
-        try fetch(([sender] + (content.to.map { [$0] } ?? [])).map(OriginKey.account), from: origin)
+        let likely: [Address] = [sender] + (content.to.map { [$0] } ?? []) + content.addressArguments
+        // One request instead of several in a row. The run below reports the error if it needs one of them.
+        try? origin.fetch(likely.map(OriginKey.account))
         let head: EthereumHeader = try head().header
         let request: CallRequest = CallRequest(
             from: sender, to: content.to, value: content.value, data: content.data, accessList: content.accessList,
@@ -48,14 +50,26 @@ extension RPCContext {
         guard let origin else { return }
         var addresses: [Address] = changes.compactMap(\.fields.address)
         for case .coinbase(let address) in changes { addresses.append(address) }
-        try fetch(Set(addresses).subtracting([SystemAddress.development]).sorted().map(OriginKey.account), from: origin)
+        let accounts: [Address] = Set(addresses).subtracting([SystemAddress.development]).sorted()
+        do { try origin.fetch(accounts.map(OriginKey.account)) } catch { throw .server(error.description) }
         let (sealed, head): (any ChainReader, Height) = (chain.withoutOverrides, chain.headHeight)
         for case .storage(let address, let slot, _) in changes {
             _ = try reading { () throws(ChainReadError) in try sealed.storage(address, slot, at: head) }
         }
     }
 
-    private func fetch(_ keys: [OriginKey], from origin: any OriginService) throws(RPCError) {
-        do { try origin.fetch(keys) } catch { throw .server(error.description) }
+}
+
+extension Transaction.Content {
+    private static let addressArgumentsMax: Int = 8
+
+    /// The first words of the call data that look like addresses, such as the tokens of a swap.
+    fileprivate var addressArguments: [Address] {
+        let words: [ArraySlice<UInt8>] = stride(from: 4, to: min(data.count - 31, 1_024), by: 32).map {
+            data[$0..<$0 + 32]
+        }
+        return words.filter { $0.prefix { $0 == 0 }.count == 12 }.prefix(Self.addressArgumentsMax).map {
+            Address(Bytes($0.suffix(20)))
+        }
     }
 }

@@ -4,7 +4,7 @@ internal import JSON
 internal import Primitives
 internal import ToolProfiles
 
-/// Starts a network's chain anew as a fork of another block, or of none. Nodes, keys, ports and the chain id stay.
+/// Starts a network's chain again as a fork of another block, or of none. Nodes, keys, ports and the chain id stay.
 package struct GenesisReplacement: Sendable {
     package var fork: ForkSettings?
     private let network: LocalNetwork

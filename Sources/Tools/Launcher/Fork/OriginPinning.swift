@@ -7,12 +7,12 @@ internal import Synchronization
 
 /// Asks the origin before a fork is created. The fork feature supplies how.
 package enum OriginPinning {
-    /// Gets the accounts that the genesis funds and that blocks pay.
+    /// Gets the accounts that the genesis funds and that blocks pay, the first development account first.
     package typealias Pin = @Sendable (TestnetManifest, [Address], NetworkFolder) async throws -> TestnetManifest
 
     private static let installed: Mutex<Pin?> = Mutex(nil)
 
-    package static func install(_ pin: Pin?) { installed.withLock { $0 = pin } }
+    package static func install(_ pin: @escaping Pin) { installed.withLock { $0 = pin } }
 
     /// The manifest with what its origin says. It is unchanged if it is no fork, or was pinned before.
     package static func pin(_ manifest: TestnetManifest, in folder: NetworkFolder) async throws(TestnetError)
