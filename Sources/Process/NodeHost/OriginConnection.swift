@@ -30,7 +30,7 @@ package enum OriginReader: Sendable {
 }
 
 extension ChainSpec {
-    func reading(_ origin: (any OriginConnection)?, as reader: OriginReader) -> ChainSpec {
+    package func reading(_ origin: (any OriginConnection)?, as reader: OriginReader) -> ChainSpec {
         guard let origin, let fork else { return self }
         var chain: ChainSpec = self
         chain.fork = ForkedState(fork, reading: origin.source(for: reader))

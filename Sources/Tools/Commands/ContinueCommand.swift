@@ -4,7 +4,6 @@ import Configuration
 import Crypto
 import JSON
 import Launcher
-import Logging
 import Node
 import NodeHost
 import Primitives
@@ -72,8 +71,7 @@ struct ContinueCommand: ResultCommand {
             return say(
                 "signed as \(key.publicKey.address); the record now has \(signed.seals.count.counted("signature"))")
         }
-        let log = Logger(label: "continue") { _ in SwiftLogNoOpLogHandler() }
-        let disk = try NodeDisk.open(settings, chain: genesis.spec(features: InstalledFeatures.all), key: key, log: log)
+        let disk = try NodeDisk.open(stopped: settings, of: genesis, key: key)
         defer { try? disk.store.close() }
         if let from {
             let made = Decision(try recovery(from: from, on: disk), of: genesis.identity, by: [key])

@@ -3,7 +3,6 @@ import Configuration
 import Crypto
 import Lab
 import Launcher
-import Logging
 import NativeCalls
 import Node
 import NodeHost
@@ -22,12 +21,11 @@ struct NewEra {
     }
 
     private func openDisks() throws -> [(disk: NodeDisk, key: NodeKey)] {
-        let log = Logger(label: "snapshot") { _ in SwiftLogNoOpLogHandler() }
         var disks: [(disk: NodeDisk, key: NodeKey)] = []
         for settings in configurations {
-            let genesis = try GenesisFile(file: settings.genesisPath).genesis.spec(features: InstalledFeatures.all)
+            let genesis = try GenesisFile(file: settings.genesisPath).genesis
             let key = try NodeKeyFile.read(settings.keyPath)
-            disks.append((try NodeDisk.open(settings, chain: genesis, key: key, log: log), key))
+            disks.append((try NodeDisk.open(stopped: settings, of: genesis, key: key), key))
         }
         return disks
     }
