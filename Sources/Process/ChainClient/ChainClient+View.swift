@@ -97,9 +97,12 @@ extension ChainClient: ChainView {
     }
 
     public func logs(matching query: LogQuery, in heights: ClosedRange<Height>) async throws(ChainError) -> [ChainLog] {
+        // Agents read from block 0. On a fork, their contracts come after the millions of blocks that the origin has.
+        let first: Height = max(heights.lowerBound, try await pinnedHeight().map { $0 + 1 } ?? 0)
+        guard first <= heights.upperBound else { return [] }
         let filter: JSONTree = [
             "address": query.contract.map { .string($0.hex) } ?? .null,
-            "fromBlock": BlockID.height(heights.lowerBound).json, "toBlock": BlockID.height(heights.upperBound).json,
+            "fromBlock": BlockID.height(first).json, "toBlock": BlockID.height(heights.upperBound).json,
             "topics": .array(query.topics.map { $0.isEmpty ? .null : .array($0.map { .string($0.hex) }) }),
         ]
         return try await request(RPCRequest("eth_getLogs", filter)).elements()

@@ -1,6 +1,7 @@
 public import ChainAccess
 public import JSON
-import Primitives
+package import Primitives
+import Synchronization
 
 /// A typed client of one chain, over the JSON-RPC of any number of its nodes.
 ///
@@ -9,6 +10,8 @@ public final class ChainClient: Sendable {
     public let chainID: UInt64
     let options: Options
     let nodes: NodeSelector
+    /// The outer nil until it was asked.
+    private let pinned: Mutex<Height??> = Mutex(nil)
 
     public struct Options: Sendable {
         /// For one request to one node.
@@ -40,6 +43,17 @@ public final class ChainClient: Sendable {
     public var address: RPCAddress { nodes.current.address }
     /// All nodes that the client may use.
     public var addresses: [RPCAddress] { nodes.addresses }
+
+    /// The block that a fork continues from. Nil for any other chain.
+    package func pinnedHeight() async throws(ChainError) -> Height? {
+        if let known = pinned.withLock({ $0 }) { return known }
+        var height: Height?
+        do throws(ChainError) { height = try await request(.forkStatus).field("number").uint64() } catch {
+            guard error.rejection != nil else { throw error }
+        }
+        pinned.withLock { $0 = .some(height) }
+        return height
+    }
 
     /// Adds the other nodes of the network, if it was started by the launcher.
     public func discoverNodes() async throws(ChainError) {
