@@ -158,7 +158,7 @@ async function readBlock(argument, page) {
   const [count, certificate, verdict] = await Promise.all([
     call("eth_getBlockTransactionCountByHash", header.hash),
     tryCall("council_certificate", header.number),
-    tryCall("ranger_verdict", header.number),
+    network.firstHeight && number(header.number) <= network.firstHeight ? null : tryCall("ranger_verdict", header.number),
   ]);
   const positions = range(page * pageSize, Math.min(pageSize, number(count) - page * pageSize));
   return {

@@ -222,7 +222,8 @@ function noteStatus(node, status, header) {
   }
   // A node that has yet to follow a rollback is not ahead of those that have.
   if (rolledBackAt < network.rolledBackAt) return;
-  if (node.height >= network.latest.height) network.clockAhead = number(status?.clock.aheadMilliseconds) / 1000;
+  const offset = number(status?.clock.aheadMilliseconds) - number(status?.clock.behindMilliseconds);
+  if (node.height >= network.latest.height) network.clockAhead = offset / 1000;
   noteHeight(node.height, isFirst ? Math.max(wallTime(header?.timestamp), rolledBackAt) : now());
 }
 
