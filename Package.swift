@@ -221,7 +221,7 @@ let featureServices: [Target] = [
         "CourtService",
         uses: [
             "Waiting", "Primitives", "Health", "Crypto", "EVM", "Chain", "Validation", "ChainAccess", "CourtContracts",
-            "CourtAgents", "Coordination", "EthRPC", "Configuration", "ChainClient", "NodeHost", .logging,
+            "CourtAgents", "Coordination", "RPCServer", "EthRPC", "Configuration", "ChainClient", "NodeHost", .logging,
         ]),
     shell(
         "EconomyService",
@@ -268,8 +268,10 @@ let featureServices: [Target] = [
     shell(
         "ForkService",
         uses: [
-            "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation", "Calls",
-            "ChainAccess", "Storage", "RPCServer", "ToolProfiles", "EthRPC", "Configuration", "ChainClient", "NodeHost",
+            "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation",
+            "EthereumChain",
+            "Calls", "ChainAccess", "Storage", "RPCServer", "ToolProfiles", "EthRPC", "Configuration", "ChainClient",
+            "NodeHost",
             .logging,
         ]),
 ]

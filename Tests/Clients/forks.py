@@ -139,6 +139,10 @@ class History(WithOrigin):
     def test_the_past_is_the_origins_up_to_the_pinned_block(self):
         _, rpc, _ = self.fork()
         self.assertEqual((rpc("eth_chainId"), rpc("eth_getTransactionCount", DEV0)), ("0x4d", "0x4"))
+        self.assertEqual(rpc("klay_getBlockByNumber", "latest", False), self.origin("eth_getBlockByNumber", "0x4", False))
+        for percentiles in ([], [50]):
+            fees, real = rpc("eth_feeHistory", "0x1", "latest", percentiles), self.origin("eth_feeHistory", "0x1", "0x4", percentiles)
+            self.assertEqual((fees["gasUsedRatio"], fees.get("reward")), (real["gasUsedRatio"], real.get("reward")))
         old, later, own = self.receipts[1], self.receipts[4], store(rpc, 1, 0)
         for method, *parameters in [
                 ("eth_getBlockByNumber", "0x0", False), ("eth_getBlockByNumber", "0x4", True),
@@ -150,11 +154,12 @@ class History(WithOrigin):
         self.assertIsNone(rpc("eth_getBlockByHash", later["blockHash"], False))
         self.assertEqual([slot_of(rpc, 2, block) for block in ("0x1", {"blockHash": old["blockHash"]}, "0x4")], [0, 12, 12])
         self.assertEqual([slot_of(rpc, 1, "0x4"), slot_of(rpc, 1), slot_of(rpc, 5)], [11, 0, 0])
+        self.assertEqual(rpc("eth_feeHistory", "0x4", "latest", [])["oldestBlock"], "0x5")
         logs = rpc("eth_getLogs", {"fromBlock": "0x3", "address": CONTRACT})
         self.assertEqual([int(log["topics"][0], 16) for log in logs], [13, 14, 0])
         self.assertEqual(rpc("eth_getFilterLogs", rpc("eth_newFilter", {"fromBlock": "0x3"})), logs)
         self.assertEqual(rpc("eth_getBlockByHash", own["blockHash"], False)["parentHash"], self.receipts[3]["blockHash"])
-        for method, *parameters in [("eth_getProof", CONTRACT, [], "latest"), ("klay_getBlockByNumber", "0x2", False), ("anvil_rollback", 2)]:
+        for method, *parameters in [("eth_getProof", CONTRACT, [], "latest"), ("ots_getBlockDetails", 4), ("anvil_rollback", 2)]:
             self.assertIsNotNone(rpc.error_code(method, *parameters), method)
 
     def test_a_reorganized_origin_is_an_error_and_never_another_state(self):
@@ -254,7 +259,7 @@ class BadOrigin(WithOrigin):
         wait_until("a finding", lambda: "fork.blocked" in run("status", "--json", "--dir", network, check=False).stdout)
         self.proxy.is_down = False
         wait_until("the ranger has the block", lambda: nodes["rn1"].head("number") == 6)
-        self.assertEqual((slot_of(nodes["rn1"], 2), nodes["rn1"]("ranger_faults")), (0, []))
+        self.assertEqual((slot_of(nodes["rn1"], 2), json.loads(run("faults", "--json", "--dir", network).stdout)), (0, []))
 
     def test_each_profile_of_the_gateway_gives_the_same_values(self):
         self.origin("anvil_mine", 20)
@@ -318,9 +323,12 @@ class Network(WithOrigin):
         store(rpc, 1, 11)
         store(rpc, 2, 5)
         self.assertTrue(rpc("evm_revert", snapshot))
+        store(rpc, 3, 0)
         run("kill", "cn2", "--dir", network)
         run("snapshot", "save", "one", "--dir", network)
         run("down", "--dir", network)
+        _, other, _ = start_anvil(self.addCleanup, *ONE_NODE, "--number", "4")
+        self.assertEqual(run("up", "--dir", network, "--fork-url", other.url, check=False).returncode, 1)
         self.up("--like", "anvil")
         run("add", "ranger", "--dir", network)
         run("wait", "--dir", network)
@@ -336,6 +344,12 @@ class Network(WithOrigin):
         restored = Client(self.first_url(copy))
         self.assertEqual((slot_of(restored, 1), slot_of(restored, 2), store(restored, 2, 1)["status"]), (0, 12, "0x1"))
 
+    def test_services_do_not_search_the_origins_logs(self):
+        network, _ = self.up("--validators", 1, "--rangers", 1, "--block-time", "200ms", "--fork-url", self.proxy.url)
+        run("plasma", "up", "--dir", network)
+        self.assertEqual([call for call in self.proxy.calls if "eth_getLogs" in call], [])
+        self.assertIn("fork", run("up", "--dir", network, "--child", "shop", check=False).stderr)
+
     def test_features_that_verify_witnesses_are_refused_at_the_start(self):
         for option in (["--economy"], ["--children"], ["--shards", "2"]):
             done = run("up", "--dir", self.folder / "refused", "--base-port", "0", "--fork-url", self.proxy.url, *option, check=False)
@@ -345,6 +359,7 @@ class Network(WithOrigin):
 @unittest.skipUnless(CASES.exists() or os.environ.get("CI") == "true", "the recordings are missing; set FIRETOWER_FIXTURES")
 class Mainnet(WithCache):
     USDC = "0xa0b86991c6218b36c1d19d4a2e9eb0ce3606eb48"
+    WETH = "0xc02aaa39b223fe8d0a0e5c4f27ead9083c756cc2"
     # keccak256(abi.encode(DEV0, 9))
     BALANCE = "0xcb8911fb82c2d10f6cf1d31d1e521ad3f4e3f42615f6ba67c454a9a2fdb9b6a7"
 
@@ -376,11 +391,13 @@ class Mainnet(WithCache):
         self.assertGreater(verdict["origin"]["trustedValues"], 0)
 
     def test_every_fault_that_can_be_sealed_is_proven(self):
-        network, _ = self.up("--block-time", "100ms", "--fork-url", self.start_origin()[1])
+        network, nodes = self.up("--block-time", "100ms", "--fork-url", self.start_origin()[1])
         faults = [fault["name"] for fault in json.loads(run("inject", "--list", "--json").stdout) if "S" in fault["levels"]]
-        self.assertGreater(len(faults), 20)
-        for name in set(faults) - {"custom", "random"}:
+        self.assertGreaterEqual(len(faults), 10)
+        for name in [*faults, "wrong-receipt", "wrong-gas-used", "wrong-bloom"]:
             with self.subTest(name):
+                # Some faults need an earlier transaction.
+                nodes["cn1"]("eth_sendTransactionSync", {"from": DEV1, "to": self.WETH, "value": "0x1"})
                 options = ["--level", "sealed", "--wait", "60s", "--require", "every-ranger", "--json", "--dir", network]
                 self.assertTrue(self.verify(network, json.loads(run("inject", name, *options).stdout)["proofs"][0])["success"])
                 run("recover", "--keep", "--dir", network)

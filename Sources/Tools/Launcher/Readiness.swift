@@ -58,6 +58,7 @@ public struct Readiness: Sendable {
             // Blocks that it executes again, or fetches, bring it nearer.
             let sign = progress.read(at: clock.now, report) ?? head.map { "block \($0)" }
             guard !patience.isOver(sign, at: clock.now) else {
+                if let problem = await forkProblem() { throw .operation("the fork cannot go on", reason: problem) }
                 let awaited =
                     head.map { "block \(height) (it is at \($0))" }
                     ?? "a ready state at \(node.url)" + (lastError.map { " (\($0))" } ?? "")
@@ -65,6 +66,20 @@ public struct Readiness: Sendable {
             }
             guard await Poll(every: Self.interval).next() else { return }
         }
+    }
+
+    /// Why some node cannot read the origin. That node may be another than the one that is late.
+    private func forkProblem() async -> String? {
+        guard System.exists("\(network.folder.path)/\(ForkSettings.keyName)") else { return nil }
+        for node in network.runningNodes {
+            let client: RPCClient = network.client(node, timeout: .seconds(2))
+            defer { client.close() }
+            // The node that is late is reported instead.
+            do { if let problem = try await client.call(.forkStatus)["problem"]?.text { return problem } } catch {
+                continue
+            }
+        }
+        return nil
     }
 
     /// Refuses a node of another chain: somebody else may listen at the port.

@@ -156,6 +156,7 @@ public struct Up: Sendable {
         // Asked again: another launcher may have made it before the lock was ours.
         let isThere = try folder.holdsNetwork()
         if isThere { try await folder.endStrays(report) }
+        if isThere, let fork = wishes.merged.fork { try await LocalNetwork(folder).requireOrigin(at: fork) }
         let network =
             try isThere ? LocalNetwork(folder).changed(to: wishes, report) : await pinAndCreate(wishes, report)
         try network.requireOwnProcesses(to: "start the nodes")

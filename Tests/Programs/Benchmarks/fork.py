@@ -18,6 +18,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import pyrevm
+
 from network import Failure, Network, ask
 
 RECORDING = "mainnet-24647139"

@@ -10,12 +10,12 @@ import os
 import pathlib
 import shlex
 import shutil
+import string
 import subprocess
 import tempfile
 import urllib.request
 from collections.abc import Iterator
 from typing import Any
-
 
 _ORIGIN_OPTIONS = ("-f", "--fork-url", "--rpc-url", "--fork-header")
 
@@ -164,9 +164,14 @@ def _without_secrets(command: tuple[str, ...]) -> list[str]:
 
 def _with_variables(options: tuple[str, ...]) -> list[str]:
     """Expands environment variables in the URL and the headers of an origin, so that no key is in a project's files."""
-    return [
-        os.path.expandvars(word) if before in _ORIGIN_OPTIONS or word.partition("=")[0] in _ORIGIN_OPTIONS else word
-        for before, word in zip(("", *options), options)]
+    try:
+        return [
+            string.Template(word).substitute(os.environ) if {before, word.partition("=")[0]} & set(_ORIGIN_OPTIONS) else word
+            for before, word in zip(("", *options), options)]
+    except KeyError as error:
+        raise FiretowerError(f"the variable {error.args[0]} in the options of the fork is not set") from None
+    except ValueError:
+        raise FiretowerError("write $$ for a dollar sign in the options of a fork") from None
 
 
 def program() -> str:

@@ -9,6 +9,7 @@ package import EthRPC
 package import Health
 package import NodeHost
 import Primitives
+import RPCServer
 import Validation
 
 /// The health check for tasks that no challenger checks.
@@ -39,7 +40,12 @@ package struct TaskHealth: Sendable {
             }
             return [coverage.check(open: open.map { ($0.id, $0.deposit) })]
         } catch {
-            return [HealthCheck(TaskCoverage.checkName, inconclusive: "cannot read the task market: \(error)")]
+            return [
+                HealthCheck(
+                    TaskCoverage.checkName,
+                    inconclusive:
+                        "cannot read the task market: \((error as? RPCError)?.message ?? error.readableDescription)")
+            ]
         }
     }
 

@@ -23,8 +23,9 @@ extension Feature {
             do {
                 guard let origin = try network.genesis().origin else { return [] }
                 let cache: OriginCache = try .open(of: origin, network: network.folder.path)
+                let isOffline: Bool = try ForkSettings(network: network.folder.path).isOffline
                 return [
-                    "fork of chain \(origin.chainID) at block \(origin.pin.number): \(try cache.count().grouped) "
+                    "\(isOffline ? "offline " : "")fork of chain \(origin.chainID) at block \(origin.pin.number): \(try cache.count().grouped) "
                         + "values in \(cache.path)"
                 ]
             } catch {

@@ -30,7 +30,7 @@ package func forkExtension(in node: NodeContext) -> NodeExtension {
 private func statusMethod(_ origin: NodeOrigin, _ genesis: Genesis) -> RPCMethod {
     RPCMethod(
         "fork_status",
-        "Returns the origin of a fork: origin, chainId, number, hash, cachedValues; and its genesisHash.",
+        "Returns the origin of a fork: origin, chainId, number, hash, cachedValues, problem; and its genesisHash.",
         result: "object",
         .reading { _, writer throws(RPCError) in
             let pinned: Origin = origin.pinned
@@ -38,6 +38,7 @@ private func statusMethod(_ origin: NodeOrigin, _ genesis: Genesis) -> RPCMethod
                 "origin": .string(origin.name), "chainId": .string(pinned.chainID.quantity),
                 "number": .string(pinned.pin.number.quantity), "hash": .string(pinned.pin.hash.hex),
                 "cachedValues": .string(origin.fetchCount.quantity), "genesisHash": .string(genesis.hash.hex),
+                "problem": origin.healthFinding(of: "").map { .string($0.message) } ?? .null,
             ])
         })
 }

@@ -1,6 +1,7 @@
 import Calls
 import Chain
 import EthRPC
+import EthereumChain
 import JSON
 import Primitives
 import RPCServer
@@ -17,6 +18,10 @@ private enum Subject {
     case transaction
     /// The logs of a block that the filter names by hash. Ranges are split where logs are collected.
     case logs
+    /// The fees of the blocks up to argument 1.
+    case fees
+    /// The block in argument 0, in a form that the origin does not have.
+    case ownFormat
 }
 
 private let subjects: [(methods: [String], subject: Subject)] = [
@@ -34,7 +39,7 @@ private let subjects: [(methods: [String], subject: Subject)] = [
     (
         [
             "eth_getBalance", "eth_getTransactionCount", "eth_getCode", "eth_call", "eth_estimateGas",
-            "eth_createAccessList", "eth_simulateV1", "eth_feeHistory", "debug_traceCall",
+            "eth_createAccessList", "eth_simulateV1", "debug_traceCall",
         ], .state(1)
     ),
     (["eth_getStorageAt", "trace_call"], .state(2)),
@@ -46,20 +51,30 @@ private let subjects: [(methods: [String], subject: Subject)] = [
             "debug_getRawTransaction", "debug_traceTransaction", "trace_transaction", "trace_replayTransaction",
         ], .transaction
     ),
-    (["eth_getLogs"], .logs),
+    (["eth_getLogs"], .logs), (["eth_feeHistory"], .fees),
+    (
+        [
+            "ots_getBlockDetails", "ots_getBlockDetailsByHash", "ots_getBlockTransactions", "debug_getRawTransactions",
+            "eth_getBlockWithConsensusInfoByHash", "eth_getBlockWithConsensusInfoByNumber",
+        ], .ownFormat
+    ),
 ]
 
 /// The table, with rows that pass questions about the past on to the origin.
 func passingOnHistory(_ table: [RPCMethod], _ context: RPCContext, _ origin: NodeOrigin) -> [RPCMethod] {
     table.map { method in
-        guard let subject = subjects.first(where: { $0.methods.contains(method.name) })?.subject else { return method }
-        let route: Route = Route(method: method.name, subject: subject, context: context, origin: origin)
+        // Klaytn's and Erigon's names get the origin's answer in Ethereum's form.
+        let family: Substring = method.name.prefix { $0 != "_" }
+        let name: String =
+            ["klay", "kaia", "erigon"].contains(family) ? "eth" + method.name.dropFirst(family.count) : method.name
+        guard let subject = subjects.first(where: { $0.methods.contains(name) })?.subject else { return method }
+        let route: Route = Route(method: name, subject: subject, context: context, origin: origin)
         switch (method.body, subject) {
         case (.reading(let own), .transaction):
             return method.replacing(
                 .asking { arguments, writer throws(RPCError) in
                     guard let result = try await route.result(arguments) else { return try own(arguments, &writer) }
-                    writer.value(result)
+                    try writer.large(result, in: context)
                 })
         case (.reading(let own), _):
             return method.replacing(
@@ -117,8 +132,41 @@ private struct Route: Sendable {
                 return nil
             }
             return try origin.history(method, arguments.values, isNamedByHash: true)
+        case .fees: return try feeHistory(arguments)
+        case .ownFormat:
+            guard let reference = try? arguments.looseBlock(0), let height = try height(of: reference) else {
+                return nil
+            }
+            throw .server("block \(height) is the origin's: use eth_getBlockByNumber")
         case .transaction: return nil
         }
+    }
+
+    /// Clients ask at the pinned block for the next base fee. That one is ours, and must be known offline.
+    private func feeHistory(_ arguments: Arguments) throws(RPCError) -> JSONValue? {
+        let reference: BlockReference? = try? arguments.looseBlock(1)
+        guard let reference, try height(of: reference == .pending ? .latest : reference) == pin.number else {
+            return try forward(arguments, blockAt: 1, includingPin: false)
+        }
+        guard let header = try context.blocks.block(at: pin.number)?.header else { throw .headerNotFound }
+        let next: JSONValue = .string(try context.nextBaseFee(after: header).quantity)
+        if let percentiles = arguments[2], percentiles.array?.isEmpty == false {
+            let parameters: [JSONValue] = [try arguments.required(0), .string(pin.number.quantity), percentiles]
+            let members: [JSONObject.Member] = try origin.history(method, parameters).object?.members ?? []
+            return .object(
+                JSONObject(
+                    members.map {
+                        $0.name == "baseFeePerGas"
+                            ? .init($0.name, .array(($0.value.array ?? []).dropLast() + [next])) : $0
+                    }))
+        }
+        let block: JSONValue = try origin.history(
+            "eth_getBlockByHash", [.string(pin.hash.hex), false], isNamedByHash: true)
+        let (used, limit): (UInt64?, UInt64?) = (block["gasUsed"]?.word?.asUInt64, block["gasLimit"]?.word?.asUInt64)
+        return [
+            "oldestBlock": .string(pin.number.quantity), "baseFeePerGas": [block["baseFeePerGas"] ?? "0x0", next],
+            "gasUsedRatio": [.number(String(Double(used ?? 0) / Double(max(limit ?? 1, 1))))],
+        ]
     }
 
     private func forward(_ arguments: Arguments, blockAt index: Int, includingPin: Bool) throws(RPCError) -> JSONValue?

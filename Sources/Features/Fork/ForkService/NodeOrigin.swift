@@ -148,12 +148,13 @@ final class NodeOrigin: OriginConnection {
                 try await fetcher.fetch(keys)
             }
         } catch {
+            guard !isEnding else { throw error }
             let isNew: Bool = state.withLock { state in
                 defer { state.failure = (error, .now) }
                 if reader == .proposer { state.proposerResumes = .now + Self.proposerPause }
                 return state.failure?.error != error
             }
-            if isNew, !isEnding { log.warning("\(error)") }
+            if isNew { log.warning("\(error)") }
             throw error
         }
         let isDue: Bool = state.withLock { state in

@@ -58,7 +58,9 @@ extension RPCContext {
         let percentiles = try percentiles(arguments)
         let newest = try newestBlock(arguments)
         let countMax = percentiles.isEmpty ? limits.feeHistoryBlocksMax : limits.feeHistoryRewardBlocksMax
-        let count = min(try arguments.read(0, blockCountArgument), UInt64(countMax), newest + 1)
+        // The origin of a fork answers for its own blocks.
+        let own: UInt64 = origin == nil ? newest + 1 : newest - min(newest, firstHeight)
+        let count = min(try arguments.read(0, blockCountArgument), UInt64(countMax), own)
         guard count > 0 else { return writer.emptyFeeHistory() }
         let heights = (newest + 1 - count)...newest
         let rewards = try percentiles.isEmpty ? nil : rewards(ofBlocksAt: heights, at: percentiles)

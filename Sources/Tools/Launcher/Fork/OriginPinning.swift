@@ -69,6 +69,21 @@ extension NetworkFolder {
 }
 
 extension LocalNetwork {
+    /// Throws unless a new URL for a fork that exists has its pinned block.
+    func requireOrigin(at wanted: ForkSettings) async throws(TestnetError) {
+        guard let pin = try genesis().origin?.pin, wanted.url != nil, !wanted.isOffline else { return }
+        var manifest: TestnetManifest = TestnetManifest()
+        manifest.fork = wanted
+        manifest.fork?.blockNumber = Int64(pin.number)
+        manifest.fork?.prefersCache = true
+        let found: Origin.Pin? = try await OriginPinning.pin(
+            manifest, reading: record.accounts.map(\.address), in: folder
+        ).pinned?.origin.pin
+        guard found != pin else { return }
+        throw .otherShape(
+            directory: folder.path, difference: "a fork of another block \(pin.number), \(pin.hash.short)")
+    }
+
     /// Takes another URL, cache or offline mode for a fork that exists. Its nodes notice a URL without a restart.
     func adopt(_ wanted: ForkSettings, _ genesis: Genesis) throws(TestnetError) {
         guard let origin = genesis.origin else { throw .otherShape(directory: folder.path, difference: "no origin") }
