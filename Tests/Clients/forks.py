@@ -246,6 +246,21 @@ class BadOrigin(WithOrigin):
         rpc("anvil_setRpcUrl", self.origin.url)
         self.assertEqual((slot_of(rpc, 2), rpc("council_health")["findings"]), (12, []))
 
+    def test_a_transaction_that_cannot_be_read_waits_and_holds_up_no_other(self):
+        _, rpc, _ = self.fork("--no-mining")
+        # Adds 1 to slot 0, and reads the slot of that number. So only a block finds out what the second call reads.
+        rpc("anvil_setCode", CONTRACT, "0x5f54600101805f5554")
+        other = rpc.pay(DEV1)
+        first, second = (rpc.pay(to=CONTRACT, gas="0x20000", nonce=hex(nonce)) for nonce in (4, 5))
+        self.proxy.is_down = True
+        rpc("evm_mine")
+        self.assertEqual(set(rpc("eth_getBlockByNumber", "latest", False)["transactions"]), {first, other})
+        rpc("evm_setAutomine", True)
+        self.proxy.is_down = False
+        wait_until("the second call is mined", lambda: rpc("eth_getTransactionReceipt", second))
+        self.assertEqual(slot_of(rpc, 0), 2)
+        self.assertLess(rpc.head("number"), 20)
+
     def test_a_node_without_the_values_waits_and_accuses_nobody(self):
         network, nodes = self.up("--validators", 1, "--rangers", 1, "--like", "anvil", "--fork-url", f"{self.proxy.url}@4")
         nodes["cn1"]("evm_mine")
@@ -354,6 +369,24 @@ class Network(WithOrigin):
         for option in (["--economy"], ["--children"], ["--shards", "2"]):
             done = run("up", "--dir", self.folder / "refused", "--base-port", "0", "--fork-url", self.proxy.url, *option, check=False)
             self.assertEqual((done.returncode, self.proxy.calls), (1, []), done.stderr)
+
+
+class Stored(WithCache):
+    def test_a_stored_fork_opens_and_its_blocks_execute_again(self):
+        """It pins block 4 of the origin above, has cleared slot 1 and set slot 2 to 5, and has only its own cache."""
+        archive = pathlib.Path(__file__).resolve().parents[1] / "Stores/9ac4a95/network.tar.xz"
+        # A network that exists gets no free ports by itself, so it takes those of a new one.
+        network, _ = self.up("--validators", 1, "--rangers", 1, "--like", "anvil")
+        port = self.first_url(network).rpartition(":")[2]
+        run("reset", "--dir", network)
+        subprocess.run([sys.executable, "-m", "tarfile", "-e", archive, network], check=True)
+        run("up", "--dir", network, "--base-port", port)
+        run("resync", "rn1", "--dir", network)
+        nodes = self.clients(network)
+        self.assertEqual(store(nodes["cn1"], 2, 6)["blockNumber"], "0x7")
+        run("wait", "--dir", network)
+        self.assertEqual([slot_of(nodes["rn1"], slot) for slot in (1, 2, 3)], [0, 6, 13])
+        self.assertEqual([slot_of(nodes["rn1"], 2, block) for block in ("0x2", "0x4", "0x6")], [12, 12, 5])
 
 
 @unittest.skipUnless(CASES.exists() or os.environ.get("CI") == "true", "the recordings are missing; set FIRETOWER_FIXTURES")

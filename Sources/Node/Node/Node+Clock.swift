@@ -132,7 +132,7 @@ extension Node {
     /// wait, else the idle period.
     mutating func timeUntilDue() -> Duration {
         if isAwaitingWork { return .zero }
-        guard blockTime > .zero else { return idlePeriod }
+        guard blockTime > .zero else { return waitsForOrigin ? min(idlePeriod, Self.originRetryPeriod) : idlePeriod }
         let rest = freshRollback == nil ? .zero : min(blockTime, Self.pauseAfterRollback)
         return time.timeUntilBlockIsDue(estimate: max(rest, restOfPeriodByClock))
     }
@@ -188,7 +188,18 @@ extension Node {
 
     /// Whether a transaction waits that the next block could hold, and blocks come for transactions.
     var hasWork: Bool {
-        clock.rhythm != .byHand && mempool.pool.hasCandidate(baseFee: nextBaseFee)
+        clock.rhythm != .byHand && !waitsForOrigin && mempool.pool.hasCandidate(baseFee: nextBaseFee)
+    }
+
+    private var waitsForOrigin: Bool { unreadablePool == mempool.pool.version }
+    private static var originRetryPeriod: Duration { .seconds(5) }
+
+    /// Otherwise a transaction that waits for the origin of a fork would cause empty blocks as fast as they can be made.
+    mutating func noteUnreadablePool(after block: Block) {
+        unreadablePool = nil
+        guard genesis.origin != nil, block.transactions.isEmpty, block.extension.cheats.overrides.isEmpty, hasWork
+        else { return }
+        unreadablePool = mempool.pool.version
     }
 
     /// Whether the next block should come now that a transaction is here.

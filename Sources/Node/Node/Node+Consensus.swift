@@ -237,6 +237,7 @@ extension Node {
         )
         for remark in validated.remarks { note(.contractSaid(remark, height: height)) }
         announce(mempool.update(after: validated.changes, overridden: overrides.state))
+        noteUnreadablePool(after: validated.block)
         endPrecedence()
         let wasFull = sync.isFull
         sync.headMoved(to: tail.height)

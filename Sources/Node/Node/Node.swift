@@ -42,6 +42,8 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
     var recollection: Recollection?
     var runState = RunState()
     var time: NodeTime
+    /// On a fork: the version of the pool from which the last block could take nothing, because the origin has failed.
+    var unreadablePool: UInt64?
     /// What the current event has caused so far.
     private var actions: [Action] = []
 
