@@ -53,6 +53,8 @@ export interface StartOptions {
   forkHeader?: readonly string[];
   /** A file for the origin's values, in place of the shared cache. */
   forkCache?: string;
+  /** Keep the origin's values only as long as the network. */
+  noStorageCaching?: boolean;
   /** Never connect to the origin. What is not cached is an error. */
   offline?: boolean;
   /** Further arguments for `firetower anvil`, such as `["--disable-code-size-limit"]`. */

@@ -203,7 +203,7 @@ class Plan:
             client("klaytn-signing", PYTHON, "Tests/Clients/klaytn_signing.py"),
             client("anvil", *with_program("Tests/Clients/anvil.py")),
             client("anvil-compatibility", *with_program("Tests/Clients/anvil_compatibility.py")),
-            client("forks", *with_program(forks, "History", "Cache", "Network", usdc)),
+            client("forks", *with_program(forks, "History", "Cache", "Network", "Stored", usdc)),
             client("fork-origins", *with_program(forks, "BadOrigin")),
             client("fork-recordings", *with_program(forks, "Mainnet")),
             client("barriers", *with_program("Tests/Clients/barriers.py")),

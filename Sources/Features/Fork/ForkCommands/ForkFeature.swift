@@ -25,8 +25,8 @@ extension Feature {
                 let cache: OriginCache = try .open(of: origin, network: network.folder.path)
                 let isOffline: Bool = try ForkSettings(network: network.folder.path).isOffline
                 return [
-                    "\(isOffline ? "offline " : "")fork of chain \(origin.chainID) at block \(origin.pin.number): \(try cache.count().grouped) "
-                        + "values in \(cache.path)"
+                    "\(isOffline ? "offline " : "")fork of chain \(origin.chainID) at block \(origin.pin.number): "
+                        + "\(try cache.count().grouped) values in \(cache.path)"
                 ]
             } catch {
                 return ["fork: \(error.readableDescription)"]

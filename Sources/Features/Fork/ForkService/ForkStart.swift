@@ -43,7 +43,8 @@ extension TestnetManifest {
         if let deployer, try account(deployer)?.hasCode == true { manifest.omitsCreate2Deployer = true }
         pinned.notes =
             [
-                "forked block \(block.pin.number) (\(block.pin.hash.hex)) of chain \(block.chainID), under Ethereum's rules of \(manifest.hardfork)"
+                "forked block \(block.pin.number) (\(block.pin.hash.hex)) of chain \(block.chainID), "
+                    + "under Ethereum's rules of \(manifest.hardfork)"
             ]
             + block.differences(hasOptimismContract: try account(PinnedBlock.optimismContract)?.hasCode == true)
         pinned.warnings = (warning.map { [$0] } ?? []) + block.ruleWarnings
