@@ -58,7 +58,7 @@ public struct Readiness: Sendable {
             // Blocks that it executes again, or fetches, bring it nearer.
             let sign = progress.read(at: clock.now, report) ?? head.map { "block \($0)" }
             guard !patience.isOver(sign, at: clock.now) else {
-                if let problem = await forkProblem() { throw .operation("the fork cannot go on", reason: problem) }
+                if let problem = await forkProblem() { throw .operation("the fork cannot continue", reason: problem) }
                 let awaited =
                     head.map { "block \(height) (it is at \($0))" }
                     ?? "a ready state at \(node.url)" + (lastError.map { " (\($0))" } ?? "")
