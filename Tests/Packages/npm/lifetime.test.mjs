@@ -73,16 +73,15 @@ test("a start that fails names the cause", async (t) => {
   await assert.rejects(start({ ...SMALL, port }), { stderr: new RegExp(`${port}`) });
 });
 
-test("a fork continues its origin, and no error shows the origin's key", async (t) => {
+test("a fork continues its origin, and no error shows the origin's key", async () => {
   const origin = await start(SMALL);
-  t.after(() => origin.stop());
   await origin.rpc("anvil_mine", [3]);
   const options = { ...SMALL, forkUrl: origin.url, noStorageCaching: true };
   const fork = await start({ ...options, forkBlockNumber: -1 });
-  t.after(() => fork.stop());
   assert.equal(await fork.rpc("eth_blockNumber"), "0x2");
   const failing = start({ ...options, forkUrl: `${origin.url}/?key=s3cr3tk3y`, forkHeader: ["X-Key: s3cr3tk3y"], forkBlockNumber: 9 });
   await assert.rejects(failing, (error) => error.exitCode === 1 && !error.message.includes("s3cr3tk3y"));
+  await Promise.all([fork.stop(), origin.stop()]);
 });
 
 test("a start that times out is an error", async () => {
