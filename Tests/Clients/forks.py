@@ -323,7 +323,8 @@ class Network(WithOrigin):
             self.assertEqual({node.head("number") for node in nodes}, {number})
             self.assertEqual([slot_of(node, 3) for node in nodes], [13 if number >= 3 else 0] * len(nodes))
             self.assertEqual(store(rpc, 3, 7)["blockNumber"], hex(number + 1))
-        self.assertIsNone(reset({"forking": {"blockNumber": 1000}}))
+        for refused in ({"forking": {"blockNumber": 1000}}, {"forking": {"blocknumber": 2}}, {"fork": {"blockNumber": 2}}):
+            self.assertIsNone(reset(refused), refused)
         self.assertEqual(slot_of(rpc, 3), 7)
         self.assertTrue(reset())
         self.assertEqual((rpc.head("number"), rpc("eth_getCode", CONTRACT), rpc("eth_getTransactionCount", DEV0)), (0, "0x", "0x0"))

@@ -45,6 +45,11 @@ struct ForkReset: Sendable {
         let fields: JSONValue = object["forking"] ?? options
         guard fields.object?.members.contains(where: { !$0.value.isNull }) == true || object["forking"]?.object != nil
         else { return nil }
+        // Ignoring a misspelled field would delete the chain, and fork another block than was meant.
+        let given: [String] = fields.object?.members.filter { !$0.value.isNull }.map(\.name) ?? []
+        if let unknown = given.first(where: { $0 != "jsonRpcUrl" && $0 != "blockNumber" }) {
+            throw ArgumentError("expected jsonRpcUrl or blockNumber, found \(unknown.prefix(RPCError.echoedTextMax))")
+        }
         var settings: ForkSettings = ForkSettings()
         do { if origin != nil { settings = try ForkSettings(network: node.settings.networkDirectory) } } catch {
             throw ArgumentError(error.description)
