@@ -168,7 +168,7 @@ final class NodeOrigin: OriginConnection {
 
     private var isEnding: Bool { Task.isCancelled || state.withLock { $0.hasEnded } }
 
-    /// Blocks this thread for `work`, which goes on after a timeout. Time limits of calls and blocks stand still.
+    /// Blocks this thread for `work`, which continues after a timeout. Time limits of calls and blocks are paused.
     func wait<Value: Sendable>(
         atMost timeout: Duration? = nil, for work: @escaping @Sendable () async throws(OriginUnavailable) -> Value
     ) throws(OriginUnavailable) -> Value {

@@ -80,7 +80,7 @@ final class OriginFetcher: Sendable {
             let own: [OriginKey] = wanted.filter {
                 ignoresClaims || claims[OriginCache.lock(for: $0.description)] != nil
             }
-            // Whoever held a claim may have fetched its value just before.
+            // The process that held a claim may have just fetched its value.
             try await download(try missing(own), from: client)
             claims.removeAll()
             if own.isEmpty { ignoresClaims = await !poll.next() }
