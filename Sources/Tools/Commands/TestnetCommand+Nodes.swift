@@ -221,7 +221,7 @@ struct PauseCommand: ResultCommand {
 
     func result() async throws -> JSONTree {
         let node: NetworkProcess = try target.resolve(to: "pause").target
-        try node.process.setPaused(true)
+        try await node.process.setPaused(true)
         say("\(node.name) paused")
         return try target.json()
     }
@@ -238,7 +238,11 @@ struct ResumeCommand: ResultCommand {
         let (network, node) = try target.resolve(to: "resume")
         let wasPaused = node.process.state == .paused
         try await interruptible { () throws(TestnetError) in
-            if let record = node.node { try await network.resume(record) } else { try node.process.setPaused(false) }
+            if let record = node.node {
+                try await network.resume(record)
+            } else {
+                try await node.process.setPaused(false)
+            }
             try await network.barrier(through: node.node, includingServices: node.node == nil)
         }
         say("\(node.name) \(wasPaused ? "resumed" : "was not paused")")

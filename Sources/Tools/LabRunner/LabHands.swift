@@ -88,7 +88,7 @@ struct LabHands: Sendable {
         case .start: try await start(nodes, step)
         case .pause:
             notebook.rest(names)
-            for node in nodes { try network.setPaused(true, node) }
+            for node in nodes { try await network.setPaused(true, node) }
         case .resume:
             for node in nodes { try await network.resume(node) }
             notebook.wake(names)

@@ -47,7 +47,7 @@ extension LocalNetwork {
 
     /// Continues a paused node, with the link faults that are in force now.
     package func resume(_ node: NodeRecord) async throws(TestnetError) {
-        try setPaused(false, node)
+        try await setPaused(false, node)
         try await Links(self).update(node)
     }
 }

@@ -135,9 +135,9 @@ public struct LocalNetwork: Sendable {
     }
 
     /// Freezes a node with SIGSTOP, or lets it go on.
-    public func setPaused(_ paused: Bool, _ node: NodeRecord) throws(TestnetError) {
+    public func setPaused(_ paused: Bool, _ node: NodeRecord) async throws(TestnetError) {
         try requireOwnProcesses(to: "pause \(node.name)")
-        try process(node).setPaused(paused)
+        try await process(node).setPaused(paused)
     }
 
     /// Stops every node at the same time.

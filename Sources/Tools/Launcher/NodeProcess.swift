@@ -116,9 +116,17 @@ public struct NodeProcess: Sendable {
         return .killed
     }
 
-    /// Freezes the node (SIGSTOP), or lets it go on (SIGCONT).
-    package func setPaused(_ paused: Bool) throws(TestnetError) {
+    /// Pauses the node (SIGSTOP) or resumes it (SIGCONT), and returns once that has taken effect.
+    package func setPaused(_ paused: Bool) async throws(TestnetError) {
         guard let identity, identity.send(paused ? SIGSTOP : SIGCONT) else { throw .notRunning(node: name) }
+        // SIGCONT acts at once, but a process stops only when it next gets a core.
+        guard paused else { return }
+        _ = await Poll(every: .milliseconds(1), atMost: Self.stopDeadline).until { identity.state != .running }
+        switch identity.state {
+        case .paused: return
+        case .stopped: throw .notRunning(node: name)
+        case .running: throw .operation("cannot pause \(name)", reason: "it is still running after SIGSTOP")
+        }
     }
 
     private static func ended(_ identity: ProcessIdentity, within deadline: Duration) async -> Bool {

@@ -36,14 +36,14 @@ struct `A node's process` {
         #expect(try process.start(executable: "/bin/false") == identity)
         #expect(NodeProcess("cn1", in: place).identity == identity)
         #expect(process.state == .running)
-        try process.setPaused(true)
-        try await until { process.state == .paused }
-        try process.setPaused(false)
-        try await until { process.state == .running }
+        try await process.setPaused(true)
+        #expect(process.state == .paused)
+        try await process.setPaused(false)
+        #expect(process.state == .running)
         #expect(try await process.stop() == .stopped)
         #expect(process.state == .stopped)
         #expect(try await process.stop() == .wasNotRunning)
-        #expect(throws: TestnetError.self) { try process.setPaused(true) }
+        await #expect(throws: TestnetError.self) { try await process.setPaused(true) }
     }
 
     /// Linux refuses to run what a process has open for writing, and one that is being started has all its parent's files.
@@ -69,7 +69,7 @@ struct `A node's process` {
     func `is stopped even while it is paused`() async throws {
         let process = NodeProcess("cn1", in: place)
         _ = try process.start(executable: script("exec sleep 60"))
-        try process.setPaused(true)
+        try await process.setPaused(true)
         #expect(try await process.stop() == .stopped)
     }
 
@@ -90,7 +90,7 @@ struct `A node's process` {
         try folder.write("\(number)\nanother time\n", to: "cn1/pid")
         let process = NodeProcess("cn1", in: place)
         #expect(process.state == .stopped)
-        #expect(throws: TestnetError.self) { try process.setPaused(true) }
+        await #expect(throws: TestnetError.self) { try await process.setPaused(true) }
         #expect(try await process.kill() == .wasNotRunning)
         #expect(stranger.state == .running)
         #expect(try await stranger.stop() == .stopped)

@@ -179,10 +179,10 @@ extension Processes {
                     let run = try await job.end(within: NodeProgram.runDeadline)
                     #expect(run.status == status && run.errors.contains(words), "\(run.testDescription)")
                 }
-                for name in ["cn1", "cn2"] { try network.network.setPaused(true, network.node(name)) }
+                for name in ["cn1", "cn2"] { try await network.network.setPaused(true, network.node(name)) }
                 let paused = try await run(network, "inject", "double-commit", "--wait", "5s")
                 #expect(paused.status == 2 && paused.errors.contains("Paused: cn1, cn2"), "\(paused.testDescription)")
-                for name in ["cn1", "cn2"] { try network.network.setPaused(false, network.node(name)) }
+                for name in ["cn1", "cn2"] { try await network.network.setPaused(false, network.node(name)) }
                 _ = try await network.network.down()
                 for arguments in [["inject", "fork", "--wait", "5s"], ["faults", "--expect", "none"]] {
                     let job = try NodeProgram.Job(["testnet"] + arguments + ["--dir", network.folder.path])

@@ -37,9 +37,9 @@ extension Processes {
                 try await network.advance()
 
                 let paused = try nodeInUse()
-                try network.network.setPaused(true, paused)
+                try await network.network.setPaused(true, paused)
                 try await chain.send(payment, from: key)
-                try network.network.setPaused(false, paused)
+                try await network.network.setPaused(false, paused)
                 try await network.advance()
 
                 _ = try await network.network.kill(try nodeInUse())

@@ -33,10 +33,10 @@ extension Processes {
                 let (rn1, validator) = (try network.node("rn1"), network.network.process(try network.node("cn1")))
                 let account = JSONTree.string(network.record.accounts[0].address.hex)
                 _ = try await network.call(rn1, "evm_setAutomine", true)
-                try validator.setPaused(true)
+                try await validator.setPaused(true)
                 let stall = Task {
                     try await Task.sleep(for: .milliseconds(1_800))
-                    try validator.setPaused(false)
+                    try await validator.setPaused(false)
                 }
                 let hash = try await network.call(rn1, "eth_sendTransaction", ["from": account, "to": account])
                 #expect(try await network.call(rn1, "eth_getTransactionReceipt", hash)["status"] == "0x1")
