@@ -2,10 +2,24 @@ import Synchronization
 
 /// Wakes the tasks that wait for something to change. Its owner limits how many there are.
 package final class ChangeSignal: Sendable {
+    private struct Waiter {
+        let continuation: CheckedContinuation<Void, Never>
+        let deadline: ContinuousClock.Instant?
+    }
+
     private struct State {
         var count: UInt64 = 0
         var tickets: UInt64 = 0
-        var waiting: [UInt64: CheckedContinuation<Void, Never>] = [:]
+        var waiting: [UInt64: Waiter] = [:]
+        /// When the timers end, the earliest last. Most waits end long before their timeout, so they share timers.
+        var alarms: [ContinuousClock.Instant] = []
+
+        /// Returns whether a timer has to be started for this deadline.
+        mutating func addAlarm(at deadline: ContinuousClock.Instant) -> Bool {
+            guard alarms.last.map({ deadline < $0 }) ?? true else { return false }
+            alarms.append(deadline)
+            return true
+        }
     }
 
     private let state: Mutex<State> = Mutex(State())
@@ -16,12 +30,12 @@ package final class ChangeSignal: Sendable {
     package var count: UInt64 { state.withLock { $0.count } }
 
     package func notify() {
-        let woken: [UInt64: CheckedContinuation<Void, Never>] = state.withLock { state in
+        let woken: [UInt64: Waiter] = state.withLock { state in
             state.count += 1
             defer { state.waiting = [:] }
             return state.waiting
         }
-        for continuation in woken.values { continuation.resume() }
+        for waiter in woken.values { waiter.continuation.resume() }
     }
 
     /// Checks the condition now and after each change.
@@ -46,26 +60,39 @@ package final class ChangeSignal: Sendable {
             state.tickets += 1
             return state.tickets
         }
-        var timer: Task<Void, Never>?
+        let deadline: ContinuousClock.Instant? = timeout.map { .now + $0 }
         await withTaskCancellationHandler {
             await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
-                let isWaiting: Bool = state.withLock { state in
-                    guard state.count == seen, !Task.isCancelled else { return false }
-                    state.waiting[ticket] = continuation
-                    return true
+                let (isWaiting, needsTimer): (Bool, Bool) = state.withLock { state in
+                    guard state.count == seen, !Task.isCancelled else { return (false, false) }
+                    state.waiting[ticket] = Waiter(continuation: continuation, deadline: deadline)
+                    return (true, deadline.map { state.addAlarm(at: $0) } ?? false)
                 }
-                guard isWaiting else { return continuation.resume() }
-                guard let timeout else { return }
-                timer = Task {
-                    await pause(timeout)
-                    release(ticket)
-                }
+                if !isWaiting { continuation.resume() }
+                if needsTimer, let deadline { startTimer(until: deadline) }
             }
         } onCancel: {
-            release(ticket)
+            state.withLock { $0.waiting.removeValue(forKey: ticket) }?.continuation.resume()
         }
-        timer?.cancel()
     }
 
-    private func release(_ ticket: UInt64) { state.withLock { $0.waiting.removeValue(forKey: ticket) }?.resume() }
+    private func startTimer(until alarm: ContinuousClock.Instant) {
+        Task.detached { [weak self] in
+            await pause(alarm - .now)
+            self?.releaseExpired(at: alarm)
+        }
+    }
+
+    private func releaseExpired(at alarm: ContinuousClock.Instant) {
+        let now: ContinuousClock.Instant = max(.now, alarm)
+        let (expired, next): ([Waiter], ContinuousClock.Instant?) = state.withLock { state in
+            state.alarms.removeAll { $0 == alarm }
+            let expired: [UInt64: Waiter] = state.waiting.filter { $1.deadline.map { $0 <= now } ?? false }
+            for ticket in expired.keys { state.waiting[ticket] = nil }
+            let next: ContinuousClock.Instant? = state.waiting.values.compactMap(\.deadline).min()
+            return (Array(expired.values), next.flatMap { state.addAlarm(at: $0) ? $0 : nil })
+        }
+        for waiter in expired { waiter.continuation.resume() }
+        if let next { startTimer(until: next) }
+    }
 }
