@@ -3,14 +3,17 @@ package enum ChildProcess {
     package enum Output {
         /// The terminal, input and outputs of this process.
         case inherited
-        /// Both outputs append to this file. The process has no input, and runs in a session of its own.
-        case log(String)
+        /// Both outputs append to this file. The process runs in a session of its own, and has no input unless one is given.
+        case log(String, input: Int32? = nil)
         /// Standard output goes to this descriptor.
         case pipe(Int32)
     }
 
     /// How often to try an executable that is open for writing, and the pause between attempts in microseconds.
     private static let (busyTries, busyPause): (Int, UInt32) = (50, 5_000)
+
+    /// So many descriptors are tried if the system does not list the open ones.
+    private static let unlistedFilesMax: Int32 = 4_096
 
     /// Returns the process id. The process inherits no other file and no signal setting.
     package static func start(
@@ -37,9 +40,13 @@ package enum ChildProcess {
         switch output {
         case .inherited: break
         case .pipe(let file): unsafe posix_spawn_file_actions_adddup2(&actions, file, STDOUT_FILENO)
-        case .log(let log):
+        case .log(let log, let input):
             flags |= newSession
-            unsafe posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
+            if let input {
+                unsafe posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO)
+            } else {
+                unsafe posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0)
+            }
             unsafe posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, log, O_WRONLY | O_CREAT | O_APPEND, 0o644)
             unsafe posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO)
         }
@@ -84,10 +91,8 @@ package enum ChildProcess {
     /// Marks every open file of this process beyond the standard three as closed for programs it starts:
     /// a node must not hold the pipe or the lock of whoever called the launcher.
     private static func closeOnExec() {
-        let limit = min(4096, Int32(clamping: sysconf(Int32(_SC_OPEN_MAX))))
-        for file in 3..<max(3, limit) where fcntl(file, F_GETFD) >= 0 {
-            _ = fcntl(file, F_SETFD, FD_CLOEXEC)
-        }
+        let open: [Int32] = Syscall.names(in: "/dev/fd")?.compactMap { Int32($0) } ?? Array(0..<unlistedFilesMax)
+        for file in open where file > STDERR_FILENO { _ = fcntl(file, F_SETFD, FD_CLOEXEC) }
     }
 
     /// `texts` as a null-terminated array of C strings for the duration of `body`.

@@ -18,7 +18,9 @@ struct ProcFileSystem: ProcessTable {
     static func statistics(of process: Int32) -> [Substring]? {
         // The second field is the name in parentheses, and may itself contain one.
         guard let line = bytes("\(process)/stat"), let end = line.lastIndex(of: UInt8(ascii: ")")) else { return nil }
-        let fields: [Substring] = String(decoding: line[(end + 1)...], as: UTF8.self).split(separator: " ")
+        let fields: [Substring] = line[(end + 1)...].split(separator: UInt8(ascii: " "), maxSplits: 20).map {
+            Substring(decoding: $0, as: UTF8.self)
+        }
         return fields.count > 19 ? fields : nil
     }
 

@@ -57,10 +57,11 @@ package enum ThisMachine {
             return Duration(time)
         }
 
+        private static let boot: Substring = ProcFileSystem.lines("sys/kernel/random/boot_id").first ?? ""
+
         /// Nil if there is no such process.
         package static func status(of process: Int32) -> ProcessStatus? {
             guard let fields = ProcFileSystem.statistics(of: process) else { return nil }
-            let boot: Substring = ProcFileSystem.lines("sys/kernel/random/boot_id").first ?? ""
             // The state is that of the first thread. Locks and sockets are released only when the last one exits.
             let (state, threads): (Substring, Int) = (fields[0], Int(fields[17]) ?? 0)
             return ProcessStatus(

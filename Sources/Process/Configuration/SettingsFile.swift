@@ -27,7 +27,9 @@ public enum SettingsFile {
         _ = unsafe unlink(draft)
         let file = unsafe open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode_t(mode))
         guard file >= 0 else { throw refusal(path) }
-        guard Syscall.writeAll(bytes, to: file), Syscall.sync(file), unsafe rename(draft, path) == 0 else {
+        guard Syscall.writeAll(bytes, to: file), TemporaryDirectories.contain(path) || Syscall.sync(file),
+            unsafe rename(draft, path) == 0
+        else {
             let error = refusal(path)
             close(file)
             _ = unsafe unlink(draft)
@@ -39,6 +41,7 @@ public enum SettingsFile {
 
     /// Makes the name of what is at `path` durable. Without this a new file may be gone after a loss of power.
     public static func syncFolder(of path: String) throws(ConfigurationError) {
+        guard !TemporaryDirectories.contain(path) else { return }
         let parent = path.lastIndex(of: "/").map { $0 == path.startIndex ? "/" : String(path[..<$0]) } ?? "."
         let folder = unsafe open(parent, O_RDONLY | O_CLOEXEC)
         guard folder >= 0 else { throw refusal(parent) }

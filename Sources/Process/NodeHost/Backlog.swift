@@ -9,6 +9,8 @@ final class Backlog<Element: Sendable>: Sendable {
         self.countMax = countMax
     }
 
+    var isEmpty: Bool { waiting.withLock { $0.isEmpty } }
+
     /// - Returns: Whether nothing waited before: somebody has to `take` it.
     func add(_ elements: [Element]) -> Bool {
         waiting.withLock { waiting in

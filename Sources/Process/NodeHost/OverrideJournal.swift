@@ -83,12 +83,8 @@ extension TransactionJournal {
 
     /// - Returns: How many found no room.
     func replace(withOverrides records: [OverrideJournal.Record]) throws(FileError) -> Int {
-        guard !records.isEmpty else {
-            try removeAll()
-            return 0
-        }
         let left = try replace(with: records.map(\.rlp))
-        try sync()
+        if !records.isEmpty { try sync() }
         return left
     }
 }

@@ -21,6 +21,8 @@ public struct FileError: Error, Hashable, Sendable, CustomStringConvertible {
 /// An open file descriptor: the few calls an append-only log needs, with errors that say which one failed.
 final class File {
     let path: String
+    /// Whether its directory is deleted at exit, so that it is never synced.
+    let isTemporary: Bool
     private let descriptor: Int32
     private var isLocked = false
 
@@ -47,6 +49,7 @@ final class File {
         guard opened >= 0 else { throw FileError(operation: "open", path: path, errno: errno) }
         self.path = path
         self.descriptor = opened
+        isTemporary = TemporaryDirectories.contain(path)
     }
 
     deinit {
@@ -108,11 +111,11 @@ final class File {
 
     /// Returns when the bytes are on the medium.
     func sync() throws(FileError) {
-        guard Syscall.syncData(descriptor) else { throw failure("fdatasync") }
+        guard isTemporary || Syscall.syncData(descriptor) else { throw failure("fdatasync") }
     }
 
     private func syncAll() throws(FileError) {
-        guard Syscall.sync(descriptor) else { throw failure("fsync") }
+        guard isTemporary || Syscall.sync(descriptor) else { throw failure("fsync") }
     }
 
     /// Makes the names in the directory of `path` durable: a file renamed without this may come back old.

@@ -39,7 +39,7 @@ extension ChainStore {
             }
         }
         try checkIdentity(of: database, identity)
-        try database.execute(Schema.ownerPragmas)
+        try database.execute(Schema.ownerPragmas(for: database.path))
         if checkingAllPages { try checkPages(of: database) }
         let conversion = try Migration.run(on: database)
         let tables = try Tables(database)
@@ -79,7 +79,7 @@ extension ChainStore {
         _ database: Database, _ identity: ChainIdentity, _ state: GenesisState, at height: Height = 0,
         writeBlock: (Tables) throws(StorageError) -> Void
     ) throws(StorageError) {
-        try database.execute(Schema.ownerPragmas)
+        try database.execute(Schema.ownerPragmas(for: database.path))
         try database.transaction { () throws(StorageError) in
             try database.execute(Schema.tables)
             try database.execute("PRAGMA application_id = \(Schema.applicationID)")

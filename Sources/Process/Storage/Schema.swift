@@ -1,3 +1,5 @@
+internal import Platform
+
 /// How the chain lies in its file. `sqlite3 chain.sqlite .schema` prints these comments: they are the manual.
 enum Schema {
     /// Raised whenever a table comes, goes or changes its meaning, together with a `Migration` that leads here.
@@ -212,6 +214,12 @@ enum Schema {
         PRAGMA wal_autocheckpoint = \(walPagesMax);
         PRAGMA journal_size_limit = \(walBytesKept);
         """
+
+    /// A store that is deleted at exit survives a crash of its node without syncs, and need not survive more.
+    static func ownerPragmas(for path: String) -> String {
+        TemporaryDirectories.contain(path)
+            ? "PRAGMA synchronous = OFF; \(ownerPragmas) PRAGMA synchronous = OFF;" : ownerPragmas
+    }
 
     static let readerPragmas = """
         PRAGMA cache_size = -\(readerCacheKiB);

@@ -31,6 +31,8 @@ public final class TransactionJournal {
     private var file: File
     /// Whether the file's name may not be on the medium yet.
     private var isNew = true
+    /// Whether the file is known to hold nothing, not even a part of a failed write.
+    private var isEmpty: Bool = false
     private var rewriteBytes = TransactionJournal.rewriteBytesMin
 
     private init(path: String, file: File, byteCount: Int, fileBytesMax: Int, recordBytesMax: Int) {
@@ -143,6 +145,7 @@ public final class TransactionJournal {
     /// - Returns: How many found no room.
     public func append(_ envelopes: [Bytes]) throws(FileError) -> Int {
         let (bytes, left) = encoded(envelopes, behind: byteCount)
+        isEmpty = false
         // Behind the last whole record: what a failed write left is overwritten.
         try file.write(bytes, at: byteCount)
         byteCount += bytes.count
@@ -157,20 +160,24 @@ public final class TransactionJournal {
     }
 
     /// Lets go of everything.
-    public func removeAll() throws(FileError) {
-        try file.truncate(to: Self.mark.bytes.count)
-        byteCount = Self.mark.bytes.count
+    private func removeAll() throws(FileError) {
+        if !isEmpty { try file.truncate(to: Self.mark.bytes.count) }
+        (byteCount, rewriteBytes, isEmpty) = (Self.mark.bytes.count, Self.rewriteBytesMin, true)
     }
 
     /// Lets go of everything but `envelopes`. A crash at any moment leaves the old file or the new one.
     ///
     /// - Returns: How many found no room.
     public func replace(with envelopes: [Bytes]) throws(FileError) -> Int {
+        guard !envelopes.isEmpty else {
+            try removeAll()
+            return 0
+        }
         let (bytes, left) = encoded(envelopes, behind: Self.mark.bytes.count)
         let next = try File(path + ".new", .empty)
         try next.write(Self.mark.bytes + bytes, at: 0)
         try File.rename(next.path, to: path)
-        (file, isNew) = (next, true)
+        (file, isNew, isEmpty) = (next, true, false)
         byteCount = Self.mark.bytes.count + bytes.count
         // Doubling keeps the bytes that are rewritten in proportion to those that are noted.
         rewriteBytes = max(Self.rewriteBytesMin, 2 * byteCount)

@@ -56,9 +56,7 @@ public enum Invocation {
         return testnet("\(parts[0]) --child \(parent)/\(parts[1])", in: NetworkFolder(directory).place.top)
     }
 
-    private static var script: String? {
-        ProcessInfo.processInfo.environment[variable].flatMap { $0.isEmpty ? nil : $0 }
-    }
+    private static var script: String? { environmentValue(variable) }
 
     /// `word` as one word of a POSIX shell.
     public static func quoted(_ word: String) -> String {

@@ -6,12 +6,13 @@ internal import Waiting
 package enum Spawn {
     /// Runs `executable` in a session of its own, so that no terminal's hang-up or Ctrl-C reaches it.
     ///
-    /// Its input is /dev/null and both outputs append to `log`; it inherits no other file and no signal setting.
+    /// Its input is `input` or /dev/null, and both outputs append to `log`; it inherits no other file and no signal setting.
     /// - Returns: The number of the process.
     package static func detached(
-        executable: String, arguments: [String], log: String
+        executable: String, arguments: [String], adding variables: [String: String] = [:], log: String,
+        input: Int32? = nil
     ) throws(TestnetError) -> Int32 {
-        try start(executable, arguments, adding: [:], log: log)
+        try start(executable, arguments, adding: variables, output: .log(log, input: input))
     }
 
     /// Runs a command, which is looked up in PATH, and returns its exit code. Cancelling the task sends it SIGTERM.
@@ -20,7 +21,9 @@ package enum Spawn {
     package static func run(
         _ command: [String], adding variables: [String: String] = [:], log: String?
     ) async throws(TestnetError) -> Int32 {
-        let id: Int32 = try start("/bin/sh", ["-c", "exec \"$@\"", "firetower"] + command, adding: variables, log: log)
+        let id: Int32 = try start(
+            "/bin/sh", ["-c", "exec \"$@\"", "firetower"] + command, adding: variables,
+            output: log.map { .log($0) } ?? .inherited)
         let waiting = Task { await exitCode(of: id, within: .seconds(1 << 30)) ?? 1 }
         return await withTaskCancellationHandler {
             await waiting.value
@@ -31,10 +34,10 @@ package enum Spawn {
     }
 
     private static func start(
-        _ executable: String, _ arguments: [String], adding variables: [String: String], log: String?
+        _ executable: String, _ arguments: [String], adding variables: [String: String], output: ChildProcess.Output
     ) throws(TestnetError) -> Int32 {
         try askSystem { () throws(PlatformError) in
-            try ChildProcess.start(executable, arguments, adding: variables, output: log.map { .log($0) } ?? .inherited)
+            try ChildProcess.start(executable, arguments, adding: variables, output: output)
         }
     }
 

@@ -12,6 +12,8 @@ package struct TemporaryNetwork: Sendable {
     /// The command of the program that calls `remove(after:)`.
     package static let watchdogCommand = "remove-after"
     private static let pollInterval = Duration.milliseconds(20)
+    /// A process closes its files just before it ends.
+    private static let exitPollInterval: Duration = .milliseconds(5)
     /// How long to wait for the port of a previous network, whose watchdog may still be stopping it.
     private static let portTimeout = Duration.seconds(2)
     /// How long another command may keep the network locked.
@@ -31,12 +33,19 @@ package struct TemporaryNetwork: Sendable {
         }
         // Brownie kills all descendants of anvil. The shell exits at once, so the watchdog is not one of them.
         let command = [executable, Self.watchdogCommand, "\(owner.id)", owner.started, folder.path]
+        // The writing end stays open until this process ends, which wakes the watchdog.
+        guard let (lifeline, _) = Syscall.makePipe() else {
+            throw .operation("cannot start the watchdog", reason: systemReason())
+        }
+        defer { close(lifeline) }
         let shell = try Spawn.detached(
-            executable: "/bin/sh", arguments: ["-c", "\"$@\" &", "sh"] + command, log: "/dev/null")
+            executable: "/bin/sh", arguments: ["-c", "exec 3<&0; \"$@\" <&3 3<&- &", "sh"] + command, log: "/dev/null",
+            input: lifeline)
         guard await Spawn.exitCode(of: shell, within: Readiness.deadline) == 0 else {
             throw .operation("cannot start the watchdog", reason: "/bin/sh failed")
         }
         try System.makeDirectory(folder.path, mode: 0o700)
+        TemporaryDirectories.add(folder.path)
     }
 
     /// The manifest with what the origin of its fork says.
@@ -80,11 +89,17 @@ package struct TemporaryNetwork: Sendable {
 
     /// Waits for the end of `owner`, however it ends, and then removes the network.
     package func remove(after owner: ProcessIdentity) async throws(TestnetError) {
-        if await Poll(every: Self.pollInterval).until({ owner.state == .stopped }) { try await remove() }
+        var input: stat = stat()
+        if unsafe fstat(STDIN_FILENO, &input) == 0, input.st_mode & S_IFMT == S_IFIFO {
+            // Whatever ends the read, the process table decides.
+            _ = Syscall.readAll(STDIN_FILENO, bytesMax: 0)
+        }
+        if await Poll(every: Self.exitPollInterval).until({ owner.state == .stopped }) { try await remove() }
     }
 
     /// Ends the nodes and deletes the directory, unless it is gone already.
     package func remove() async throws(TestnetError) {
+        TemporaryDirectories.remove(folder.path)
         guard System.exists(folder.path) else {
             try await folder.endStrays { _ in }
             return

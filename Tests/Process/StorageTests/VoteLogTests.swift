@@ -1,4 +1,5 @@
 import Journals
+import Platform
 import Primitives
 import Storage
 import Testing
@@ -23,6 +24,27 @@ struct `The vote log` {
         let copy = scratch.fresh("reopened.log")
         try scratch.write(bytes, to: copy)
         return try open(copy, head: head)
+    }
+
+    @Test(arguments: [false, true])
+    func `begins a new era without the votes of the old one`(isTemporary: Bool) throws {
+        let (path, era) = (scratch["votes.log"], Hash32(5, 6, 7, 8))
+        let directory = String(path.dropLast("/votes.log".count))
+        if isTemporary { TemporaryDirectories.add(directory) }
+        defer { TemporaryDirectories.remove(directory) }
+        #expect(TemporaryDirectories.contain(path) == isTemporary)
+        for outside in ["\(directory)-copy/votes.log", "\(directory)/../votes.log"] {
+            #expect(!TemporaryDirectories.contain(outside))
+        }
+        let vote = VoteLog.Record(height: 1, payload: [7])
+        do {
+            let log = try open().log
+            try log.append([.init(height: 9, payload: Bytes(repeating: 1, count: 100))])
+            try log.begin(era: era)
+            try log.append([vote])
+        }
+        let opening = try VoteLog.open(path: path, genesis: era, validator: validator, expectedAtHead: 0)
+        #expect(opening.records == [vote] && opening.bytesCut == 0)
     }
 
     /// A log of three heights with two records each, closed; and the offset where its last record starts.

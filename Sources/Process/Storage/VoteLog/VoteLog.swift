@@ -53,13 +53,17 @@ public final class VoteLog {
     /// Where the file ends: bytes on disk.
     public private(set) var byteCount: Int
 
+    /// False makes it an error if the disk refuses for now.
+    public var waitsForDisk: Bool = true
+
     private let path: String
     private var header: VoteLogFormat.Header
     private let lock: File
     private var file: File
     /// Whether a write, a sync or a rename has failed, so that what the medium holds behind `byteCount` is not known.
     private var isInDoubt = false
-    private let patience: DiskPatience<VoteLogError>?
+    private let diskPatience: DiskPatience<VoteLogError>?
+    private var patience: DiskPatience<VoteLogError>? { waitsForDisk ? diskPatience : nil }
     /// Of each record: what discarding would free.
     private var sizes: [(height: Height, payloadBytes: Int)] = []
 
@@ -68,7 +72,7 @@ public final class VoteLog {
         patience: DiskPatience<VoteLogError>?
     ) {
         self.path = path
-        self.patience = patience
+        diskPatience = patience
         self.header = header
         self.lock = lock
         self.file = file
@@ -281,7 +285,19 @@ public final class VoteLog {
         let header = VoteLogFormat.Header(
             genesis: identity, validator: header.validator,
             silentThrough: silentThrough == nil ? 0 : Self.unknownHeight)
-        try patience.insist { () throws(VoteLogError) in try replace(header, []) }
+        try patience.insist { () throws(VoteLogError) in
+            guard file.isTemporary, !isInDoubt else { return try replace(header, []) }
+            do throws(FileError) { try overwrite(with: header) } catch { throw VoteLogError(doubted(error)) }
+        }
+    }
+
+    /// Costs a tenth of `replace`, but a loss of power may tear the header. A crash between the two steps leaves an empty log
+    /// of the old era, which the chain has left already.
+    private func overwrite(with header: VoteLogFormat.Header) throws(FileError) {
+        try file.truncate(to: VoteLogFormat.headerBytes)
+        (byteCount, sizes) = (VoteLogFormat.headerBytes, [])
+        try file.write(header.bytes, at: 0)
+        self.header = header
     }
 
     /// Goes on without records and remembers that lost ones may be as high as `height`.
