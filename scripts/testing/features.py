@@ -14,7 +14,7 @@ FEATURES = {
     ],
     "cheat-codes": ["anvil", "anvil-compatibility", "overrides"],
     "chain-trees": ["ProcessTests.Processes/`A chain tree`"],
-    "commands": ["command-conventions", "everyday-commands"],
+    "commands": ["command-conventions", "everyday-commands", "upkeep"],
     "coordination": ["SimulatorTests.CoordinationTests", "NodeTests.NetworkOperationTests", "barriers"],
     "consensus": [
         "ConsensusTests", "NodeTests", "SimulatorTests.ChangingCouncilTests", "SimulatorTests.HealingTests",

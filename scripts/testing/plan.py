@@ -207,6 +207,7 @@ class Plan:
             client("fork-origins", *with_program(forks, "BadOrigin")),
             client("fork-recordings", *with_program(forks, "Mainnet")),
             client("barriers", *with_program("Tests/Clients/barriers.py")),
+            client("upkeep", *with_program("Tests/Clients/upkeep.py")),
             client("custom-faults", *with_program("Tests/Clients/custom_faults.py")),
             client("random-faults", *with_program("Tests/Clients/random_faults.py")),
             client("overrides", *with_program("Tests/Clients/overrides.py")),

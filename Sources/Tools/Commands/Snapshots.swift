@@ -114,7 +114,8 @@ struct Snapshots {
         for service in folder.services {
             let (source, copy) = (folder.directory(of: service.name), "\(target)/\(service.name)")
             try files.createDirectory(atPath: copy, withIntermediateDirectories: true)
-            for name in try files.contentsOfDirectory(atPath: source) where !["pid", "log"].contains(name) {
+            for name in try files.contentsOfDirectory(atPath: source)
+            where !["pid", "log", "log" + LogRotation.previousSuffix].contains(name) {
                 try files.copyItem(atPath: "\(source)/\(name)", toPath: "\(copy)/\(name)")
             }
         }

@@ -122,7 +122,7 @@ struct LabHands: Sendable {
             throw .operation("cannot truncate the vote log of \(node.name)", reason: "the node is running")
         }
         let path = "\(network.folder.directory(of: node.name))/data/votes.log"
-        guard let size = LogReader.size(path) else {
+        guard let size = LogFile(path)?.size else {
             throw .operation("cannot truncate the vote log of \(node.name)", reason: "\(path) does not exist")
         }
         // A header of 72 bytes, and at least one record (VoteLogFormat).

@@ -58,8 +58,8 @@ struct LabWatch: Sendable {
         var starts = 0
         /// The rollbacks that `head` takes into account.
         var rollbacks = 0
-        var logOffset: UInt64 = 0
-        var partialLine = Bytes()
+        /// Nil for a node that began after the watch.
+        var log: LogCursor?
     }
 
     private func watch(_ node: NodeRecord, from era: UInt64?) async {
@@ -106,7 +106,7 @@ struct LabWatch: Sendable {
         known.past = known.head
         known.era = era
         known.faults = try client.number(answers[1].value()["faults"], "a number of faults")
-        known.logOffset = LogReader.size(network.folder.logPath(of: node.name)) ?? 0
+        known.log = LogCursor(atEndOf: network.folder.logPath(of: node.name))
         return known
     }
 
@@ -235,20 +235,8 @@ struct LabWatch: Sendable {
     ]
 
     private func readLog(_ node: NodeRecord, _ known: inout Known) {
-        let path = network.folder.logPath(of: node.name)
-        var lines: [Substring] = []
-        var text = ""
-        while true {
-            let piece = LogReader.read(path, from: known.logOffset, max: LogTail.bytesMax)
-            known.logOffset += UInt64(piece.count)
-            known.partialLine += piece
-            guard piece.count == LogTail.bytesMax else { break }
-        }
-        if let end = known.partialLine.lastIndex(of: 10) {
-            text = String(decoding: known.partialLine[..<end], as: UTF8.self)
-            known.partialLine.removeFirst(end + 1)
-            lines = text.split(separator: "\n")
-        }
+        if known.log == nil { known.log = LogCursor(network.folder.logPath(of: node.name)) }
+        let lines: [String] = known.log?.nextLines() ?? []
         notebook.tell { seen in
             // Contracts choose the text of console.log lines.
             for line in lines where !line.contains("console.log [") {

@@ -26,6 +26,7 @@ public enum Console {
 
     static func write(_ text: String, to file: Int32 = STDOUT_FILENO) {
         // If this fails, the reader has gone and nobody is left to tell.
-        _ = Syscall.writeAll(Array(text.withChecksummedAddresses.utf8), to: file)
+        let bytes: Bytes = Array(text.withChecksummedAddresses.utf8)
+        LogRotation.writing(bytes.count) { _ = Syscall.writeAll(bytes, to: file) }
     }
 }

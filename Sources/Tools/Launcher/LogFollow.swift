@@ -15,16 +15,16 @@ public struct LogFollow: Sendable {
     ///
     /// - Parameter follow: Goes on printing until Ctrl-C.
     public func run(lines: Int, follow: Bool) async {
-        var offsets: [UInt64] = []
+        var cursors: [LogCursor] = []
         for node in nodes {
             let path = network.folder.logPath(of: node.name)
-            offsets.append(LogReader.size(path) ?? 0)
+            cursors.append(LogCursor(atEndOf: path))
             let tail = LogTail(path: path, lines: lines).lines
             for line in tail { show(line, of: node) }
             if tail.isEmpty, lines > 0 { Console.complain("\(node.name) has logged nothing yet (\(path))\n") }
         }
         guard follow else { return }
-        let start = offsets
+        let start = cursors
         await untilInterrupted { await self.follow(from: start) }
     }
 
@@ -46,21 +46,11 @@ public struct LogFollow: Sendable {
         return String(line[...start.lowerBound] + line[module.endIndex...].dropFirst())
     }
 
-    private func follow(from start: [UInt64]) async {
-        var offsets = start
-        var partial = [Bytes](repeating: [], count: nodes.count)
+    private func follow(from start: [LogCursor]) async {
+        var cursors: [LogCursor] = start
         repeat {
             for (index, node) in nodes.enumerated() {
-                let path = network.folder.logPath(of: node.name)
-                // A log that became shorter was replaced: begin again.
-                if let size = LogReader.size(path), size < offsets[index] { offsets[index] = 0 }
-                let piece = LogReader.read(path, from: offsets[index], max: LogTail.bytesMax)
-                offsets[index] += UInt64(piece.count)
-                partial[index] += piece
-                while let end = partial[index].firstIndex(of: 10) {
-                    show(String(decoding: partial[index][..<end], as: UTF8.self), of: node)
-                    partial[index].removeFirst(end + 1)
-                }
+                for line in cursors[index].nextLines() { show(line, of: node) }
             }
         } while await Poll(every: .milliseconds(100)).next()
     }

@@ -47,6 +47,7 @@ public struct NodeProcess: Sendable {
         let config = System.absolute(folder.configPath(of: name))
         let id = try Spawn.detached(
             executable: executable, arguments: command + ["run", "--config", config],
+            adding: TemporaryDirectories.environment(for: config).merging(try LogRotation.environment()) { $1 },
             log: folder.logPath(of: name))
         guard let identity = ProcessIdentity(running: id) else { throw .died(node: name, log: log) }
         try configured { () throws(ConfigurationError) in

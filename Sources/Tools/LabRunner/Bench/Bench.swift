@@ -292,7 +292,7 @@ private struct Snapshot {
         let data = try configured { () throws(ConfigurationError) in
             try NodeConfiguration(file: network.folder.configPath(of: node.name)).dataDirectory
         }
-        diskBytes = System.names(in: data).reduce(0) { $0 + (LogReader.size("\(data)/\($1)") ?? 0) }
+        diskBytes = System.names(in: data).reduce(0) { $0 + (LogFile("\(data)/\($1)")?.size ?? 0) }
     }
 
     func growth(since before: Snapshot) -> [String] {
