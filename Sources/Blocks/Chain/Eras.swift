@@ -21,7 +21,8 @@ public struct Eras: Hashable, Sendable {
     public static let countMax = 1 << 15
 
     public var decisions: [Decision] { begun.map(\.decision) }
-    public var latest: RecoveryRecord? { begun.last?.decision.recovery }
+    public var latestDecision: Decision? { begun.last?.decision }
+    public var latest: RecoveryRecord? { latestDecision?.recovery }
     /// What votes about the next block are signed for.
     public var identity: ChainIdentity { begun.last?.identity ?? genesis }
 
@@ -87,12 +88,15 @@ public struct Eras: Hashable, Sendable {
     public func lastShared<Failure>(
         with others: Eras, head: Height, hash: (Height) throws(Failure) -> Hash32?
     ) throws(Failure) -> Height {
-        let (own, new) = (decisions.map(\.recovery), others.decisions.map(\.recovery))
-        let known = zip(own, new).prefix { $0 == $1 }.count
+        // An identity is the hash of its record.
+        var known: Int = 0
+        while known < min(begun.count, others.begun.count), begun[known].identity == others.begun[known].identity {
+            known += 1
+        }
         // What was sealed by a decision that the others do not have is not theirs, however low it is.
-        let shared = known < own.count ? min(head, own[known].height) : head
-        guard known < new.count else { return shared }
-        for decision in new[...known].reversed() {
+        let shared = known < begun.count ? min(head, begun[known].decision.recovery.height) : head
+        guard known < others.begun.count else { return shared }
+        for decision in others.begun[...known].reversed().lazy.map(\.decision.recovery) {
             // Below the head of a node that is behind nothing has to go.
             if decision.height > shared { return shared }
             if try hash(decision.height) == decision.block { return decision.height }

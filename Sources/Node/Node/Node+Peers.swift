@@ -99,7 +99,7 @@ extension Node {
         case .getAccessList(_, let block): serve(accessListOf: block, to: number)
         case .accessList(let block, let list): receive(accessListOf: block, list, from: number)
         case .decisions(let decisions, let areAll): heard(decisions, areAll: areAll, from: number)
-        case .getDecisions: tellDecisions(to: number)
+        case .getDecisions: tellDecisions(to: peer)
         case .evidence(let evidence): receive(evidence, from: peer)
         case .overrides(let batch): receive(batch, from: number)
         case .overridesReceived(let serial, let height): confirmed(overridesThrough: serial, height: height, by: number)

@@ -41,7 +41,7 @@ extension Node {
             Hello(
                 name: settings.name, isRanger: isRanger, head: tail.height, headHash: tail.hash,
                 listen: settings.listen))
-        guard let latest = eras.decisions.last else { return [hello] }
+        guard let latest = eras.latestDecision else { return [hello] }
         // A connection begins with a hello. What it says of the head counts in its own era only.
         return (isFirst ? [hello] : []) + [.decisions([latest], areAll: false), hello]
     }
@@ -51,7 +51,7 @@ extension Node {
         guard runState.isRunning, decision.recovery.previous == eras.identity.genesis else { return }
         var next = eras
         next.begin(decision)
-        runState.restoring = changes
+        (runState.restoring, runState.hasDecided) = (changes, true)
         rollBack(by: next)
     }
 
@@ -63,16 +63,21 @@ extension Node {
         }
     }
 
-    /// Tells a peer all decisions, and how far this node is.
-    mutating func tellDecisions(to number: PeerNumber) {
-        send(.decisions(eras.decisions, areAll: true), to: [number])
-        for case let message in greeting(isFirst: true).suffix(1) { send(message, to: [number]) }
+    /// Sends a peer the recovery records that it lacks, and this node's head.
+    mutating func tellDecisions(to peer: Peer) {
+        // A test suite leaves thousands of records, and a peer nearly always lacks at most the last.
+        let lacksOlder: Bool = !isOfOurEra(peer) && peer.era != eras.latest?.previous
+        let records: [Decision] = lacksOlder ? eras.decisions : eras.latestDecision.map { [$0] } ?? []
+        send(.decisions(records, areAll: lacksOlder || records.isEmpty), to: [peer.number])
+        for case let message in greeting(isFirst: true).suffix(1) { send(message, to: [peer.number]) }
     }
 
     /// A peer goes on by these decisions; by none where it is in the era of the genesis.
     mutating func heard(_ decisions: [Decision], areAll: Bool, from number: PeerNumber) {
         let latest = decisions.last?.recovery
-        let identity = latest?.identity(of: genesis.identity).genesis ?? genesis.hash
+        let identity: Hash32 =
+            latest == eras.latest
+            ? eras.identity.genesis : latest?.identity(of: genesis.identity).genesis ?? genesis.hash
         let isNews = table[number]?.era != identity
         if isNews { table.update(number) { ($0.era, $0.head) = (identity, 0) } }
         guard let latest, identity != eras.identity.genesis else {
@@ -89,7 +94,7 @@ extension Node {
             guard latest.previous == eras.identity.genesis else { return send(.getDecisions, to: [number]) }
             next = eras
         }
-        let known = Set(eras.decisions)
+        let known: Set<Decision> = areAll ? Set(eras.decisions) : []
         for decision in decisions where !known.contains(decision) {
             guard isTrusted(decision) else {
                 return note(
@@ -140,12 +145,13 @@ extension Node {
         // Whoever has lost its votes may have been in this era before.
         memory.lacksVotes = recollection != nil
         let wasOnDemand: Bool = clock.rhythm.waits
-        let restoring: [Override.Change] = runState.restoring
+        let (restoring, hasDecided): ([Override.Change], Bool) = (runState.restoring, runState.hasDecided)
         reset(to: memory, in: eras)
+        runState.announcesEra = hasDecided
         if wasOnDemand { awaitMiningMode() }
         note(.rolledBack(height: tail.height, era: eras.latest?.era ?? 0))
         for message in greeting(isFirst: false) { send(message, to: table.numbers) }
-        start()
+        beginEra()
         if !restoring.isEmpty { overridden(by: overrides.numbered(restoring, by: address, at: time.unixMilliseconds)) }
     }
 

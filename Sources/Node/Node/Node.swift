@@ -158,6 +158,11 @@ public struct Node<Scheme: SignatureScheme>: Sendable {
 
     mutating func start() {
         emit(.setTimer(.maintenance, after: .zero))
+        beginEra()
+    }
+
+    /// Maintenance keeps its period: right after a rollback, it would remind peers that are still rolling back.
+    mutating func beginEra() {
         haltIfRulesAreUnknown()
         stopIfFrozen()
         beginHeight()

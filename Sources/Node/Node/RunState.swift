@@ -12,6 +12,10 @@ struct RunState: Sendable {
     private(set) var heldBack: [Transaction] = []
     /// The cheat codes that become pending after the rollback.
     var restoring: [Override.Change] = []
+    /// Whether the rollback in progress was requested of this node, and not learned from a peer.
+    var hasDecided: Bool = false
+    /// The same for the last completed rollback.
+    var announcesEra: Bool = false
     private var isStoppedByFault = false
 
     var isHalted: Bool { haltReason != nil }
