@@ -23,6 +23,13 @@ public struct P256: SignatureScheme {
     /// work ahead.
     public init(remembering count: Int) { answers = Memo(generationMax: count) }
 
+    /// Signs `digest`, and remembers that the signature is valid.
+    public func sign(_ digest: Hash32, with key: NodeKey) -> NodeSignature {
+        let signature: NodeSignature = key.sign(digest)
+        answers?.keep(true, for: Question(signature: signature, digest: digest, key: key.publicKey))
+        return signature
+    }
+
     public func verify(_ signature: NodeSignature, of digest: Hash32, by key: NodePublicKey) -> Bool {
         guard signature.r > .zero, signature.r < P256Curve.order else { return false }
         guard signature.s > .zero, signature.s <= P256Curve.halfOrder else { return false }

@@ -32,6 +32,8 @@ final class Connection: ChannelInboundHandler {
     var usesOpenSlot = false
     /// Whether `pump` will be called at the end of this turn of the loop.
     var isScheduledToPump = false
+    /// When frames that wait for a later one are sent alone. Nil if none wait.
+    var batchDue: NIODeadline?
     private(set) var lastHeardAt = NIODeadline.now()
     /// When the frame that is arriving began.
     private(set) var frameBeganAt: NIODeadline?
@@ -181,6 +183,8 @@ final class Connection: ChannelInboundHandler {
         return true
     }
 
+    var unsentBytes: Int { outbox.byteCount }
+
     /// Whether frames are held back here on purpose.
     var holdsFrames: Bool { !held.isEmpty }
     var nextDue: NIODeadline? { held.nextDue }
@@ -199,6 +203,7 @@ final class Connection: ChannelInboundHandler {
 
     /// Encrypts and writes what waits, as long as the socket takes it.
     func pump() {
+        batchDue = nil
         guard phase == .live, let context else { return }
         var budget = Self.pumpBytesMax
         while !outbox.isEmpty, budget > 0, context.channel.isWritable {

@@ -57,6 +57,8 @@ public struct NetworkLimits: Hashable, Sendable {
     /// How long a peer has, from TCP on, to prove who it is. Also how long after its start a connection counts as
     /// simultaneous with one in the other direction.
     public var handshakeTimeout: Duration = .seconds(5)
+    /// How long a frame that is not urgent waits for another to the same peer.
+    public var batchDelay: Duration = .milliseconds(50)
     /// How long a frame may take from its first byte to its last.
     public var frameTimeout: Duration = .seconds(60)
     /// A peer that says nothing for this long is disconnected; nil leaves that to the pings of the node.

@@ -59,10 +59,14 @@ public final class PeerNetwork: Sendable {
 
     /// Sends `frame` to each of `peers`. The bytes are shared, not copied, until they are encrypted.
     ///
-    /// - Parameter isVital: What is sent later means something else without it: no link loses it on purpose.
-    public func broadcast(_ frame: Bytes, to peers: [PeerID], isVital: Bool = false) {
+    /// - Parameters:
+    ///   - isVital: What is sent later means something else without it: no link loses it on purpose.
+    ///   - mayBatch: Whether it may wait up to `batchDelay` for the next frame to that peer.
+    public func broadcast(
+        _ frame: Bytes, to peers: [PeerID], isVital: Bool = false, mayBatch: (PeerID) -> Bool = { _ in false }
+    ) {
         let switchboard = switchboard.value
-        for peer in peers { switchboard.send(frame, to: peer, isVital: isVital) }
+        for peer in peers { switchboard.send(frame, to: peer, isVital: isVital, mayBatch: mayBatch(peer)) }
     }
 
     /// Closes the connection to `peer`, after one attempt to write what waits for it. No frame of the peer is

@@ -16,6 +16,7 @@ final class Switchboard {
     private var tls: TLSContext?
     private var listener: (any Channel)?
     private var sweeping: Scheduled<Void>?
+    private var batchTimer: Scheduled<Void>?
 
     private var nextID: UInt64 = 1
     private var roster: Roster
@@ -84,6 +85,7 @@ final class Switchboard {
         let promise = eventLoop.makePromise(of: Void.self)
         (whenDrained, life) = (promise, .over)
         sweeping?.cancel()
+        batchTimer?.cancel()
         listener?.close(promise: nil)
         for connection in roster.all { end(connection, because: .shuttingDown) }
         finishIfDrained()
@@ -288,11 +290,11 @@ final class Switchboard {
         events.receiver?.received(frame, from: connection.id)
     }
 
-    func send(_ frame: Bytes, to peer: PeerID, isVital: Bool = false) {
+    func send(_ frame: Bytes, to peer: PeerID, isVital: Bool = false, mayBatch: Bool = false) {
         precondition(
             (1...limits.frameBytesMax).contains(frame.count), "a frame has 1...frameBytesMax bytes: see NetworkLimits")
         guard let connection = roster[peer], connection.phase == .live else { return }
-        guard !filter.isEmpty || connection.holdsFrames else { return pass(frame, to: connection) }
+        guard !filter.isEmpty || connection.holdsFrames else { return pass(frame, to: connection, mayBatch: mayBatch) }
         guard let key = connection.key else { preconditionFailure("a live peer has proved its key") }
         switch filter.fate(ofFrameTo: key.address, mayBeLost: connection.hasSent && !isVital) {
         case .passes where !connection.holdsFrames: pass(frame, to: connection)
@@ -302,13 +304,39 @@ final class Switchboard {
         }
     }
 
-    private func pass(_ frame: Bytes, to connection: Connection) {
+    private func pass(_ frame: Bytes, to connection: Connection, mayBatch: Bool = false) {
         guard connection.enqueue(frame) else {
             return end(connection, because: .slowReader(limit: limits.outboundBufferBytesMax))
         }
         counters.framesSent += 1
         counters.bytesSent += UInt64(frame.count)
-        schedulePump(connection)
+        if mayBatch, connection.unsentBytes < Connection.chunkBytes {
+            batch(connection)
+        } else {
+            schedulePump(connection)
+        }
+    }
+
+    /// Has `connection` write what waits within `batchDelay`, unless another frame takes it along before.
+    private func batch(_ connection: Connection) {
+        guard connection.batchDue == nil else { return }
+        connection.batchDue = .now() + TimeAmount(limits.batchDelay)
+        if batchTimer == nil { sendDueBatches() }
+    }
+
+    private func sendDueBatches() {
+        let now: NIODeadline = .now()
+        var next: NIODeadline?
+        for connection in roster.all {
+            guard let due = connection.batchDue else { continue }
+            // Those that are nearly due go too, which saves a wake-up for each.
+            if due <= now + TimeAmount(limits.batchDelay / 2) {
+                schedulePump(connection)
+            } else {
+                next = min(due, next ?? due)
+            }
+        }
+        batchTimer = next.map { eventLoop.assumeIsolated().scheduleTask(deadline: $0) { self.sendDueBatches() } }
     }
 
     /// Has `connection` write what waits at the end of this turn of the loop: all frames of a turn go out together.

@@ -4,11 +4,11 @@ import Coordination
 import Crypto
 import EthRPC
 import JSON
+import NIOCore
 import Node
 import Primitives
 import RPCServer
 import Synchronization
-import Waiting
 
 /// Performs the actions of `NetworkOperation` with JSON-RPC, the node's links and the real clock.
 final class Coordinator: BarrierService {
@@ -65,37 +65,44 @@ final class Coordinator: BarrierService {
         plan: Planner? = nil
     ) async -> OperationResult {
         let contacts: [Contact] = await nodes() + dependents
-        return await Task { await drive(goal, contacts, timeout: timeout, plan: plan) }.value
+        return await drive(goal, contacts, timeout: timeout, plan: plan, on: host)
     }
 
-    private func drive(_ goal: OperationGoal, _ contacts: [Contact], timeout: Duration, plan: Planner?) async
-        -> OperationResult
-    {
+    /// Runs on the host's thread, where most requests are sent and answered.
+    private func drive(
+        _ goal: OperationGoal, _ contacts: [Contact], timeout: Duration, plan: Planner?, on host: isolated Host
+    ) async -> OperationResult {
+        await Task { await steps(of: goal, contacts, timeout: timeout, plan: plan, on: host) }.value
+    }
+
+    private func steps(
+        of goal: OperationGoal, _ contacts: [Contact], timeout: Duration, plan: Planner?, on host: isolated Host
+    ) async -> OperationResult {
         let (events, sink) = AsyncStream.makeStream(of: OperationEvent.self)
         let start: ContinuousClock.Instant = .now
         var operation: NetworkOperation = NetworkOperation(
             goal, id: .random(in: 0 ... .max), among: contacts.map(\.participant), until: timeout)
-        let ticks: Task<Void, Never> = Task {
-            repeat {
-                sink.yield(.tick)
-            } while await Poll(every: NetworkOperation.tickInterval).next() && !host.hasStopped
-            sink.finish()
+        sink.yield(.tick)
+        let interval: TimeAmount = TimeAmount(NetworkOperation.tickInterval)
+        let ticks: RepeatedTask = host.loop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { [self] _ in
+            if self.host.hasStopped { sink.finish() } else { sink.yield(.tick) }
         }
         defer { ticks.cancel() }
         for await event in events {
             for action in operation.handle(event, at: .now - start) {
                 switch action {
                 case .ask(let ticket, let request):
-                    Task { sink.yield(.responded(ticket, await ask(contacts[ticket.participant], request))) }
+                    let contact: Contact = contacts[ticket.participant]
+                    Task { sink.yield(.responded(ticket, await ask(contact, request, from: host))) }
                 case .check(let index):
                     if absence(of: contacts[index]) == .paused {
                         sink.yield(.excused(participant: index, reason: ProcessAbsence.paused.rawValue))
                     }
                 case .plan(let isRecovery):
-                    Task { sink.yield(await plan?(isRecovery) ?? .objected("no rollback was requested")) }
+                    Task.detached { sink.yield(await plan?(isRecovery) ?? .objected("no rollback was requested")) }
                 case .apply(let plan):
                     sink.yield(
-                        await host.apply(plan)
+                        host.apply(plan)
                             ? .applied
                             : .objected("this node has halted, or another rollback happened at the same time"))
                 case .finish(let result): return result
@@ -109,7 +116,7 @@ final class Coordinator: BarrierService {
         contact.process.flatMap { network?.absence(of: $0) }
     }
 
-    private func ask(_ contact: Contact, _ request: PositionRequest) async -> PositionReport {
+    private func ask(_ contact: Contact, _ request: PositionRequest, from host: isolated Host) async -> PositionReport {
         // Another program may have the port of a stopped service. A node's report names the node.
         if case .dependent = contact.participant.role, let absence = absence(of: contact), absence != .unknown {
             return PositionReport(.blocked(absence.rawValue))
@@ -127,11 +134,11 @@ final class Coordinator: BarrierService {
         let listen: String = roster.first { $0.address == own }?.listen.description ?? ""
         var contacts: [Contact] = [Contact(name, .node(own, endpoint: listen)) { await host.report(on: $0) }]
         for node in roster where node.address != own {
-            let client: RPCClient = client(of: node, in: roster)
             contacts.append(
                 Contact(node.name, .node(node.address, endpoint: node.listen.description), process: node.process) {
                     request in
-                    let report: PositionReport = await client.reportOrFailure(on: request)
+                    if let report = await host.askOverLink(node.address, request) { return report }
+                    let report: PositionReport = await self.client(of: node, in: roster).reportOrFailure(on: request)
                     if report.progress == PositionReport.outdated {
                         return await host.report(ofPeer: node.address, on: request)
                     }

@@ -11,9 +11,17 @@ extension Host {
     static let rememberedSignatures: Int = 24 * Message.blocksMax
 
     func receive(_ frame: Bytes, from number: PeerNumber) {
-        guard !isLookingAhead, Message.holdsBlocks(frame), node.awaitsBlocks(from: number) else {
-            return handle(.received(frame, from: number))
+        if !isLookingAhead, node.awaitsBlocks(from: number), Message.holdsBlocks(frame) {
+            return lookAhead(at: frame, from: number)
         }
+        if let last = lastRecoveryMessage, last.frame == frame { return handle(.heard(last.message, from: number)) }
+        // The node penalizes the sender of a frame that is no message.
+        guard let message = try? Message(decoding: frame) else { return handle(.received(frame, from: number)) }
+        if case .decisions(_, areAll: false) = message { lastRecoveryMessage = (frame, message) }
+        if !exchangePosition(message, with: number) { handle(.heard(message, from: number)) }
+    }
+
+    private func lookAhead(at frame: Bytes, from number: PeerNumber) {
         isLookingAhead = true
         let (council, eras, scheme) = (node.council(at: node.tail.height + 1), node.eras, node.scheme)
         crew.run {

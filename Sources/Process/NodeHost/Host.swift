@@ -36,6 +36,7 @@ actor Host {
     nonisolated let changes: ChangeSignal = ChangeSignal()
     /// The peers from which injected faults separate this node.
     var cutLinks: [Address] = []
+    var hasLinkFaults: Bool = false
     let replayFile: ReplayFile
     /// True at the start, when a file may be left over.
     var hasStoredReplay: Bool = true
@@ -51,7 +52,10 @@ actor Host {
     private var isHandling = false
     /// Peers may connect as soon as the network listens: what they say waits for the start, up to so many events.
     private static let earlyEventsMax = 4_096
-    private var timers: [NodeTimer: Scheduled<Void>] = [:]
+    var timers: HostTimers = HostTimers()
+    var positionExchange: PositionExchange = PositionExchange()
+    /// After a rollback, every peer sends the same record.
+    var lastRecoveryMessage: (frame: Bytes, message: Message)?
     /// The pool's answers to clients that are being served right now.
     private var replies: [UInt64: [Result<Hash32, PoolRefusal>]] = [:]
     private var nextTicket: UInt64 = 0
@@ -108,10 +112,9 @@ actor Host {
     /// Says nothing more.
     func stop() {
         // Clients were told that it has their transactions. Its disk may never be read again.
-        if timers[.gossip] != nil { handle(.timer(.gossip)) }
+        if timers.isSet(.gossip) { handle(.timer(.gossip)) }
         stopFlag.store(true, ordering: .relaxed)
-        for timer in timers.values { timer.cancel() }
-        timers = [:]
+        timers.cancelAll()
         changes.notify()
     }
 
@@ -130,6 +133,7 @@ actor Host {
             for action in actions { perform(action) }
         }
         events.removeAll(keepingCapacity: events.count < 1_024)
+        answerPositionRequests()
         changes.notify()
     }
 
@@ -167,7 +171,7 @@ actor Host {
     private func perform(_ action: Action) {
         switch action {
         case .send(let message, let numbers):
-            send(message.encoded, to: numbers, isVital: message.beginsEra)
+            send(message.encoded, to: numbers, isVital: message.beginsEra) { node.mayBatch(message, to: $0.value) }
         case .sendOnceStored(let message, let number): onceStored { $0.send(message.encoded, to: [number]) }
         case .keepOverrides(let overrides): keep(overrides)
         case .connect(let endpoint): connect(endpoint)
@@ -195,7 +199,7 @@ actor Host {
             claim(proof, showing: fault, isOwn: isOwn)
         case .rollBack(let eras): rollBack(by: eras)
         case .setTimer(let timer, let after): set(timer, after: after)
-        case .cancelTimer(let timer): timers.removeValue(forKey: timer)?.cancel()
+        case .cancelTimer(let timer): timers.cancel(timer)
         case .note(let note):
             log.write(note)
             board.add(note)
@@ -206,12 +210,14 @@ actor Host {
 
     private static let frameBytesMax = NetworkLimits().frameBytesMax
 
-    private func send(_ frame: Bytes, to numbers: [PeerNumber], isVital: Bool = false) {
+    func send(
+        _ frame: Bytes, to numbers: [PeerNumber], isVital: Bool = false, mayBatch: (PeerID) -> Bool = { _ in false }
+    ) {
         // A fault proof with the witness of a very large block may not fit: better one message lost than the node.
         guard frame.count <= Self.frameBytesMax else {
             return log.error("a message of \(frame.count.grouped) bytes is too large to send")
         }
-        network?.broadcast(frame, to: numbers.map { PeerID(value: $0) }, isVital: isVital)
+        network?.broadcast(frame, to: numbers.map { PeerID(value: $0) }, isVital: isVital, mayBatch: mayBatch)
     }
 
     private func connect(_ text: String) {
@@ -223,20 +229,10 @@ actor Host {
         }
     }
 
-    private func set(_ timer: NodeTimer, after: Duration) {
-        timers.removeValue(forKey: timer)?.cancel()
-        timers[timer] = loop.scheduleTask(in: TimeAmount(after)) {
-            self.assumeIsolated { host in
-                host.timers[timer] = nil
-                // People set clocks while nodes run, and virtual machines wake up in another hour.
-                if timer == .maintenance { host.handle(.clockSet(WallClock.milliseconds)) }
-                host.handle(.timer(timer))
-            }
-        }
-    }
-
     private func sign(_ vote: Vote) {
-        handle(.signed(key.signed(vote, on: board.chain)))
+        let digest: Hash32 = vote.digest(chain: node.eras.identity(at: vote.height))
+        let signature: NodeSignature = node.scheme.sign(digest, with: key)
+        handle(.signed(SignedVote(vote: vote, validator: key.publicKey.address, signature: signature)))
     }
 
     private func persist(_ records: [VoteRecord]) {

@@ -117,6 +117,7 @@ extension Host {
     /// - Returns: How many live connections a rule is about.
     func setLinks(_ rules: [Address: LinkRule], seed: UInt64) -> Int {
         log.warning("network faults are injected on \(rules.count.counted("link"))")
+        hasLinkFaults = !rules.isEmpty
         cutLinks = rules.filter {
             countsAsCut(isCut: $1.isCut, delay: $1.delay + $1.jitter, lossPercent: $1.lossPercent)
         }.map(

@@ -123,7 +123,9 @@ package struct RunningNode: Sendable {
     ) -> RunningNode {
         // One loop decides and talks, one executes and stores, one syncs votes, one keeps the journal
         // (architecture.md D10).
-        let group = MultiThreadedEventLoopGroup(numberOfThreads: 4)
+        // Without syncs, a write to a journal is quicker than waking another thread.
+        let isTemporary: Bool = TemporaryDirectories.contain(settings.dataDirectory)
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: isTemporary ? 3 : 4)
         let (hostLoop, ledgerLoop, voteLoop) = (group.next(), group.next(), group.next())
         let node = Node(
             settings: nodeSettings(settings, chain: chain, key: key),
@@ -136,9 +138,9 @@ package struct RunningNode: Sendable {
         var votes: VoteLogWorker?
         if let log = unsafe voteLog {
             nonisolated(unsafe) let log = log
-            votes = unsafe VoteLogWorker(log: log, loop: voteLoop)
+            votes = unsafe VoteLogWorker(log: log, loop: voteLoop, triesAtOnce: isTemporary)
         }
-        let (crew, journalLoop) = (Crew(reader: readers), group.next())
+        let (crew, journalLoop) = (Crew(reader: readers), isTemporary ? hostLoop : group.next())
         let host = Host(
             loop: hostLoop, node: node, key: key, sponsor: settings.developmentAccounts?.sponsor, ledger: ledger,
             votes: votes,
@@ -184,6 +186,7 @@ package struct RunningNode: Sendable {
             settings.name, host: host, network: neighbours, extensions: extensions)
         // Clients come last: whoever gets an answer talks to a node that has begun.
         server = try await serve(settings, chain, key, coordinator, readers, resuming: setup.server)
+        await host.openPositionExchange()
         if settings.recoverByItself, let rollbacks = Self.rollbacks(settings, coordinator, readers) {
             await host.recover(by: rollbacks)
         }
@@ -361,20 +364,19 @@ extension NodeConfiguration {
 extension DevelopmentWallet {
     /// The keys, derived anew.
     package var keys: [AccountKey] {
-        get throws(KeyError) {
-            let wallet = HDWallet(mnemonic: mnemonic)
-            var keys: [AccountKey] = []
-            for index in 0..<UInt32(accounts) { keys.append(try wallet.account(index)) }
-            return keys
-        }
+        get throws(KeyError) { try (0..<UInt32(accounts)).map(wallet.account) }
     }
 
+    private static let wallets: Memo<String, HDWallet> = Memo(generationMax: 1)
+
+    /// Its seed takes milliseconds.
+    private var wallet: HDWallet { Self.wallets.value(for: mnemonic) { HDWallet(mnemonic: mnemonic) } }
+
     /// Pays where a fault on purpose takes a fee payer: the last one, whose key people are least likely to change.
-    fileprivate var sponsor: AccountKey? { try? HDWallet(mnemonic: mnemonic).account(UInt32(accounts - 1)) }
+    fileprivate var sponsor: AccountKey? { try? wallet.account(UInt32(accounts - 1)) }
 
     /// Nil if none of these accounts of the mnemonic has the address.
     fileprivate func key(of address: Address, among indices: Range<UInt32>) -> AccountKey? {
-        let wallet = HDWallet(mnemonic: mnemonic)
         for index in indices {
             if let key = try? wallet.account(index), key.address == address { return key }
         }

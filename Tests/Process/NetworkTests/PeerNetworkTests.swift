@@ -7,6 +7,33 @@ import Testing
 
 /// Two nodes and what they say to each other, over sockets.
 @Suite struct PeerNetworkTests {
+    @Test func `a batched frame waits for the next urgent one, and keeps its place`() async throws {
+        var limits = patientLimits
+        limits.batchDelay = .seconds(3_600)
+        let (first, second) = (try await TestNode(1, limits: limits), try await TestNode(2))
+        try await with(first, second) {
+            let link = try await link(first, second)
+            try await first.act { $0.broadcast([1], to: [link.atFirst]) { _ in true } }
+            try await second.send([9], to: link.atSecond)
+            try await wait("the other direction has delivered") { first.frames(from: link.atFirst) == [[9]] }
+            #expect(second.frames(from: link.atSecond).isEmpty)
+            try await first.send([2], to: link.atFirst)
+            try await wait("both frames came") { second.frames(from: link.atSecond).count == 2 }
+            #expect(second.frames(from: link.atSecond) == [[1], [2]])
+        }
+    }
+
+    @Test func `a batched frame that nothing follows is sent alone, each time`() async throws {
+        let (first, second) = (try await TestNode(1), try await TestNode(2))
+        try await with(first, second) {
+            let link = try await link(first, second)
+            for number: UInt8 in 1...3 {
+                try await first.act { $0.broadcast([number], to: [link.atFirst]) { _ in true } }
+                try await wait("frame \(number) came") { second.frames(from: link.atSecond).last == [number] }
+            }
+        }
+    }
+
     @Test func `two nodes know each other's keys and exchange frames both ways in order`() async throws {
         let (first, second) = (try await TestNode(1), try await TestNode(2))
         try await with(first, second) {

@@ -89,7 +89,7 @@ struct ChildChain {
     // MARK: Reading
 
     /// How many children there are. Their chain ids stand behind it.
-    private static let countSlot: UInt256 = 0
+    private static let countSlot: UInt256 = RegistryABI.childCountSlot
     /// More are not listed at once.
     static let listedMax: UInt64 = 1_000
 

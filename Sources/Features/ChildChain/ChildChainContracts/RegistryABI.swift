@@ -11,6 +11,8 @@ public enum RegistryABI {
         "refute", "child", "genesis", "proof", "council")
     public static let refuteStaged = ABIMethod<(Hash32, Bytes), Void>.nonpayable("refuteStaged", "key", "statement")
     public static let close = ABIMethod<UInt64, Void>.nonpayable("close", "child")
+    /// The storage slot with the number of children.
+    public static let childCountSlot: UInt256 = 0
     public static let children = ABIMethod<UInt64, [UInt64]>.view("children", "first", returns: "chainIds")
     public static let child = ABIMethod<UInt64, (Address, UInt256, UInt64, UInt64, Hash32, Bool)>.view(
         "child", "chainId", returns: "owner", "bond", "window", "era", "identity", "isFrozen")

@@ -27,6 +27,10 @@ package struct TreeRollback: Sendable {
 
     /// Why a rollback would strand funds. Nil if it would not.
     package func objection(to rollback: ProposedRollback) async -> String? {
+        // Most networks have no child, and this costs far less than a call.
+        guard (try? host.storage(of: SystemAddress.chainRegistry, RegistryABI.childCountSlot))?.isZero != true else {
+            return nil
+        }
         do throws(ChainError) {
             if let reason = try await strandedFunds(after: rollback.height) { return reason }
             return rollback.keepsTransactions ? try await repeatedFreeze(after: rollback.height) : nil

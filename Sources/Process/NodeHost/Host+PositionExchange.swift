@@ -1,0 +1,96 @@
+import Chain
+import ChainClient
+import Coordination
+import JSON
+import Logging
+import NIOCore
+import Node
+import Primitives
+import Waiting
+
+/// Position requests that travel over the links between nodes (coordination.md). They cost a third of a JSON-RPC call.
+///
+/// Only a response that ends the wait is sent, so after silence the coordinator asks by JSON-RPC.
+struct PositionExchange {
+    /// Requests and responses travel as access lists of these blocks, which older nodes ignore.
+    fileprivate static let (requestTag, responseTag): (Hash32, Hash32) = (Hash32(0, 0, 0, 1), Hash32(0, 0, 0, 2))
+    fileprivate static let timeout: Duration = .milliseconds(80)
+    fileprivate static let bytesMax: Int = 64 << 10
+    /// With more, the oldest is dropped.
+    fileprivate static let heldRequestsMax: Int = 32
+
+    /// A node responds only once it serves clients, as it does by JSON-RPC.
+    var isOpen: Bool = false
+    fileprivate var held: [(peer: PeerNumber, id: JSONTree, request: PositionRequest, expiry: Duration)] = []
+    fileprivate var lastID: Int64 = 0
+    /// This node's requests, each with its response once that has come.
+    fileprivate var asked: [Int64: (peer: PeerNumber, report: PositionReport?)] = [:]
+}
+
+extension Host {
+    /// Nil if the peer is not connected, or has not reached the position in time.
+    func askOverLink(_ address: Address, _ request: PositionRequest) async -> PositionReport? {
+        // These frames must not change which frames an injected fault loses.
+        guard !hasLinkFaults, let peer = node.peers.first(where: { $0.address == address && $0.hello != nil }) else {
+            return nil
+        }
+        positionExchange.lastID += 1
+        let id: Int64 = positionExchange.lastID
+        positionExchange.asked[id] = (peer.number, nil)
+        send(["id": .integer(id), "request": request.json], as: PositionExchange.requestTag, to: peer.number)
+        _ = await changes.wait(atMost: PositionExchange.timeout) { positionExchange.asked[id]?.report != nil }
+        return positionExchange.asked.removeValue(forKey: id)?.report
+    }
+
+    /// Returns false if `message` is neither a position request nor a response.
+    func exchangePosition(_ message: Message, with peer: PeerNumber) -> Bool {
+        guard case .accessList(let tag, let bytes) = message,
+            tag == PositionExchange.requestTag || tag == PositionExchange.responseTag
+        else { return false }
+        guard bytes.count <= PositionExchange.bytesMax, positionExchange.isOpen, !hasStopped else { return true }
+        do {
+            let json: JSONTree = JSONTree(try JSONParser.parse(bytes))
+            let id: JSONTree = try json.field("id")
+            if tag == PositionExchange.requestTag {
+                let request: PositionRequest = try PositionRequest(json.field("request"))
+                if positionExchange.held.count == PositionExchange.heldRequestsMax {
+                    positionExchange.held.removeFirst()
+                }
+                positionExchange.held.append((peer, id, request, uptime + PositionExchange.timeout))
+                answerPositionRequests()
+            } else if case .integer(let id) = id, positionExchange.asked[id]?.peer == peer {
+                positionExchange.asked[id]?.report = try PositionReport(json.field("report"))
+                changes.notify()
+            }
+        } catch {
+            log.debug("a peer sent an invalid position message: \(error.readableDescription)")
+        }
+        return true
+    }
+
+    /// Responds to the held requests whose position this node has reached.
+    func answerPositionRequests() {
+        guard !positionExchange.held.isEmpty else { return }
+        let (held, now) = (positionExchange.held, uptime)
+        positionExchange.held = []
+        for entry in held where now < entry.expiry && !hasLinkFaults && patience.trouble == nil {
+            if case .behind = node.progress(towards: entry.request) {
+                positionExchange.held.append(entry)
+                continue
+            }
+            let response: JSONTree = ["id": entry.id, "report": node.report(on: entry.request, cut: cutLinks).json]
+            let respond: @Sendable (isolated Host) -> Void = { [peer = entry.peer] in
+                $0.send(response, as: PositionExchange.responseTag, to: peer)
+            }
+            if board.head < node.tail.height { onceStored(respond) } else { respond(self) }
+        }
+    }
+
+    private func send(_ json: JSONTree, as tag: Hash32, to peer: PeerNumber) {
+        var writer: JSONWriter = JSONWriter()
+        writer.value(JSONValue(json))
+        send(Message.accessList(block: tag, list: Bytes(writer.finish().readableBytesView)).encoded, to: [peer])
+    }
+
+    func openPositionExchange() { positionExchange.isOpen = true }
+}
