@@ -41,7 +41,8 @@ build_debug() {
 # build_product PRODUCT [OPTION...]: optimized, and with Swift's runtime inside if the system has none.
 build_product() {
     # Nothing is loaded into the program later, and its exports would keep 2 MB of names and unused code in it.
-    [ "$(uname -s)" = Darwin ] || set -- "$@" --static-swift-stdlib -Xlinker --no-export-dynamic
+    # At a fixed address it needs no relocations, which would be a tenth of each node's start.
+    [ "$(uname -s)" = Darwin ] || set -- "$@" --static-swift-stdlib -Xlinker --no-export-dynamic -Xlinker --no-pie
     # The search for vector instructions that Package.swift turns off for our modules is off for the libraries too.
     swift_build release "$@" -Xswiftc -Xllvm -Xswiftc -slp-schedule-budget=0 -Xswiftc -Xllvm -Xswiftc -slp-threshold=9999
 }

@@ -5,22 +5,24 @@ import Primitives
 /// Meant for the development accounts that tools know by heart. Words are taken as they are: no word list is
 /// checked, and text outside ASCII must already be in Unicode form NFKD.
 public struct HDWallet: Sendable {
-    private let master: ExtendedKey
+    /// The key at m/44'/60'/0'/0, with its public key. Nil if BIP-32 defines none.
+    private let parent: (key: ExtendedKey, point: Bytes)?
 
     public init(mnemonic: String, passphrase: String = "") {
         let seed = pbkdf2SHA512(
             password: Bytes(mnemonic.utf8), salt: Bytes("mnemonic".utf8) + Bytes(passphrase.utf8), rounds: 2048)
-        master = ExtendedKey(hmacSHA512(key: Bytes("Bitcoin seed".utf8), seed))
+        var key: ExtendedKey? = ExtendedKey(hmacSHA512(key: Bytes("Bitcoin seed".utf8), seed))
+        for step: UInt32 in [44, 60, 0] { key = key?.hardenedChild(step) }
+        key = key.flatMap { key in key.point.flatMap { key.child(0, from: $0) } }
+        parent = key.flatMap { key in key.point.map { (key, $0) } }
     }
 
     /// The key at m/44'/60'/0'/0/`index`.
     ///
     /// - Throws: `.noKeyAtIndex` if `index` is 2^31 or more, or where BIP-32 defines no key.
     public func account(_ index: UInt32) throws(KeyError) -> AccountKey {
-        guard index < ExtendedKey.hardened else { throw .noKeyAtIndex(index) }
-        var key = master
-        for step in [44 | ExtendedKey.hardened, 60 | ExtendedKey.hardened, ExtendedKey.hardened, 0, index] {
-            key = try key.child(step)
+        guard index < ExtendedKey.hardened, let parent, let key = parent.key.child(index, from: parent.point) else {
+            throw .noKeyAtIndex(index)
         }
         return try AccountKey(Hash32(key.secret))
     }
@@ -44,12 +46,15 @@ private struct ExtendedKey: Sendable {
         self.chainCode = chainCode
     }
 
-    func child(_ step: UInt32) throws(KeyError) -> ExtendedKey {
-        guard let point = Secp256k1.publicKey(of: secret) else { throw .secretOutOfRange }
-        let origin = step < Self.hardened ? Secp256k1.serializeCompressed(point) : [0] + secret
+    /// The compressed public key. Nil if the secret is out of range.
+    var point: Bytes? { Secp256k1.publicKey(of: secret).map(Secp256k1.serializeCompressed) }
+
+    func hardenedChild(_ step: UInt32) -> ExtendedKey? { child(step | Self.hardened, from: [0] + secret) }
+
+    /// - Parameter origin: `point`, unless the step is hardened.
+    func child(_ step: UInt32, from origin: Bytes) -> ExtendedKey? {
         let number = [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: step >> $0) }
         let derived = ExtendedKey(hmacSHA512(key: chainCode, origin + number))
-        guard let sum = Secp256k1.add(derived.secret, to: secret) else { throw .noKeyAtIndex(step) }
-        return ExtendedKey(secret: sum, chainCode: derived.chainCode)
+        return Secp256k1.add(derived.secret, to: secret).map { ExtendedKey(secret: $0, chainCode: derived.chainCode) }
     }
 }

@@ -52,6 +52,7 @@ package struct JSONField {
     /// The text here without the white space that copying leaves around a single word; nil where there is no text.
     var word: String? {
         guard case .string(let text) = value else { return nil }
+        if text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7f }) { return text }
         let words = text.split(whereSeparator: \.isWhitespace)
         return words.count == 1 ? String(words[0]) : text
     }

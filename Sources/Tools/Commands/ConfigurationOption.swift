@@ -12,7 +12,7 @@ struct ConfigurationOption: ParsableArguments {
             "The node's JSON configuration file (default: $\(Self.variable)).", valueName: "file"))
     var config: String?
 
-    private var file: String? { config ?? ProcessInfo.processInfo.environment[Self.variable] }
+    var file: String? { config ?? ProcessInfo.processInfo.environment[Self.variable] }
 
     func validate() throws {
         guard file != nil else { throw ValidationError("Missing expected argument '--config <file>'") }

@@ -58,6 +58,7 @@ package struct RootCommand: AsyncParsableCommand {
         Invocation.begin(isAnvil ? (try? ThisProgram.path()) : CommandLine.arguments.first)
         OpenFiles.raiseLimit()
         do {
+            if try await runHelperProcess(arguments) { return }
             if [[], ["help"], ["--help"], ["-h"]].contains(arguments) { return say(HelpText.overview) }
             let words: [String] =
                 arguments == ["help", "all"] ? ["--help"] : try CommandPath.resolve(arguments, from: Self.self)
@@ -78,7 +79,26 @@ package struct RootCommand: AsyncParsableCommand {
         }
     }
 
-    /// Runs `command`, and reports its failure here: the argument parser prints unknown errors as Swift values.
+    /// Runs the command lines with which a launcher starts its processes, and returns false for any other. Building the
+    /// command tree would be a sixth of a node's start.
+    private static func runHelperProcess(_ arguments: [String]) async throws -> Bool {
+        do {
+            if arguments.count == 3, arguments.starts(with: ["run", "--config"]), arguments[2].hasPrefix("/") {
+                try await RunCommand.run(configuredBy: arguments[2])
+            } else if arguments.count == 4, arguments[0] == TemporaryNetwork.watchdogCommand,
+                let id = Int32(arguments[1])
+            {
+                try await TemporaryNetwork(NetworkFolder(arguments[3]))
+                    .remove(after: ProcessIdentity(id: id, started: arguments[2]))
+            } else {
+                return false
+            }
+        } catch {
+            throw reported(error)
+        }
+        return true
+    }
+
     private static func run(_ command: sending any ParsableCommand) async throws {
         do {
             if var asynchronous = command as? any AsyncParsableCommand {
@@ -87,9 +107,15 @@ package struct RootCommand: AsyncParsableCommand {
                 var synchronous = command
                 try synchronous.run()
             }
-        } catch let error where !(error is ExitCode) && exitCode(for: error) == .failure {
-            Console.complain("Error: \(error.readableDescription)\n")
-            throw ExitCode.failure
+        } catch {
+            throw reported(error)
         }
+    }
+
+    /// Reports a command's failure here, because the argument parser prints unknown errors as Swift values.
+    private static func reported(_ error: any Error) -> any Error {
+        guard !(error is ExitCode), exitCode(for: error) == .failure else { return error }
+        Console.complain("Error: \(error.readableDescription)\n")
+        return ExitCode.failure
     }
 }

@@ -19,8 +19,10 @@ struct RunCommand: AsyncParsableCommand {
 
     @OptionGroup var configuration: ConfigurationOption
 
-    func run() async throws {
-        let settings = try configuration.settings()
+    func run() async throws { try await Self.run(configuredBy: configuration.file ?? "") }
+
+    static func run(configuredBy file: String) async throws {
+        let settings = try NodeConfiguration(file: file)
         Heap.keepBetweenBlocks()
         LoggingSystem.bootstrap { StreamLogHandler(label: $0, stream: ErrorStream()) }
         var log = Logger(label: settings.name)
@@ -28,7 +30,7 @@ struct RunCommand: AsyncParsableCommand {
         // From here on a signal ends the node in order, also while it is still starting.
         let signals = StopSignals()
         let runner: NodeRunner = NodeRunner(
-            settings: { [configuration] in try configuration.settings() },
+            settings: { try NodeConfiguration(file: file) },
             program: NodeRunner.Program(
                 features: Feature.installed.compactMap(\.node),
                 connectOrigin: Feature.installed.compactMap(\.connectOrigin).first),

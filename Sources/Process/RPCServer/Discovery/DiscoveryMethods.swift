@@ -1,15 +1,17 @@
 package import JSON
+import Waiting
 
 /// What the OpenRPC document says besides the methods.
-package struct APIDescription {
+package struct APIDescription: Sendable {
     let info: JSONValue
     /// The named schemas, in the order of the document.
     let components: [(name: String, schema: JSONValue)]
     /// The schema of a result that a method describes in words.
-    let resultSchema: (String) -> JSONValue
+    let resultSchema: @Sendable (String) -> JSONValue
 
     package init(
-        info: JSONValue, components: [(name: String, schema: JSONValue)], resultSchema: @escaping (String) -> JSONValue
+        info: JSONValue, components: [(name: String, schema: JSONValue)],
+        resultSchema: @escaping @Sendable (String) -> JSONValue
     ) {
         (self.info, self.components, self.resultSchema) = (info, components, resultSchema)
     }
@@ -24,11 +26,11 @@ package func discoveryMethods(documenting table: [RPCMethod], as api: APIDescrip
         name: "rpc.discover",
         summary: "Returns the OpenRPC 1.3 document that describes every method with its parameters and result.",
         parameters: [], result: "object")
-    let methods = (table.map(\.description) + [modules.description, discover]).sorted { $0.name < $1.name }
-    let document = openRPC(methods, of: api)
+    let methods: [MethodDescription] = table.map(\.description) + [modules.description, discover]
+    let document: Lazy<JSONValue> = Lazy { openRPC(methods.sorted { $0.name < $1.name }, of: api) }
     return [
         modules,
-        RPCMethod(discover, .reading { _, writer in writer.value(document) }),
+        RPCMethod(discover, .reading { _, writer in writer.value(document.value) }),
     ]
 }
 
