@@ -68,7 +68,7 @@ public final class ForeignStore {
         try ChainStore.checkIdentity(of: database, identity)
         try database.execute(Schema.ownerPragmas + "PRAGMA cache_size = -\(Self.cacheKiB);")
         _ = try Migration.run(on: database)
-        let tables = try Tables(database)
+        let tables = Tables(database)
         let (height, root) = try tables.meta.state()
         state = StateStore(database, tables, height: height, root: root, lead: 0)
     }
@@ -79,7 +79,7 @@ public final class ForeignStore {
     public var writtenHeight: Height { state.flushedHeight }
     /// How many accounts there are after block `writtenHeight`. Goes over all of them.
     public func accountCount() throws(StorageError) -> UInt64 {
-        let count = try state.database.prepare("SELECT count(*) FROM accounts")
+        let count = state.database.prepare("SELECT count(*) FROM accounts")
         return try count.first { (row) throws(StorageError) in row.uint64(0) } ?? 0
     }
     /// The state after the last block. Good until the next one.

@@ -51,7 +51,7 @@ struct Migration {
 
     /// Converts the store where it is of an earlier version: wholly, or after a crash or an error not at all.
     static func run(on database: Database) throws(StorageError) -> StoreConversion? {
-        let meta = try MetaTable(database)
+        let meta = MetaTable(database)
         let version = try meta.version()
         guard version < Schema.version else { return nil }
         let start = ContinuousClock.now

@@ -42,7 +42,7 @@ extension ChainStore {
         try database.execute(Schema.ownerPragmas(for: database.path))
         if checkingAllPages { try checkPages(of: database) }
         let conversion = try Migration.run(on: database)
-        let tables = try Tables(database)
+        let tables = Tables(database)
         let (head, stateHeight, stateRoot) = try readEnds(tables)
         let opened = OpenedChain(
             lock: lock, database: database, tables: tables, head: head, stateHeight: stateHeight, stateRoot: stateRoot,
@@ -83,7 +83,7 @@ extension ChainStore {
         try database.transaction { () throws(StorageError) in
             try database.execute(Schema.tables)
             try database.execute("PRAGMA application_id = \(Schema.applicationID)")
-            let tables = try Tables(database)
+            let tables = Tables(database)
             try tables.meta.set(.schemaVersion, UInt64(Schema.version))
             try tables.meta.set(.chainID, identity.chainID)
             try tables.meta.set(.genesisHash, identity.genesis.hex)
@@ -116,7 +116,7 @@ extension ChainStore {
         guard try database.text("PRAGMA application_id") == "\(Schema.applicationID)" else {
             throw .notAChain(path: path, reason: "it is another program's SQLite database")
         }
-        let meta = try MetaTable(database)
+        let meta = MetaTable(database)
         _ = try meta.version()
         let chainID = try meta.text(.chainID) ?? "none"
         guard chainID == "\(identity.chainID)" else {

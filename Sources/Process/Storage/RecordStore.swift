@@ -17,10 +17,10 @@ package final class RecordStore {
             PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA fullfsync = ON; PRAGMA user_version = \(version);
             CREATE TABLE IF NOT EXISTS records(key BLOB PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID
             """)
-        reading = try database.prepare("SELECT value FROM records WHERE key = ?1")
-        scanning = try database.prepare("SELECT value FROM records WHERE key >= ?1 AND key < ?2 ORDER BY key")
-        writing = try database.prepare("INSERT OR REPLACE INTO records VALUES(?1, ?2)")
-        deleting = try database.prepare("DELETE FROM records WHERE key = ?1")
+        reading = database.prepare("SELECT value FROM records WHERE key = ?1")
+        scanning = database.prepare("SELECT value FROM records WHERE key >= ?1 AND key < ?2 ORDER BY key")
+        writing = database.prepare("INSERT OR REPLACE INTO records VALUES(?1, ?2)")
+        deleting = database.prepare("DELETE FROM records WHERE key = ?1")
     }
 
     package func value(for key: Bytes) throws(StorageError) -> Bytes? { try reading.bind(1, key).first { $0.bytes(0) } }

@@ -43,10 +43,10 @@ package final class SharedRecords {
             let found: Int = try database.text("PRAGMA user_version").flatMap { Int($0) } ?? 0
             guard found <= Self.version else { throw .newerVersion(path: path, newest: Self.version, found: found) }
         }
-        reading = try database.prepare("SELECT value FROM records WHERE block = ?1 AND key = ?2")
-        adding = try database.prepare("INSERT OR IGNORE INTO records VALUES(?1, ?2, ?3)")
-        replacing = try database.prepare("INSERT OR REPLACE INTO records VALUES(?1, ?2, ?3)")
-        counting = try database.prepare("SELECT coalesce(max(rowid), 0) FROM records")
+        reading = database.prepare("SELECT value FROM records WHERE block = ?1 AND key = ?2")
+        adding = database.prepare("INSERT OR IGNORE INTO records VALUES(?1, ?2, ?3)")
+        replacing = database.prepare("INSERT OR REPLACE INTO records VALUES(?1, ?2, ?3)")
+        counting = database.prepare("SELECT coalesce(max(rowid), 0) FROM records")
     }
 
     package func value(for key: String, of block: Hash32) throws(StorageError) -> Bytes? {
@@ -70,7 +70,7 @@ package final class SharedRecords {
     /// - Returns: How many values of that block this file has.
     @discardableResult
     package func copy(_ block: Hash32, to other: SharedRecords) throws(StorageError) -> Int {
-        let all: Statement = try database.prepare("SELECT key, value FROM records WHERE block = ?1")
+        let all: Statement = database.prepare("SELECT key, value FROM records WHERE block = ?1")
         return try other.database.transaction { () throws(StorageError) in
             var count: Int = 0
             try all.bind(1, block).rows { row throws(StorageError) in

@@ -15,7 +15,7 @@ public final class StoreReader: Sendable {
         init(path: String) throws(StorageError) {
             database = try Database(path: path, mode: .reader)
             try database.execute(Schema.readerPragmas)
-            tables = try Tables(database)
+            tables = Tables(database)
         }
     }
 

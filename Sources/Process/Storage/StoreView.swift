@@ -16,17 +16,17 @@ final class Tables {
     let eras: EraTable
     let path: String
 
-    init(_ database: Database) throws(StorageError) {
+    init(_ database: Database) {
         path = database.path
-        meta = try MetaTable(database)
-        blocks = try BlockTables(database)
-        state = try StateTables(database)
-        history = try HistoryTables(database)
-        trieHistory = try TrieHistoryTables(database)
-        reports = try ReportTables(database)
-        votes = try VoteTable(database)
-        councils = try CouncilTable(database)
-        eras = try EraTable(database)
+        meta = MetaTable(database)
+        blocks = BlockTables(database)
+        state = StateTables(database)
+        history = HistoryTables(database)
+        trieHistory = TrieHistoryTables(database)
+        reports = ReportTables(database)
+        votes = VoteTable(database)
+        councils = CouncilTable(database)
+        eras = EraTable(database)
     }
 }
 

@@ -13,7 +13,8 @@ final class Database {
     }
 
     let path: String
-    private let handle: OpaquePointer
+    private let connection: SQLiteHandle
+    private var handle: OpaquePointer { unsafe connection.pointer }
     /// What begins and ends transactions: compiling it takes as long as reading a row.
     private var frequent: [String: Statement] = [:]
     /// Tries again what the disk refuses for now; without it that fails at once.
@@ -40,14 +41,9 @@ final class Database {
             throw StorageError(code: code, message: message, during: "open", path: path)
         }
         self.path = path
-        unsafe self.handle = opened
+        connection = unsafe SQLiteHandle(opened, path: path)
         unsafe sqlite3_extended_result_codes(opened, 1)
         unsafe sqlite3_busy_timeout(opened, Self.busyMillisecondsMax)
-    }
-
-    deinit {
-        // With statements still alive SQLite closes when the last of them is finalised.
-        unsafe sqlite3_close_v2(handle)
     }
 
     /// Runs `sql`, which may hold several statements and gives no rows.
@@ -57,21 +53,16 @@ final class Database {
     }
 
     private func run(often sql: String) throws(StorageError) {
-        if frequent[sql] == nil { frequent[sql] = try prepare(sql) }
+        if frequent[sql] == nil { frequent[sql] = prepare(sql) }
         try frequent[sql]?.run()
     }
 
-    /// Compiles `sql` once, to be run many times.
-    func prepare(_ sql: String) throws(StorageError) -> Statement {
-        var compiled: OpaquePointer?
-        let code = unsafe sqlite3_prepare_v3(handle, sql, -1, UInt32(SQLITE_PREPARE_PERSISTENT), &compiled, nil)
-        guard code == SQLITE_OK, let compiled = unsafe compiled else { throw failure(code, during: sql) }
-        return unsafe Statement(compiled, path: path)
-    }
+    /// A statement to be run many times. It is compiled on first use, because most connections need only a few.
+    func prepare(_ sql: String) -> Statement { Statement(sql, on: connection) }
 
     /// The first column of the first row of `sql`, as text; nil where there is none.
     func text(_ sql: String) throws(StorageError) -> String? {
-        let statement = try prepare(sql)
+        let statement = prepare(sql)
         return try statement.first { (row) throws(StorageError) in row.text(0) }
     }
 
@@ -145,7 +136,25 @@ final class Database {
         if isInTransaction { try run(often: "ROLLBACK") }
     }
 
-    private func failure(_ code: Int32, during sql: String) -> StorageError {
-        unsafe StorageError(code: code, message: String(cString: sqlite3_errmsg(handle)), during: sql, path: path)
+    private func failure(_ code: Int32, during sql: String) -> StorageError { connection.failure(code, during: sql) }
+}
+
+/// An open SQLite connection. It closes when its `Database` and all its statements are gone.
+@safe
+final class SQLiteHandle {
+    let pointer: OpaquePointer
+    let path: String
+
+    init(_ pointer: OpaquePointer, path: String) {
+        unsafe self.pointer = pointer
+        self.path = path
+    }
+
+    deinit {
+        unsafe sqlite3_close_v2(pointer)
+    }
+
+    func failure(_ code: Int32, during sql: String) -> StorageError {
+        unsafe StorageError(code: code, message: String(cString: sqlite3_errmsg(pointer)), during: sql, path: path)
     }
 }

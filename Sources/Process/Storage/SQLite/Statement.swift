@@ -1,15 +1,19 @@
 internal import CSQLite
 internal import Primitives
 
-/// A compiled SQL statement with typed parameters and columns. Belongs to the thread of its `Database`.
+/// An SQL statement with typed parameters and columns. Belongs to the thread of its `Database`.
 ///
 /// Parameters are numbered from 1, columns from 0, as in SQLite. A bound value stays until it is bound again.
 @safe
 final class Statement {
-    private let statement: OpaquePointer
-    private let path: String
+    private let sql: String
+    private let connection: SQLiteHandle
+    /// Nil until the first use.
+    private var statement: OpaquePointer?
+    /// Why compiling failed while a parameter was bound. The next run throws it.
+    private var failure: StorageError?
     /// Bound hashes and addresses live here, so that binding one neither allocates nor copies inside SQLite.
-    private let words: UnsafeMutablePointer<UInt8>
+    private var words: UnsafeMutablePointer<UInt8>?
     private static let wordBytes = 32
 
     /// Tells SQLite to copy the bytes it is given before the call returns.
@@ -17,23 +21,35 @@ final class Statement {
         unsafe unsafeBitCast(-1, to: sqlite3_destructor_type.self)
     }
 
-    init(_ statement: OpaquePointer, path: String) {
-        unsafe self.statement = statement
-        self.path = path
-        let parameters = unsafe Int(sqlite3_bind_parameter_count(statement))
-        unsafe words = .allocate(capacity: Self.wordBytes * max(1, parameters))
+    init(_ sql: String, on connection: SQLiteHandle) {
+        (self.sql, self.connection) = (sql, connection)
     }
 
     deinit {
         unsafe sqlite3_finalize(statement)
-        unsafe words.deallocate()
+        unsafe words?.deallocate()
+    }
+
+    /// Compiles the statement if necessary. False if that has failed since the last run.
+    private func compile() -> Bool {
+        if unsafe statement != nil { return true }
+        guard failure == nil else { return false }
+        let flags = UInt32(SQLITE_PREPARE_PERSISTENT)
+        let code = unsafe sqlite3_prepare_v3(connection.pointer, sql, -1, flags, &statement, nil)
+        guard code == SQLITE_OK else {
+            failure = connection.failure(code, during: sql)
+            return false
+        }
+        let parameters = unsafe Int(sqlite3_bind_parameter_count(statement))
+        unsafe words = .allocate(capacity: Self.wordBytes * max(1, parameters))
+        return true
     }
 
     // MARK: Parameters
 
     @discardableResult
     func bind(_ index: Int32, _ value: Int64) -> Statement {
-        unsafe check(sqlite3_bind_int64(statement, index, value))
+        if compile() { unsafe check(sqlite3_bind_int64(statement, index, value)) }
         return self
     }
 
@@ -45,10 +61,7 @@ final class Statement {
 
     @discardableResult
     func bind(_ index: Int32, _ value: Hash32) -> Statement {
-        let word = unsafe words + Self.wordBytes * Int(index - 1)
-        for position in 0..<32 { unsafe word[position] = value[position] }
-        unsafe check(sqlite3_bind_blob(statement, index, word, 32, nil))
-        return self
+        bind(index, count: 32) { value[$0] }
     }
 
     @discardableResult
@@ -58,31 +71,32 @@ final class Statement {
 
     @discardableResult
     func bind(_ index: Int32, _ value: Bytes) -> Statement {
-        if value.isEmpty {
-            unsafe check(sqlite3_bind_zeroblob(statement, index, 0))
-        } else if value.count <= Self.wordBytes {
-            let word = unsafe words + Self.wordBytes * Int(index - 1)
-            for position in value.indices { unsafe word[position] = value[position] }
-            unsafe check(sqlite3_bind_blob(statement, index, word, Int32(value.count), nil))
-        } else {
-            unsafe value.withUnsafeBufferPointer { bytes in
-                unsafe check(
-                    sqlite3_bind_blob64(
-                        statement, index, bytes.baseAddress, UInt64(bytes.count), Self.transient))
-            }
+        guard value.count > Self.wordBytes else { return bind(index, count: value.count) { value[$0] } }
+        guard compile() else { return self }
+        unsafe value.withUnsafeBufferPointer { bytes in
+            unsafe check(sqlite3_bind_blob64(statement, index, bytes.baseAddress, UInt64(bytes.count), Self.transient))
         }
+        return self
+    }
+
+    /// Binds a blob of at most `wordBytes`.
+    private func bind(_ index: Int32, count: Int, byte: (Int) -> UInt8) -> Statement {
+        guard compile(), let words = unsafe words else { return self }
+        let word = unsafe words + Self.wordBytes * Int(index - 1)
+        for position in 0..<count { unsafe word[position] = byte(position) }
+        unsafe check(sqlite3_bind_blob(statement, index, word, Int32(count), nil))
         return self
     }
 
     @discardableResult
     func bind(_ index: Int32, _ value: String) -> Statement {
-        unsafe check(sqlite3_bind_text(statement, index, value, -1, Self.transient))
+        if compile() { unsafe check(sqlite3_bind_text(statement, index, value, -1, Self.transient)) }
         return self
     }
 
     @discardableResult
     func bindNull(_ index: Int32) -> Statement {
-        unsafe check(sqlite3_bind_null(statement, index))
+        if compile() { unsafe check(sqlite3_bind_null(statement, index)) }
         return self
     }
 
@@ -115,13 +129,11 @@ final class Statement {
     }
 
     private func step() throws(StorageError) -> Bool {
+        if !compile(), let failure = failure.take() { throw failure }
         switch unsafe sqlite3_step(statement) {
         case SQLITE_ROW: return true
         case SQLITE_DONE: return false
-        case let code:
-            let message = unsafe String(cString: sqlite3_errmsg(sqlite3_db_handle(statement)))
-            let sql = unsafe String(cString: sqlite3_sql(statement))
-            throw StorageError(code: code, message: message, during: sql, path: path)
+        case let code: throw connection.failure(code, during: sql)
         }
     }
 
@@ -166,6 +178,6 @@ final class Statement {
 
     func damaged(_ column: Int32, _ found: String) -> StorageError {
         let name = unsafe sqlite3_column_name(statement, column).map { unsafe String(cString: $0) } ?? "\(column)"
-        return .corrupted(path: path, what: "column \(name)", expected: "a valid value", found: found)
+        return .corrupted(path: connection.path, what: "column \(name)", expected: "a valid value", found: found)
     }
 }

@@ -13,29 +13,29 @@ final class BlockTables {
     private let lastHeight, heightByHash, readBlock, readHash, readBody, readReceipts: Statement
     private let heightThrough, heightByHashRange: Statement
 
-    init(_ database: Database) throws(StorageError) {
+    init(_ database: Database) {
         path = database.path
-        insertBlock = try database.prepare(
+        insertBlock = database.prepare(
             """
             INSERT INTO blocks(height, hash, timestamp_ms, transaction_count, gas_used, header, extension,
                 certificate, crc) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)
             """)
-        insertBody = try database.prepare("INSERT INTO bodies(height, transactions, crc) VALUES (?1, ?2, ?3)")
-        insertReceipts = try database.prepare(
+        insertBody = database.prepare("INSERT INTO bodies(height, transactions, crc) VALUES (?1, ?2, ?3)")
+        insertReceipts = database.prepare(
             "INSERT INTO receipts(height, receipts, senders, crc) VALUES (?1, ?2, ?3, ?4)")
-        forgetTables = try ["blocks", "bodies", "receipts"].map { (table) throws(StorageError) in
-            try database.prepare("DELETE FROM \(table) WHERE height > ?1")
+        forgetTables = ["blocks", "bodies", "receipts"].map { table in
+            database.prepare("DELETE FROM \(table) WHERE height > ?1")
         }
-        lastHeight = try database.prepare("SELECT height FROM blocks ORDER BY height DESC LIMIT 1")
-        heightByHash = try database.prepare("SELECT height FROM blocks WHERE hash = ?1")
-        heightThrough = try database.prepare(
+        lastHeight = database.prepare("SELECT height FROM blocks ORDER BY height DESC LIMIT 1")
+        heightByHash = database.prepare("SELECT height FROM blocks WHERE hash = ?1")
+        heightThrough = database.prepare(
             "SELECT height FROM blocks WHERE height <= ?1 ORDER BY height DESC LIMIT 1")
-        heightByHashRange = try database.prepare("SELECT height FROM blocks WHERE hash BETWEEN ?1 AND ?2")
-        readBlock = try database.prepare(
+        heightByHashRange = database.prepare("SELECT height FROM blocks WHERE hash BETWEEN ?1 AND ?2")
+        readBlock = database.prepare(
             "SELECT hash, header, extension, certificate, crc FROM blocks WHERE height = ?1")
-        readHash = try database.prepare("SELECT hash FROM blocks WHERE height = ?1")
-        readBody = try database.prepare("SELECT transactions, crc FROM bodies WHERE height = ?1")
-        readReceipts = try database.prepare("SELECT receipts, senders, crc FROM receipts WHERE height = ?1")
+        readHash = database.prepare("SELECT hash FROM blocks WHERE height = ?1")
+        readBody = database.prepare("SELECT transactions, crc FROM bodies WHERE height = ?1")
+        readReceipts = database.prepare("SELECT receipts, senders, crc FROM receipts WHERE height = ?1")
     }
 
     /// What a row of `blocks` holds, checked and still encoded.

@@ -7,13 +7,13 @@ final class CouncilTable {
     private let path: String
     private let write, readSealing, readAll, forget: Statement
 
-    init(_ database: Database) throws(StorageError) {
+    init(_ database: Database) {
         path = database.path
-        write = try database.prepare("INSERT INTO councils(height, council, crc) VALUES (?1, ?2, ?3)")
-        readSealing = try database.prepare(
+        write = database.prepare("INSERT INTO councils(height, council, crc) VALUES (?1, ?2, ?3)")
+        readSealing = database.prepare(
             "SELECT height, council, crc FROM councils WHERE height < ?1 ORDER BY height DESC LIMIT 1")
-        readAll = try database.prepare("SELECT height, council, crc FROM councils ORDER BY height LIMIT ?1")
-        forget = try database.prepare("DELETE FROM councils WHERE height > ?1")
+        readAll = database.prepare("SELECT height, council, crc FROM councils ORDER BY height LIMIT ?1")
+        forget = database.prepare("DELETE FROM councils WHERE height > ?1")
     }
 
     /// Forgets the changes by blocks above `height`.

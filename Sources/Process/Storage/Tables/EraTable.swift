@@ -11,15 +11,15 @@ final class EraTable {
     private let readDecisions, writeDecision, forgetDecisions: Statement
     private let insertLeft, trimLeft, readLeft: Statement
 
-    init(_ database: Database) throws(StorageError) {
+    init(_ database: Database) {
         path = database.path
-        readDecisions = try database.prepare("SELECT decision, crc FROM eras ORDER BY height")
-        writeDecision = try database.prepare("INSERT INTO eras(height, decision, crc) VALUES (?1, ?2, ?3)")
-        forgetDecisions = try database.prepare("DELETE FROM eras WHERE height >= ?1")
-        insertLeft = try database.prepare("INSERT INTO left_blocks(height, hash, block) VALUES (?1, ?2, ?3)")
-        trimLeft = try database.prepare(
+        readDecisions = database.prepare("SELECT decision, crc FROM eras ORDER BY height")
+        writeDecision = database.prepare("INSERT INTO eras(height, decision, crc) VALUES (?1, ?2, ?3)")
+        forgetDecisions = database.prepare("DELETE FROM eras WHERE height >= ?1")
+        insertLeft = database.prepare("INSERT INTO left_blocks(height, hash, block) VALUES (?1, ?2, ?3)")
+        trimLeft = database.prepare(
             "DELETE FROM left_blocks WHERE number <= (SELECT max(number) FROM left_blocks) - \(Self.leftBlocksMax)")
-        readLeft = try database.prepare("SELECT block FROM left_blocks WHERE hash = ?1")
+        readLeft = database.prepare("SELECT block FROM left_blocks WHERE hash = ?1")
     }
 
     /// Ascending by height.

@@ -10,40 +10,40 @@ final class HistoryTables {
     private let accountChangeBelow, slotChangeBelow: Statement
     private let forgetAccounts, forgetSlots: Statement
 
-    init(_ database: Database) throws(StorageError) {
+    init(_ database: Database) {
         path = database.path
-        writeAccount = try database.prepare(
+        writeAccount = database.prepare(
             """
             INSERT OR REPLACE INTO account_history(height, address, nonce, balance, code_hash, crc)
             VALUES (?1, ?2, ?3, ?4, ?5, ?6)
             """)
-        writeSlot = try database.prepare(
+        writeSlot = database.prepare(
             """
             INSERT OR REPLACE INTO storage_history(height, address, slot, value, crc)
             VALUES (?1, ?2, ?3, ?4, ?5)
             """)
-        accountAbove = try database.prepare(
+        accountAbove = database.prepare(
             """
             SELECT nonce, balance, code_hash, crc, height FROM account_history
             WHERE address = ?1 AND height > ?2 ORDER BY height LIMIT 1
             """)
-        slotAbove = try database.prepare(
+        slotAbove = database.prepare(
             """
             SELECT value, crc, height FROM storage_history
             WHERE address = ?1 AND slot = ?2 AND height > ?3 ORDER BY height LIMIT 1
             """)
-        changedAccounts = try database.prepare(
+        changedAccounts = database.prepare(
             "SELECT DISTINCT address FROM account_history WHERE height > ?1 AND height <= ?2 LIMIT ?3")
-        changedSlots = try database.prepare(
+        changedSlots = database.prepare(
             "SELECT DISTINCT address, slot FROM storage_history WHERE height > ?1 AND height <= ?2 LIMIT ?3")
-        nextSlot = try database.prepare(
+        nextSlot = database.prepare(
             "SELECT slot FROM storage_history WHERE address = ?1 AND slot >= ?2 ORDER BY slot LIMIT 1")
-        accountChangeBelow = try database.prepare(
+        accountChangeBelow = database.prepare(
             "SELECT height FROM account_history WHERE height <= ?1 ORDER BY height DESC LIMIT 1 OFFSET ?2")
-        slotChangeBelow = try database.prepare(
+        slotChangeBelow = database.prepare(
             "SELECT height FROM storage_history WHERE height <= ?1 ORDER BY height DESC LIMIT 1 OFFSET ?2")
-        forgetAccounts = try database.prepare("DELETE FROM account_history WHERE height > ?1")
-        forgetSlots = try database.prepare("DELETE FROM storage_history WHERE height > ?1")
+        forgetAccounts = database.prepare("DELETE FROM account_history WHERE height > ?1")
+        forgetSlots = database.prepare("DELETE FROM storage_history WHERE height > ?1")
     }
 
     func write(_ change: StateChanges.AccountChange, at height: Height) throws(StorageError) {

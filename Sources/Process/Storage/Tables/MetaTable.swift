@@ -21,10 +21,10 @@ final class MetaTable {
     private let write: Statement
     private let path: String
 
-    init(_ database: Database) throws(StorageError) {
+    init(_ database: Database) {
         path = database.path
-        read = try database.prepare("SELECT value FROM meta WHERE key = ?1")
-        write = try database.prepare("INSERT OR REPLACE INTO meta(key, value) VALUES (?1, ?2)")
+        read = database.prepare("SELECT value FROM meta WHERE key = ?1")
+        write = database.prepare("INSERT OR REPLACE INTO meta(key, value) VALUES (?1, ?2)")
     }
 
     func text(_ key: Key) throws(StorageError) -> String? {

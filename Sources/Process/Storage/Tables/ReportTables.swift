@@ -13,30 +13,30 @@ final class ReportTables {
         id, kind, rule, height, round, block, guilty, expected, found, origin, first_seen_ms
         """
 
-    init(_ database: Database) throws(StorageError) {
+    init(_ database: Database) {
         path = database.path
-        insertFault = try database.prepare(
+        insertFault = database.prepare(
             """
             INSERT OR IGNORE INTO faults(\(Self.faultColumns), proof)
             VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12) RETURNING 1
             """)
-        countFaults = try database.prepare("SELECT count(*) FROM faults")
-        dropVoteFault = try database.prepare(
+        countFaults = database.prepare("SELECT count(*) FROM faults")
+        dropVoteFault = database.prepare(
             """
             DELETE FROM faults WHERE rowid =
                 (SELECT rowid FROM faults WHERE kind IN ('PAIR', 'JUSTIFICATION') ORDER BY rowid LIMIT 1) RETURNING 1
             """)
-        readFault = try database.prepare("SELECT \(Self.faultColumns) FROM faults WHERE id = ?1")
-        readFaults = try database.prepare(
+        readFault = database.prepare("SELECT \(Self.faultColumns) FROM faults WHERE id = ?1")
+        readFaults = database.prepare(
             "SELECT \(Self.faultColumns) FROM faults WHERE kind = ?1 AND height >= ?2 ORDER BY height, id")
-        readNewest = try database.prepare("SELECT \(Self.faultColumns) FROM faults ORDER BY rowid DESC LIMIT ?1")
-        readProof = try database.prepare("SELECT proof FROM faults WHERE id = ?1")
-        insertFollowed = try database.prepare(
+        readNewest = database.prepare("SELECT \(Self.faultColumns) FROM faults ORDER BY rowid DESC LIMIT ?1")
+        readProof = database.prepare("SELECT proof FROM faults WHERE id = ?1")
+        insertFollowed = database.prepare(
             "INSERT OR REPLACE INTO followed(height, hash, block, crc) VALUES (?1, ?2, ?3, ?4)")
-        readFollowed = try database.prepare(
+        readFollowed = database.prepare(
             "SELECT block, crc FROM followed WHERE height = ?1 ORDER BY hash LIMIT ?2")
-        lastFollowed = try database.prepare("SELECT height FROM followed ORDER BY height DESC LIMIT 1")
-        forgetFollowed = try database.prepare("DELETE FROM followed WHERE height <= ?1")
+        lastFollowed = database.prepare("SELECT height FROM followed ORDER BY height DESC LIMIT 1")
+        forgetFollowed = database.prepare("DELETE FROM followed WHERE height <= ?1")
     }
 
     // MARK: Faults

@@ -13,28 +13,28 @@ final class StateTables {
     private let readNode, writeNode, deleteNode: Statement
     private let readTransaction, writeTransaction, deleteTransaction: Statement
 
-    init(_ database: Database) throws(StorageError) {
+    init(_ database: Database) {
         path = database.path
-        readAccount = try database.prepare("SELECT nonce, balance, code_hash, crc FROM accounts WHERE address = ?1")
-        writeAccount = try database.prepare(
+        readAccount = database.prepare("SELECT nonce, balance, code_hash, crc FROM accounts WHERE address = ?1")
+        writeAccount = database.prepare(
             "INSERT OR REPLACE INTO accounts(address, nonce, balance, code_hash, crc) VALUES (?1, ?2, ?3, ?4, ?5)")
-        deleteAccount = try database.prepare("DELETE FROM accounts WHERE address = ?1")
-        readAddresses = try database.prepare("SELECT address FROM accounts LIMIT ?1")
-        readSlot = try database.prepare("SELECT value, crc FROM storage WHERE address = ?1 AND slot = ?2")
-        writeSlot = try database.prepare(
+        deleteAccount = database.prepare("DELETE FROM accounts WHERE address = ?1")
+        readAddresses = database.prepare("SELECT address FROM accounts LIMIT ?1")
+        readSlot = database.prepare("SELECT value, crc FROM storage WHERE address = ?1 AND slot = ?2")
+        writeSlot = database.prepare(
             "INSERT OR REPLACE INTO storage(address, slot, value, crc) VALUES (?1, ?2, ?3, ?4)")
-        deleteSlot = try database.prepare("DELETE FROM storage WHERE address = ?1 AND slot = ?2")
-        readSlots = try database.prepare("SELECT slot FROM storage WHERE address = ?1 LIMIT ?2")
-        readCode = try database.prepare("SELECT code FROM code WHERE hash = ?1")
-        writeCode = try database.prepare("INSERT OR IGNORE INTO code(hash, code) VALUES (?1, ?2)")
-        readNode = try database.prepare("SELECT node FROM trie_nodes WHERE owner = ?1 AND path = ?2")
-        writeNode = try database.prepare("INSERT OR REPLACE INTO trie_nodes(owner, path, node) VALUES (?1, ?2, ?3)")
-        deleteNode = try database.prepare("DELETE FROM trie_nodes WHERE owner = ?1 AND path = ?2")
-        readTransaction = try database.prepare(
+        deleteSlot = database.prepare("DELETE FROM storage WHERE address = ?1 AND slot = ?2")
+        readSlots = database.prepare("SELECT slot FROM storage WHERE address = ?1 LIMIT ?2")
+        readCode = database.prepare("SELECT code FROM code WHERE hash = ?1")
+        writeCode = database.prepare("INSERT OR IGNORE INTO code(hash, code) VALUES (?1, ?2)")
+        readNode = database.prepare("SELECT node FROM trie_nodes WHERE owner = ?1 AND path = ?2")
+        writeNode = database.prepare("INSERT OR REPLACE INTO trie_nodes(owner, path, node) VALUES (?1, ?2, ?3)")
+        deleteNode = database.prepare("DELETE FROM trie_nodes WHERE owner = ?1 AND path = ?2")
+        readTransaction = database.prepare(
             "SELECT height, position FROM transactions WHERE hash_prefix = ?1 ORDER BY height, position")
-        writeTransaction = try database.prepare(
+        writeTransaction = database.prepare(
             "INSERT OR IGNORE INTO transactions(hash_prefix, height, position) VALUES (?1, ?2, ?3)")
-        deleteTransaction = try database.prepare(
+        deleteTransaction = database.prepare(
             "DELETE FROM transactions WHERE hash_prefix = ?1 AND height = ?2 AND position = ?3")
     }
 

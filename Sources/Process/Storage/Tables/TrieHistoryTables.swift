@@ -20,29 +20,29 @@ final class TrieHistoryTables {
     private let writeCheckpoint, nextCheckpoint, lastCheckpoint: Statement
     private let forgetNodes, forgetCheckpoints, forgetRollbacks, writeRollback, readLead: Statement
 
-    init(_ database: Database) throws(StorageError) {
-        readRun = try database.prepare(
+    init(_ database: Database) {
+        readRun = database.prepare(
             "SELECT run FROM trie_history WHERE owner = ?1 AND path = ?2 ORDER BY height DESC LIMIT 1")
-        writeNode = try database.prepare(
+        writeNode = database.prepare(
             """
             INSERT OR REPLACE INTO trie_history(owner, path, height, head, tail, run, node)
             VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)
             """)
-        readNodes = try database.prepare(
+        readNodes = database.prepare(
             """
             SELECT head, tail, node FROM trie_history WHERE owner = ?1 AND path = ?2 AND height > ?3 ORDER BY height
             """)
-        writeCheckpoint = try database.prepare(
+        writeCheckpoint = database.prepare(
             "INSERT OR REPLACE INTO trie_checkpoints(height, root) VALUES (?1, ?2)")
-        nextCheckpoint = try database.prepare(
+        nextCheckpoint = database.prepare(
             "SELECT height, root, \(Self.lead) FROM trie_checkpoints WHERE height >= ?1 ORDER BY height LIMIT 1")
-        lastCheckpoint = try database.prepare(
+        lastCheckpoint = database.prepare(
             "SELECT height, root, \(Self.lead) FROM trie_checkpoints WHERE height <= ?1 ORDER BY height DESC LIMIT 1")
-        forgetNodes = try database.prepare("DELETE FROM trie_history WHERE owner = ?1 AND path = ?2 AND height > ?3")
-        forgetCheckpoints = try database.prepare("DELETE FROM trie_checkpoints WHERE height > ?1")
-        forgetRollbacks = try database.prepare("DELETE FROM rewinds WHERE height >= ?1")
-        writeRollback = try database.prepare("INSERT INTO rewinds(height, lead) VALUES (?1, ?2)")
-        readLead = try database.prepare("SELECT lead FROM rewinds WHERE height <= ?1 ORDER BY height DESC LIMIT 1")
+        forgetNodes = database.prepare("DELETE FROM trie_history WHERE owner = ?1 AND path = ?2 AND height > ?3")
+        forgetCheckpoints = database.prepare("DELETE FROM trie_checkpoints WHERE height > ?1")
+        forgetRollbacks = database.prepare("DELETE FROM rewinds WHERE height >= ?1")
+        writeRollback = database.prepare("INSERT INTO rewinds(height, lead) VALUES (?1, ?2)")
+        readLead = database.prepare("SELECT lead FROM rewinds WHERE height <= ?1 ORDER BY height DESC LIMIT 1")
     }
 
     /// How much higher the checkpoint of a row stands than its height says.

@@ -13,7 +13,7 @@ final class VoteTable {
     /// So many at once.
     static let evictedAtOnce = 256
 
-    private let insert, countVotes, readVotes, forget, forgetAbove, evict: Statement
+    private let insert, countOfValidator, countVotes, readVotes, forget, forgetAbove, evict: Statement
     /// How many rows there are at most; nil before the first look.
     private var count: Int?
 
@@ -21,21 +21,17 @@ final class VoteTable {
         height, validator, round, kind, block, prepared_round, content, justification, signature
         """
 
-    init(_ database: Database) throws(StorageError) {
-        insert = try database.prepare(
-            """
-            INSERT OR IGNORE INTO votes(\(Self.columns))
-            SELECT ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9
-            WHERE (SELECT count(*) FROM votes WHERE height = ?1 AND validator = ?2) < \(Self.votesPerValidatorMax)
-            RETURNING 1
-            """)
-        countVotes = try database.prepare("SELECT count(*) FROM votes")
-        readVotes = try database.prepare(
+    init(_ database: Database) {
+        insert = database.prepare(
+            "INSERT OR IGNORE INTO votes(\(Self.columns)) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)")
+        countOfValidator = database.prepare("SELECT count(*) FROM votes WHERE height = ?1 AND validator = ?2")
+        countVotes = database.prepare("SELECT count(*) FROM votes")
+        readVotes = database.prepare(
             "SELECT \(Self.columns) FROM votes ORDER BY height, validator, round, kind, signature LIMIT ?1")
-        forget = try database.prepare(
+        forget = database.prepare(
             "DELETE FROM votes WHERE height <= (SELECT max(height) FROM votes) - \(Self.heightsMax)")
-        forgetAbove = try database.prepare("DELETE FROM votes WHERE height > ?1")
-        evict = try database.prepare(
+        forgetAbove = database.prepare("DELETE FROM votes WHERE height > ?1")
+        evict = database.prepare(
             """
             DELETE FROM votes WHERE (height, validator, round, kind, signature) IN (
                 SELECT height, validator, round, kind, signature FROM votes
@@ -47,7 +43,6 @@ final class VoteTable {
     /// Forgets the votes about blocks above `height`.
     func forget(above height: Height) throws(StorageError) {
         try forgetAbove.bind(1, height).run()
-        count = nil
     }
 
     /// Keeps votes, and forgets what is beyond the bounds.
@@ -67,14 +62,18 @@ final class VoteTable {
         while try counted() > Self.votesMax { try evict.run() }
     }
 
+    /// False if the validator has too many votes at that height. A duplicate is ignored.
     private func insert(_ signed: SignedVote) throws(StorageError) -> Bool {
         let vote = signed.vote
+        let stored = try countOfValidator.bind(1, vote.height).bind(2, signed.validator).first { $0.int64(0) } ?? 0
+        guard stored < Self.votesPerValidatorMax else { return false }
         insert.bind(1, vote.height).bind(2, signed.validator).bind(3, vote.round).bind(4, vote.kind.name)
         insert.bind(5, vote.block).bind(9, signed.signature.bytes)
         if let round = vote.preparedRound { insert.bind(6, round) } else { insert.bindNull(6) }
         if let content = vote.content { insert.bind(7, content) } else { insert.bindNull(7) }
         if let justification = vote.justification { insert.bind(8, justification) } else { insert.bindNull(8) }
-        return try insert.first { (_) throws(StorageError) in true } ?? false
+        try insert.run()
+        return true
     }
 
     private func counted() throws(StorageError) -> Int {
