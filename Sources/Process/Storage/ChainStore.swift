@@ -53,9 +53,11 @@ public final class ChainStore {
     /// At most `pendingBlocksMax`, since they are written with the state.
     private var held: [SealedBlock] = []
     /// Whether certified blocks above the head may be stored.
-    private var mayFollow: Bool
+    private(set) var mayFollow: Bool
     /// The decisions that stand in the file, once somebody has asked for them.
     var knownEras: Eras?
+    /// The result of `councils(since:)`, until a block changes it.
+    var knownCouncils: ProvenCouncils?
 
     /// Opens what `ChainStore.open` has checked.
     init(opened: OpenedChain) {
@@ -135,6 +137,7 @@ public final class ChainStore {
                 if mayFollow { try tables.reports.forgetFollowed(through: block.block.number) }
             }
         }
+        if mayFollow || blocks.contains(where: { $0.block.extension.nextCouncil != nil }) { knownCouncils = nil }
         held = []
         state.recent.hide(above: .max)
     }
@@ -167,8 +170,6 @@ public final class ChainStore {
     ) throws(StorageError) {
         try state.rewind(to: height, with: writeMore)
     }
-
-    func flushState(isMoreComing: Bool) throws(StorageError) { try state.flush(isMoreComing: isMoreComing) }
 
     /// This block is the last one again.
     func went(backTo block: ChainHead) {
@@ -241,6 +242,6 @@ public final class ChainStore {
                 foundParent: block.block.header.parentHash)
         }
         try database.transaction { () throws(StorageError) in try tables.reports.insertFollowed(block) }
-        mayFollow = true
+        (mayFollow, knownCouncils) = (true, nil)
     }
 }

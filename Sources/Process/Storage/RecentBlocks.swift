@@ -48,6 +48,14 @@ final class RecentBlock: Sendable {
             + changes.code.reduce(0) { $0 + $1.code.count } + 16 * transactions.count
     }
 
+    /// Calls `visit` for each trie node that the block wrote or, with nil, removed.
+    func forEachNode(_ visit: (TrieKey, Bytes?) -> Void) {
+        for (path, rlp) in accountTrie.nodes { visit(TrieKey(nil, path), rlp) }
+        for trie in storageTries {
+            for (path, rlp) in trie.update.nodes { visit(TrieKey(trie.owner, path), rlp) }
+        }
+    }
+
     func change(of address: Address) -> StateChanges.AccountChange? {
         let index = changes.accounts.firstIndex(notBelow: { $0.address < address })
         guard index < changes.accounts.count, changes.accounts[index].address == address else { return nil }
@@ -114,6 +122,8 @@ final class RecentBlocks: Sendable {
 
     var all: [RecentBlock] { content.withLock { $0.blocks } }
 
+    var count: Int { content.withLock { $0.blocks.count } }
+
     /// Those that readers may know of.
     var shown: [RecentBlock] {
         let (blocks, last) = content.withLock { ($0.blocks, $0.shownMax) }
@@ -128,11 +138,11 @@ final class RecentBlocks: Sendable {
     /// How often the chain has gone back: a list from before says nothing of a file from after.
     var rollbackCount: Int { content.withLock { $0.rollbackCount } }
 
-    /// To be called before the file goes back.
-    func rewind(to height: Height) {
+    /// Replaces the list. Call it before the file is rolled back, and again if that fails.
+    func replace(by blocks: [RecentBlock], stateHeight: Height) {
         content.withLock {
-            $0.blocks = []
-            $0.stateHeight = height
+            $0.blocks = blocks
+            $0.stateHeight = stateHeight
             $0.rollbackCount += 1
         }
     }
@@ -147,6 +157,14 @@ final class RecentBlocks: Sendable {
     /// To be called when the state tables have them: a reader that took the list before reads both, and both agree.
     func remove(through height: Height) {
         content.withLock { $0.blocks.removeAll { $0.height <= height } }
+    }
+}
+
+extension [RecentBlock] {
+    /// What `find` returns for the newest block for which it returns something.
+    func newest<Value>(_ find: (RecentBlock) -> Value?) -> Value? {
+        for block in reversed() { if let value = find(block) { return value } }
+        return nil
     }
 }
 

@@ -12,6 +12,8 @@ final class StateStore {
     /// The block whose state is in the file.
     private(set) var flushedHeight: Height
     private(set) var root: Hash32
+    /// The state root at `flushedHeight`.
+    private var flushedRoot: Hash32
 
     let database: Database
     let tables: Tables
@@ -48,7 +50,7 @@ final class StateStore {
     /// The state after block `height`, which is in the file.
     init(_ database: Database, _ tables: Tables, height: Height, root: Hash32, lead: Height) {
         (self.database, self.tables, self.lead) = (database, tables, lead)
-        (self.height, flushedHeight, self.root) = (height, height, root)
+        (self.height, flushedHeight, self.root, flushedRoot) = (height, height, root, root)
         recent = RecentBlocks(above: height)
         accounts = WriteBehind(cleanCostMax: ChainStore.cachedAccountsMax)
         slots = WriteBehind(cleanCostMax: ChainStore.cachedSlotsMax)
@@ -106,19 +108,16 @@ final class StateStore {
         for change in block.changes.storage {
             slots.change(StorageKey(address: change.address, slot: change.slot), to: change.after)
         }
-        for (path, rlp) in block.accountTrie.nodes { nodes.change(TrieKey(nil, path), to: rlp) }
-        for trie in block.storageTries {
-            for (path, rlp) in trie.update.nodes { nodes.change(TrieKey(trie.owner, path), to: rlp) }
-        }
+        block.forEachNode { nodes.change($0, to: $1) }
         (height, root) = (block.lastHeight, block.stateRoot)
         recent.add(block)
         recentBytes += block.byteCount
         pendingTransactionCount += block.transactions.count
     }
 
-    /// Whether so much waits that it should be written: so many blocks, or `ChainStore.pendingBytesMax`.
+    /// Whether so much waits that it should be written: so many sealed blocks, or `ChainStore.pendingBytesMax`.
     func isFlushDue(after blocksMax: Int) -> Bool {
-        height - flushedHeight >= UInt64(blocksMax) || pendingBytes >= ChainStore.pendingBytesMax
+        recent.count >= blocksMax || pendingBytes >= ChainStore.pendingBytesMax
     }
 
     /// About how much memory the unwritten state takes: each block's changes, for readers, and the latest of each key.
@@ -144,7 +143,7 @@ final class StateStore {
             try tables.meta.set(.stateRoot, root.hex)
             try tables.trieHistory.writeCheckpoint(at: height, root: root)
         }
-        flushedHeight = height
+        (flushedHeight, flushedRoot) = (height, root)
         accounts.settle()
         slots.settle()
         nodes.settle()
@@ -190,28 +189,63 @@ final class StateStore {
 
     // MARK: Going back
 
-    /// Makes the state what it was after block `target`. Costs as much as the blocks above have changed.
+    /// Makes the state what it was after block `target`, in one transaction. The cost depends only on what the blocks above
+    /// have changed. Their unflushed state is dropped from memory and never written.
     ///
-    /// - Precondition: Everything is written.
     /// - Parameter writeMore: Writes what must be there with it or not at all.
     func rewind(to target: Height, with writeMore: () throws(StorageError) -> Void) throws(StorageError) {
-        precondition(flushedHeight == height && target <= height, "goes back from a written state")
         guard target < height else { return try database.transaction(writeMore) }
-        let view = view(upTo: height)
-        let latest = TrieHistoryTables.Checkpoint(height: height, root: root, moment: height + lead)
-        let tries = try Undo(view: view, checkpoint: latest, height: target).tries(changesMax: .max - 1)
-        let (accounts, slots) = (
-            try tables.history.accountsChanged(above: target, through: height, countMax: .max),
-            try tables.history.slotsChanged(above: target, through: height, countMax: .max)
-        )
+        let blocks = recent.all
+        let kept = Array(blocks.prefix { $0.height <= target })
+        // A reader that took the list before this, and opens the file after it, starts again.
+        recent.replace(by: kept, stateHeight: target)
+        do throws(StorageError) {
+            if target < flushedHeight {
+                try rewindFile(to: target, with: writeMore)
+            } else {
+                try database.transaction(writeMore)
+            }
+        } catch {
+            recent.replace(by: blocks, stateHeight: height)
+            throw error
+        }
+        for block in blocks[kept.count...] { drop(block, keeping: kept) }
+        (height, root) = (target, kept.last?.stateRoot ?? flushedRoot)
+    }
+
+    /// Removes an unflushed block's changes from the pending values.
+    private func drop(_ block: RecentBlock, keeping kept: [RecentBlock]) {
+        for change in block.changes.accounts {
+            accounts.revert(change.address, to: kept.newest { $0.change(of: change.address) }.map(\.after))
+        }
+        for change in block.changes.storage {
+            let earlier = kept.newest { $0.change(of: change.address, change.slot) }
+            slots.revert(StorageKey(address: change.address, slot: change.slot), to: earlier?.after)
+        }
+        block.forEachNode { key, _ in nodes.revert(key, to: kept.newest { $0.node(key) }) }
+        recentBytes -= block.byteCount
+        pendingTransactionCount -= block.transactions.count
+    }
+
+    /// Undoes the flushed blocks above `target`.
+    private func rewindFile(to target: Height, with writeMore: () throws(StorageError) -> Void) throws(StorageError) {
+        let view = StoreView(tables: tables, recent: [], flushedHeight: flushedHeight)
+        let latest = TrieHistoryTables.Checkpoint(
+            height: flushedHeight, root: flushedRoot, moment: flushedHeight + lead)
         let newLead = latest.moment + 1 - target
-        // Who has read the list of recent blocks before, and the file after this, is told to read both again.
-        recent.rewind(to: target)
-        try database.transaction { () throws(StorageError) in
-            for address in accounts { try tables.state.write(view.account(address, at: target), at: address) }
-            for (address, slot) in slots {
+        flushedRoot = try database.transaction { () throws(StorageError) in
+            let tries = try Undo(view: view, checkpoint: latest, height: target).tries(changesMax: .max - 1)
+            for address in try tables.history.accountsChanged(above: target, through: flushedHeight, countMax: .max) {
+                accounts.invalidate(address)
+                try tables.state.write(view.account(address, at: target), at: address)
+            }
+            for (address, slot) in try tables.history.slotsChanged(
+                above: target, through: flushedHeight, countMax: .max)
+            {
+                slots.invalidate(StorageKey(address: address, slot: slot))
                 try tables.state.write(view.storage(address, slot, at: target), at: address, slot)
             }
+            for key in tries.nodes.keys { nodes.invalidate(key) }
             try rollBackTries(tries.nodes, to: target, at: newLead + target)
             try tables.history.forget(above: target)
             try tables.trieHistory.rewind(to: target, lead: newLead)
@@ -219,12 +253,9 @@ final class StateStore {
             try tables.meta.set(.stateHeight, target)
             try tables.meta.set(.stateRoot, tries.root.hex)
             try writeMore()
+            return tries.root
         }
-        (height, flushedHeight, root, lead) = (target, target, tries.root, newLead)
-        self.accounts.trim()
-        self.slots.trim()
-        nodes.trim()
-        try database.checkpoint()
+        (flushedHeight, lead) = (target, newLead)
     }
 
     /// Puts the earlier nodes back, and keeps of their versions only what checkpoints up to `target` are told by.

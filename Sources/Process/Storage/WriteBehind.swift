@@ -59,10 +59,15 @@ struct WriteBehind<Key: Hashable, Value> {
         pendingCost = 0
     }
 
-    /// Forgets everything that the file has. What is pending stays.
-    mutating func trim() {
-        young = [:]
-        old = [:]
-        youngCost = 0
+    /// Replaces a pending value after a rollback. Nil means that the file's value is current again.
+    mutating func revert(_ key: Key, to value: Value?) {
+        if let value { return change(key, to: value) }
+        if let dropped = pending.removeValue(forKey: key) { pendingCost -= cost(dropped) }
+    }
+
+    /// Drops the cached value of a key whose row was rewritten.
+    mutating func invalidate(_ key: Key) {
+        old.removeValue(forKey: key)
+        if let dropped = young.removeValue(forKey: key) { youngCost -= cost(dropped) }
     }
 }

@@ -96,6 +96,71 @@ struct `A chain that goes on from a block of its past` {
         try tries.expectProofs(store, chain, at: [0, 7, 20])
     }
 
+    @Test func `drops unflushed state without writing it`() throws {
+        var chain = try TestChain(seed: 9)
+        var eras = Eras(chain.genesis.identity)
+        let store = try tries.open(chain)
+        for _ in 0..<4 { try store.append(chain.grow(transfers: 3)) }
+        for height in [4, 2, 2, 3, 0] as [Height] {
+            for _ in 0..<3 { try store.append(chain.grow(transfers: 3)) }
+            _ = try rollBack(store, &chain, to: height, &eras)
+            #expect(store.flushedHeight == 0 && store.ledger.stateRoot == chain.ledger.stateRoot)
+            for address in chain.addresses {
+                #expect(try store.ledger.account(address) == chain.ledger.account(address))
+            }
+            #expect(try store.view.eras(of: chain.genesis.identity) == eras)
+            #expect(try store.councils(since: chain.genesis) == store.view.councils(since: chain.genesis, eras))
+        }
+        #expect(try store.database.text("SELECT count(*) FROM account_history") == "0")
+        try store.append(chain.grow(transfers: 3))
+        try store.flush()
+        try tries.expectProofs(store, chain, at: 0...1)
+    }
+
+    @Test(arguments: [2, 5] as [Height])
+    func `keeps the old chain if the rollback cannot be written`(target: Height) throws {
+        var chain = try TestChain(seed: 10)
+        var eras = Eras(chain.genesis.identity)
+        let store = try tries.open(chain)
+        for height in 1...8 {
+            try store.append(chain.grow(transfers: 2))
+            if height == 4 { try store.flush() }
+        }
+        try store.database.execute("CREATE TRIGGER refuse BEFORE INSERT ON eras BEGIN SELECT RAISE(ABORT, 'no'); END")
+        eras.begin(decision(1, chain, from: target, after: eras))
+        #expect(throws: StorageError.self) { try store.rollBack(by: eras) }
+        #expect(try store.reader().read { $0.headHeight } == 8)
+        try tries.expectProofs(store, chain, at: 0...8)
+        try store.database.execute("DROP TRIGGER refuse")
+        #expect(try store.rollBack(by: eras).blocks.count == 8 - Int(target))
+        try chain.rollBack(to: target)
+        for address in chain.addresses { #expect(try store.ledger.account(address) == chain.ledger.account(address)) }
+    }
+
+    @Test func `never shows a reader the blocks of one era with the state of another`() async throws {
+        var chain = try TestChain(seed: 11)
+        var eras = Eras(chain.genesis.identity)
+        let store = try tries.open(chain)
+        let reader = try store.reader()
+        let reading = Task.detached {
+            repeat {
+                // A proof checks each trie node against the state root in the head's header.
+                try reader.read { (view) throws(StorageError) in
+                    let proof = try view.proof(of: TestChain.contract, slots: [], at: view.headHeight)
+                    #expect(try keccak256(proof.nodes[0]) == view.header(at: view.headHeight)?.stateRoot)
+                }
+                await Task.yield()
+            } while !Task.isCancelled
+        }
+        for round in 0..<60 {
+            for _ in 0..<2 { try store.append(chain.grow(transfers: 1)) }
+            if round % 5 == 0 { try store.flush() }
+            _ = try rollBack(store, &chain, to: chain.head.number - 1 - Height(round % 2), &eras)
+        }
+        reading.cancel()
+        try await reading.value
+    }
+
     @Test func `leaves a node that is behind as it is`() throws {
         var (chain, ahead) = (try TestChain(seed: 4), try TestChain(seed: 4))
         let store = try tries.open(chain)
