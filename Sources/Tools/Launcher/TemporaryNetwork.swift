@@ -48,6 +48,9 @@ package struct TemporaryNetwork: Sendable {
         TemporaryDirectories.add(folder.path)
     }
 
+    /// For a command that starts the nodes, so that they skip disk syncs.
+    package var environment: [String: String] { TemporaryDirectories.environment(for: folder.path) }
+
     /// The manifest with what the origin of its fork says.
     package func pin(_ manifest: TestnetManifest) async throws(TestnetError) -> TestnetManifest {
         guard manifest.fork != nil else { return manifest }
@@ -99,7 +102,6 @@ package struct TemporaryNetwork: Sendable {
 
     /// Ends the nodes and deletes the directory, unless it is gone already.
     package func remove() async throws(TestnetError) {
-        TemporaryDirectories.remove(folder.path)
         guard System.exists(folder.path) else {
             try await folder.endStrays { _ in }
             return
