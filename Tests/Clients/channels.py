@@ -212,7 +212,7 @@ def api_is_described_and_guarded(channels):
         expect(set(schema["required"]) <= set(value) <= set(schema["properties"]), f"{name} is not as described: {value}")
     good = json.dumps({"target": "hub2", "amount": "5"})
     for code, body, headers in [
-            (403, good, {"Origin": "https://example.org"}), (403, good, {"Host": "example.org"}), (400, "{", {}),
+            (415, good, {"Origin": "https://example.org"}), (403, good, {"Host": "example.org"}), (400, "{", {}),
             (400, '{"target": "hub2", "amount": "0"}', {}), (400, '{"target": "hub2", "ammount": "5"}', {}),
             (400, '{"invoice": "klay:0x12"}', {}), (413, " " * 20_000, {})]:
         connection = http.client.HTTPConnection(url.removeprefix("http://"), timeout=60)

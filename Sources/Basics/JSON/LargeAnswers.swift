@@ -27,7 +27,7 @@ package final class LargeAnswers: Sendable {
     }
 
     /// Nil if all places are taken.
-    func enter() -> Place? {
+    package func enter() -> Place? {
         let isFree = taken.withLock { taken in
             guard taken < placesMax else { return false }
             taken += 1

@@ -5,6 +5,7 @@ import JSON
 import NIOHTTP1
 import Platform
 import Primitives
+import RPCServer
 import ServiceHost
 
 /// Handles the requests to a channel node's HTTP API, and publishes its events.

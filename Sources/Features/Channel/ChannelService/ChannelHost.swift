@@ -10,6 +10,7 @@ import NIOPosix
 package import Network
 import OffChain
 package import Primitives
+import RPCServer
 package import ServiceHost
 import Waiting
 
@@ -70,7 +71,7 @@ package actor ChannelHost {
             try await host.listen(on: $0, domain: domain)
         }
         let (server, api) = try await listening(on: earlier?.api.port) {
-            try await ServiceHTTPHandler.listen(
+            try await RPCServer.serving(
                 on: $0, loop: host.loop, bodyBytesMax: bodyBytesMax, follower: host.follower
             ) {
                 request, responder in
@@ -88,7 +89,7 @@ package actor ChannelHost {
             group.cancelAll()
         }
         await network.shutdown()
-        try await server.close()
+        await server.stop()
         if let failure = await host.failure { throw ChainError.failed("\(folder.name) has stopped", reason: failure) }
     }
 

@@ -10,6 +10,7 @@ import NIOPosix
 import OffChain
 import PlasmaAgents
 import Primitives
+import RPCServer
 package import ServiceHost
 import Synchronization
 
@@ -84,7 +85,7 @@ package final class PlasmaHost: Sendable {
         ]
         let host = PlasmaHost(folder, chain, identity, log)
         let (server, api) = try await listening(on: try folder.endpoints()?.api.port) {
-            try await ServiceHTTPHandler.listen(
+            try await RPCServer.serving(
                 on: $0, loop: MultiThreadedEventLoopGroup.singleton.next(), bodyBytesMax: bodyBytesMax,
                 follower: host.follower, serve: host.accept)
         }
@@ -99,7 +100,7 @@ package final class PlasmaHost: Sendable {
             try await host.serve(
                 WalletRole(try PlasmaWallet(key: key, contract: contract, records: records), in: folder, log: log))
         }
-        try await server.close()
+        await server.stop()
     }
 
     /// Queues each step among the requests, and waits for its outcome.

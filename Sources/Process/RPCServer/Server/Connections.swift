@@ -68,6 +68,26 @@ final class Connections {
 
     func leaveWorkers() { waiting -= 1 }
 
+    /// Gives a request to the handler, which may hold it for longer than the client stays. False if there is no room.
+    func pass(
+        _ request: ClientRequest, to handler: RequestHandler, from channel: any Channel,
+        then finish: @escaping (HTTPAnswer) -> Void
+    ) -> Bool {
+        let count: Int = request.body.count
+        guard waiting < limits.requestsWaitingMax, reserve(count) else { return false }
+        waiting += 1
+        handler.serve(
+            request,
+            ClientResponder(channel) { answer in
+                self.waiting -= 1
+                self.release(count)
+                finish(answer)
+            })
+        return true
+    }
+
+    subscript(socket number: UInt64) -> WebSocketHandler? { sockets[number] }
+
     /// Ends what has waited too long. Called about once a second.
     func sweep(at now: NIODeadline) {
         for handler in Array(handlers.values) { handler.checkDeadline(at: now) }

@@ -2,20 +2,20 @@ import NIOHTTP1
 
 /// Which names and origins may talk to the server: what keeps a web page that somebody visits from
 /// reaching a node on the same machine.
-package struct HTTPAccess: Sendable {
+struct HTTPAccess: Sendable {
     /// Host names beyond localhost and IP addresses; "*" allows every name.
     let hostNames: [String]
     /// Origins beyond those on loopback; "*" allows every origin.
     let origins: [String]
 
-    package init(hostNames: [String], origins: [String]) {
+    init(hostNames: [String], origins: [String]) {
         self.hostNames = hostNames.map { $0.lowercased() }
         self.origins = origins.map { $0.lowercased() }
     }
 
     /// Whether the Host header names us. A page that rebinds its own DNS name to 127.0.0.1 still sends
     /// that name; an IP address or "localhost" cannot be rebound. No Host at all is no browser.
-    package func allows(host: String?) -> Bool {
+    func allows(host: String?) -> Bool {
         guard let host, !host.isEmpty else { return true }
         guard let name = hostName(host.lowercased()) else { return false }
         return isLocal(name) || isAddress(name) || hostNames.contains(name) || hostNames.contains("*")
@@ -25,7 +25,7 @@ package struct HTTPAccess: Sendable {
     ///
     /// The page that nodes serve is one, wherever they are reached, and it asks the other nodes of that machine as
     /// well. Only "*" makes a name ours that a stranger may have given to this machine.
-    package func allows(origin: String, at host: String?) -> Bool {
+    func allows(origin: String, at host: String?) -> Bool {
         if allows(origin: origin) { return true }
         guard let own = host.flatMap({ hostName($0.lowercased()) }), isAddress(own) || hostNames.contains(own) else {
             return false

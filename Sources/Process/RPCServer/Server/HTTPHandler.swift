@@ -24,6 +24,8 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         case shakingHands(HTTPRequestHead)
         /// A worker has the request with that number.
         case working(HTTPRequestHead, request: Int, Task<Void, Never>)
+        /// The server's handler has the request, or streams its response.
+        case passedOn
         /// The last answer is written; what the client still sends is thrown away until it closes its end.
         case closed
     }
@@ -132,7 +134,7 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
             if received > service.limits.discardedBytesMax { return finish(head, answer.closing) }
             state = .discarding(head, answer, received: received)
         case .asking(let head, _): refuse(head, service.tooLarge, received: part.readableBytes)
-        case .idle, .shakingHands, .working, .closed: break
+        case .idle, .shakingHands, .working, .passedOn, .closed: break
         }
     }
 
@@ -152,7 +154,7 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         case .asking(let head, let report):
             work(head) { [service] in await service.reporter.answer(report, host: head.headers.first(name: "host")) }
         case .discarding(let head, let answer, _): finish(head, answer)
-        case .idle, .shakingHands, .working, .closed: break
+        case .idle, .shakingHands, .working, .passedOn, .closed: break
         }
     }
 
@@ -163,6 +165,7 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     private func answer(_ head: HTTPRequestHead, _ body: ByteBuffer) {
         let bytes = Bytes(buffer: body)
+        guard service.handler == nil else { return passOn(bytes, with: head) { self.send($0, to: head) } }
         var request: JSONValue?
         if bytes.count <= service.limits.inlineBodyBytesMax {
             switch service.begin(bytes, from: caller) {
@@ -172,6 +175,22 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         }
         work(head) { [service, caller, request] in
             .json(await service.answer(bytes, parsed: request, from: caller))
+        }
+    }
+
+    /// Gives a request to the server's handler. `respond` is called unless the connection has ended.
+    func passOn(_ body: Bytes, with head: HTTPRequestHead, respond: @escaping (HTTPAnswer) -> Void) {
+        guard let context, let handler = service.handler else { return }
+        releaseBody()
+        state = .passedOn
+        let finish: (HTTPAnswer) -> Void = { [self] answer in
+            guard case .passedOn = state else { return }
+            (state, deadline) = (.idle, .now() + service.limits.idleTimeout)
+            respond(answer)
+        }
+        let request: ClientRequest = ClientRequest(head: head, body: body, caller: caller)
+        if !connections.pass(request, to: handler, from: context.channel, then: finish) {
+            finish(service.formatted(service.busy))
         }
     }
 
@@ -212,12 +231,15 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
     /// A worker's answer has come, unless it comes too late.
     private func worked(_ number: Int, _ answer: HTTPAnswer) {
         guard case .working(let head, number, _) = state else { return }
-        finish(head, answer)
+        send(answer, to: head)
     }
 
     // MARK: Answers
 
-    private func finish(_ head: HTTPRequestHead, _ answer: HTTPAnswer) {
+    /// Sends the server's own response.
+    private func finish(_ head: HTTPRequestHead, _ answer: HTTPAnswer) { send(service.formatted(answer), to: head) }
+
+    func send(_ answer: HTTPAnswer, to head: HTTPRequestHead) {
         guard let context else { return }
         releaseBody()
         let closes = answer.closes || !head.isKeepAlive
@@ -226,14 +248,26 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
         if answer.place != nil { deadline = deadline + service.limits.timeToRead(answer.body.readableBytes) }
         let response = service.responseHead(to: head, answer, closes: closes)
         context.write(Self.wrapOutboundOut(.head(response)), promise: nil)
-        if answer.body.readableBytes > 0, head.method != .HEAD {
-            context.write(Self.wrapOutboundOut(.body(.byteBuffer(answer.body))), promise: nil)
-        }
-        guard closes || answer.place != nil else {
-            return context.writeAndFlush(Self.wrapOutboundOut(.end(nil)), promise: nil)
+        if answer.contentType == HTTPAnswer.streamType {
+            let backlogMax: Int = service.limits.webSocketBacklogBytesMax
+            _ = context.channel.setOption(.writeBufferWaterMark, value: .init(low: backlogMax / 2, high: backlogMax))
+            state = .passedOn
+            return context.flush()
         }
         let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
-        context.writeAndFlush(Self.wrapOutboundOut(.end(nil))).whenComplete { [place = answer.place] _ in
+        let body: ByteBuffer =
+            answer.truncatedLength.flatMap { answer.body.getSlice(at: answer.body.readerIndex, length: $0) }
+            ?? answer.body
+        let part: NIOAny = Self.wrapOutboundOut(.body(.byteBuffer(head.method == .HEAD ? ByteBuffer() : body)))
+        guard closes || answer.place != nil || answer.truncatedLength != nil || !context.channel.isWritable else {
+            if body.readableBytes > 0 { context.write(part, promise: nil) }
+            return context.writeAndFlush(Self.wrapOutboundOut(.end(nil)), promise: nil)
+        }
+        // The end lets the next request in, so a client that does not read its responses is not read either.
+        context.writeAndFlush(part).whenComplete {
+            [place = answer.place, isTruncated = answer.truncatedLength != nil] _ in
+            guard !isTruncated else { return bound.value.close() }
+            bound.value.context?.writeAndFlush(Self.wrapOutboundOut(.end(nil)), promise: nil)
             // Until here the client has not read it, or is gone.
             withExtendedLifetime(place) {}
             if closes { bound.value.closeOutput() }
@@ -255,6 +289,7 @@ final class HTTPHandler: ChannelInboundHandler, RemovableChannelHandler {
             task.cancel()
             finish(head, head.method == .POST ? service.timedOut : service.silent)
         case .idle, .receiving, .asking, .shakingHands, .discarding, .closed: close()
+        case .passedOn: break
         }
     }
 

@@ -1,10 +1,10 @@
-package import NIOCore
-package import NIOHTTP1
-package import NIOWebSocket
+import NIOCore
+import NIOHTTP1
+import NIOWebSocket
 
 /// What speaks HTTP/1.1 on one connection before its `HTTPHandler`, and what becomes of it where a client offers to
 /// speak something else. Lives on the connection's event loop.
-package final class HTTPPipeline {
+final class HTTPPipeline {
     private typealias Decoder = ByteToMessageHandler<HTTPRequestDecoder>
 
     private let limits: NIOHTTPDecoderLimitConfiguration
@@ -14,7 +14,7 @@ package final class HTTPPipeline {
     private let validator = NIOHTTPResponseHeadersValidator()
     private var decoder: Decoder
 
-    package init(limits: NIOHTTPDecoderLimitConfiguration, upgrader: NIOWebSocketServerUpgrader) {
+    init(limits: NIOHTTPDecoderLimitConfiguration, upgrader: NIOWebSocketServerUpgrader) {
         (self.limits, self.upgrader) = (limits, upgrader)
         decoder = Self.decoder(limits)
     }
@@ -23,13 +23,13 @@ package final class HTTPPipeline {
         ByteToMessageHandler(HTTPRequestDecoder(leftOverBytesStrategy: .forwardBytes, limitConfiguration: limits))
     }
 
-    package func join(_ pipeline: ChannelPipeline.SynchronousOperations) throws {
+    func join(_ pipeline: ChannelPipeline.SynchronousOperations) throws {
         try pipeline.addHandlers([encoder, decoder, queue, validator])
     }
 
     /// Whether the decoder stops behind `head`, since what follows may be another protocol: HTTP/2 after Java's
     /// "Upgrade: h2c", or a tunnel.
-    package static func isLast(_ head: HTTPRequestHead) -> Bool {
+    static func isLast(_ head: HTTPRequestHead) -> Bool {
         if head.method == .CONNECT { return true }
         return head.headers.contains(name: "upgrade")
             && head.headers[canonicalForm: "connection"].contains { $0.lowercased() == "upgrade" }
@@ -38,7 +38,7 @@ package final class HTTPPipeline {
     /// The offer is not taken, and HTTP goes on (RFC 9110, 7.8): a new decoder begins with what the last one has left.
     ///
     /// - Precondition: The request after which the decoder stops has come to its end.
-    package func goOn(_ pipeline: ChannelPipeline.SynchronousOperations) {
+    func goOn(_ pipeline: ChannelPipeline.SynchronousOperations) {
         let next = Self.decoder(limits)
         // Only a pipeline that is no more takes no handler.
         guard (try? pipeline.addHandler(next, position: .after(decoder))) != nil else { return }
@@ -49,7 +49,7 @@ package final class HTTPPipeline {
     /// Answers a handshake, and gives the connection to WebSocket in place of `handler`.
     ///
     /// - Parameter failed: Called where the handshake is none after all; HTTP goes on.
-    package func upgrade(
+    func upgrade(
         after head: HTTPRequestHead, _ context: ChannelHandlerContext, inPlaceOf handler: any RemovableChannelHandler,
         failed: @escaping () -> Void
     ) {

@@ -1,18 +1,23 @@
-import JSON
-import NIOCore
-import NIOHTTP1
+package import JSON
+package import NIOCore
+package import NIOHTTP1
 import Primitives
 import Synchronization
 
 /// What goes back over HTTP: status, body, and whether the connection ends with it.
-struct HTTPAnswer: Sendable {
+package struct HTTPAnswer: Sendable {
     let status: HTTPResponseStatus
-    let contentType: String
+    package var contentType: String
     var body: ByteBuffer
     var closes = false
-    var headers: [(String, String)] = []
+    package var headers: [(String, String)] = []
     /// Of an answer larger than usual.
-    var place: LargeAnswers.Place?
+    package var place: LargeAnswers.Place?
+    /// For an injected fault: the connection closes after so many bytes of the body.
+    package var truncatedLength: Int?
+
+    /// A response of this type has no end.
+    static let streamType: String = "text/event-stream"
 
     static func json(_ answer: Answer) -> HTTPAnswer {
         var json = HTTPAnswer.json(.ok, answer.body)
@@ -20,11 +25,11 @@ struct HTTPAnswer: Sendable {
         return json
     }
 
-    static func json(_ status: HTTPResponseStatus, _ body: ByteBuffer) -> HTTPAnswer {
+    package static func json(_ status: HTTPResponseStatus, _ body: ByteBuffer) -> HTTPAnswer {
         HTTPAnswer(status: status, contentType: "application/json", body: body)
     }
 
-    static func text(_ status: HTTPResponseStatus, _ text: String) -> HTTPAnswer {
+    package static func text(_ status: HTTPResponseStatus, _ text: String) -> HTTPAnswer {
         HTTPAnswer(status: status, contentType: "text/plain; charset=utf-8", body: ByteBuffer(string: text + "\n"))
     }
 
@@ -40,15 +45,18 @@ struct HTTPAnswer: Sendable {
 final class HTTPService: Sendable {
     let access: HTTPAccess
     let limits: RPCLimits
-    let workers: Workers
+    /// A server has either these, or a handler.
+    let workers: Workers?
+    let handler: RequestHandler?
     /// Replaced when the chain behind the server is.
     let current: Mutex<Reporter>
 
     var reporter: Reporter { current.withLock { $0 } }
     var dispatcher: Dispatcher { current.withLock { $0.dispatcher } }
 
-    init(access: HTTPAccess, limits: RPCLimits, workers: Workers, reporter: Reporter) {
-        (self.access, self.limits, self.workers) = (access, limits, workers)
+    init(access: HTTPAccess, limits: RPCLimits, handler: RequestHandler?, reporter: Reporter) {
+        (self.access, self.limits, self.handler) = (access, limits, handler)
+        workers = handler == nil ? Workers(threads: limits.workerThreads) : nil
         current = Mutex(reporter)
     }
 
@@ -138,12 +146,20 @@ final class HTTPService: Sendable {
         var headers = HTTPHeaders()
         if answer.status != .noContent {
             headers.add(name: "content-type", value: answer.contentType)
+        }
+        if answer.status != .noContent, answer.contentType != HTTPAnswer.streamType {
             headers.add(name: "content-length", value: String(answer.body.readableBytes))
+        }
+        if handler?.isREST == true {
+            headers.add(contentsOf: [("cache-control", "no-store"), ("x-content-type-options", "nosniff")])
         }
         if let origin = request.headers.first(name: "origin") {
             headers.add(name: "vary", value: "origin")
             if access.allows(origin: origin, at: request.headers.first(name: "host")) {
                 headers.add(name: "access-control-allow-origin", value: origin)
+                if answer.status.code >= 400 {
+                    headers.add(name: "access-control-expose-headers", value: "retry-after")
+                }
             }
         }
         for (name, value) in answer.headers { headers.add(name: name, value: value) }

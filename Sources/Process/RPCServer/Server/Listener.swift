@@ -1,5 +1,5 @@
 import NIOCore
-package import NIOHTTP1
+import NIOHTTP1
 import NIOPosix
 import NIOWebSocket
 
@@ -8,7 +8,7 @@ struct Listener {
     /// Connections that the system holds until they are taken in.
     private static let queuedMax: Int32 = 256
 
-    let group: MultiThreadedEventLoopGroup
+    let loop: any EventLoop
     let service: HTTPService
     let connections: NIOLoopBound<Connections>
     let subscriptions: any SubscriptionRegistry
@@ -83,14 +83,14 @@ struct Listener {
     }
 
     private func bootstrap(_ configure: @escaping @Sendable (any Channel) throws -> Void) -> ServerBootstrap {
-        ServerBootstrap(group: group)
+        ServerBootstrap(group: loop)
             .serverChannelOption(.backlog, value: Self.queuedMax)
             .childChannelInitializer { channel in channel.eventLoop.makeCompletedFuture { try configure(channel) } }
     }
 }
 
 extension RPCLimits {
-    package var decoding: NIOHTTPDecoderLimitConfiguration {
+    fileprivate var decoding: NIOHTTPDecoderLimitConfiguration {
         var decoder = NIOHTTPDecoderLimitConfiguration()
         decoder.maxHeaderFieldSize = headerBytesMax
         decoder.maxHeaderListSize = headerBytesMax
@@ -100,7 +100,7 @@ extension RPCLimits {
 }
 
 /// The cause of a failed bind, without the name of the NIO function or error case.
-package func listenFailure(_ error: any Error) -> String {
+private func listenFailure(_ error: any Error) -> String {
     switch error {
     case let error as IOError:
         // NIO's format is "<reason>: <strerror>) (errno: <code>)".

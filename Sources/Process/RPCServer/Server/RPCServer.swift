@@ -42,53 +42,57 @@ public final class RPCServer: Sendable {
     /// The port besides that is known for WebSocket, if there is one.
     public let webSocketPort: Int?
 
-    private let group: MultiThreadedEventLoopGroup
+    /// Nil if the server runs on the loop of its handler.
+    private let group: MultiThreadedEventLoopGroup?
     private let listeners: [any Channel]
     private let service: HTTPService
-    private let connections: NIOLoopBound<Connections>
     private let feed: Mutex<(any NotificationSource)?>
     package let subscriptions: any SubscriptionRegistry
+    package let sink: NotificationSink
     private let sweeping: RepeatedTask
 
     private init(
-        group: MultiThreadedEventLoopGroup, http: any Channel, webSocket: (any Channel)?, others: [any Channel],
-        listener: Listener, feed: any NotificationSource
+        group: MultiThreadedEventLoopGroup?, http: any Channel, webSocket: (any Channel)?, others: [any Channel],
+        listener: Listener, startFeed: (NotificationSink) -> (any NotificationSource)?
     ) {
         let connections: NIOLoopBound<Connections> = listener.connections
-        (self.group, service, self.connections) = (group, listener.service, connections)
-        self.feed = Mutex(feed)
-        subscriptions = listener.subscriptions
+        (self.group, service, subscriptions) = (group, listener.service, listener.subscriptions)
+        sink = NotificationSink(loop: listener.loop, connections: connections)
+        feed = Mutex(startFeed(sink))
         listeners = [http] + (webSocket.map { [$0] } ?? []) + others
         port = http.localAddress?.port ?? 0
         webSocketPort = webSocket?.localAddress?.port
-        sweeping = group.next().scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { _ in
+        sweeping = listener.loop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { _ in
             connections.value.sweep(at: .now())
         }
     }
 
     /// Listens and answers until `stop`.
     ///
-    /// - Parameter startFeed: Called once the server listens. The server stops the feed that it returns.
+    /// - Parameters:
+    ///   - handler: Gets the requests, if there is one. `dispatcher` then supplies only the limits.
+    ///   - startFeed: Called once the server listens. The server stops the feed that it returns.
     package static func start(
-        _ options: ServerOptions, dispatcher: Dispatcher, status: any ServerStatus,
-        subscriptions: any SubscriptionRegistry, startFeed: (NotificationSink) -> any NotificationSource
+        _ options: ServerOptions, dispatcher: Dispatcher, handler: RequestHandler? = nil, status: any ServerStatus,
+        subscriptions: any SubscriptionRegistry = Subscriptions<Never>(limits: RPCLimits()),
+        startFeed: (NotificationSink) -> (any NotificationSource)? = { _ in nil }
     ) async throws(RPCServerError) -> RPCServer {
         let limits = dispatcher.limits
-        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let loop = group.next()
+        let group: MultiThreadedEventLoopGroup? = handler == nil ? MultiThreadedEventLoopGroup(numberOfThreads: 1) : nil
+        guard let loop = handler?.loop ?? group?.next() else {
+            preconditionFailure("a server has a handler or a group")
+        }
         let connections: NIOLoopBound<Connections>
         do {
             connections = try await loop.submit { NIOLoopBound(Connections(limits: limits), eventLoop: loop) }.get()
         } catch {
             throw .cannotListen(host: options.http.host, port: options.http.port, reason: "\(error)")
         }
-        let workers = Workers(threads: limits.workerThreads)
         let service = HTTPService(
-            access: options.access, limits: limits, workers: workers,
+            access: options.access, limits: limits, handler: handler,
             reporter: Reporter(
                 status: status, dispatcher: dispatcher, load: { await currentLoad(of: connections, on: loop) }))
-        let listener = Listener(
-            group: group, service: service, connections: connections, subscriptions: subscriptions)
+        let listener = Listener(loop: loop, service: service, connections: connections, subscriptions: subscriptions)
         do throws(RPCServerError) {
             let http = try await listener.listen(host: options.http.host, port: options.http.port)
             var webSocket: (any Channel)?
@@ -98,19 +102,19 @@ public final class RPCServer: Sendable {
             var others: [any Channel] = []
             for other in options.others { others.append(try await listener.listen(host: other.host, port: other.port)) }
             if let path = options.ipcPath { others.append(try await listener.listen(path: path)) }
-            let feed = startFeed(NotificationSink(loop: loop, connections: connections))
             return RPCServer(
-                group: group, http: http, webSocket: webSocket, others: others, listener: listener, feed: feed)
+                group: group, http: http, webSocket: webSocket, others: others, listener: listener, startFeed: startFeed
+            )
         } catch {
-            try? await workers.stop()
-            try? await group.shutdownGracefully()
+            try? await service.workers?.stop()
+            try? await group?.shutdownGracefully()
             throw error
         }
     }
 
     /// What the event loop has to do, at this moment.
     var load: ServerLoad {
-        get async { await currentLoad(of: connections, on: group.next()) }
+        get async { await currentLoad(of: sink.connections, on: sink.loop) }
     }
 
     /// Requests that are being answered hold up the end for so long at most.
@@ -132,7 +136,7 @@ public final class RPCServer: Sendable {
     package func resume(
         dispatcher: Dispatcher, status: any ServerStatus, startFeed: (NotificationSink) -> any NotificationSource
     ) {
-        let started: any NotificationSource = startFeed(NotificationSink(loop: group.next(), connections: connections))
+        let started: any NotificationSource = startFeed(sink)
         feed.withLock { $0 = started }
         service.current.withLock { ($0.dispatcher, $0.status, $0.suspension) = (dispatcher, status, nil) }
     }
@@ -142,13 +146,13 @@ public final class RPCServer: Sendable {
         sweeping.cancel()
         await feed.withLock { $0.take() }?.stop()
         for listener in listeners { try? await listener.close().get() }
-        let connections = connections
-        try? await group.next().submit { connections.value.closeAll() }.get()
+        try? await sink.loop.submit { [sink] in sink.connections.value.closeAll() }.get()
+        guard let group, let workers = service.workers else { return }
         // Requests that are being answered speak to the node, and then to this loop: both must be there.
         _ = await Task {
             await Poll(every: .milliseconds(5), atMost: Self.answersDeadline).until { await load.waiting == 0 }
         }.value
-        try? await service.workers.stop()
+        try? await workers.stop()
         try? await group.shutdownGracefully()
     }
 }

@@ -15,19 +15,21 @@ extension HTTPService {
 
     func demand(_ head: HTTPRequestHead, bodyLength: Int) -> Demand {
         let target = RequestTarget(head.uri)
-        let isHandshake = asksForWebSocket(head)
+        let isREST: Bool = handler?.isREST == true
+        let isHandshake = !isREST && asksForWebSocket(head)
         if let refusal = refusal(ofHost: head.headers.first(name: "host")) ?? refusal(ofHost: target.authority) {
             return .answered(isHandshake ? refusal.closing : refusal)
         }
         if isHandshake { return webSocketRefusal(head).map(Demand.answered) ?? .webSocket }
         if head.method == .OPTIONS, target.path == "*" { return .answered(options(.page)) }
-        if let file = pageFile(head, at: target.path) { return .answered(file) }
-        guard let report = Report(rawValue: target.path) ?? (dispatcher.servesAnyPath ? .page : nil) else {
+        if handler == nil, let file = pageFile(head, at: target.path) { return .answered(file) }
+        guard let report = Report(rawValue: target.path) ?? (handler != nil || dispatcher.servesAnyPath ? .page : nil)
+        else {
             return .answered(
                 .text(.notFound, "not found: the available paths are /, /methods, /health, /ready and /metrics"))
         }
         switch head.method {
-        case .POST where report == .page:
+        case let method where report == .page && (method == .POST || (isREST && method != .OPTIONS)):
             return callRefusal(head, bodyLength: bodyLength).map(Demand.answered) ?? .call
         case .GET, .HEAD: return .report(report)
         case .OPTIONS: return .answered(preflight(head, report))

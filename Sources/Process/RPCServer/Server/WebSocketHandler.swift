@@ -20,7 +20,8 @@ final class WebSocketHandler: ChannelDuplexHandler {
         let caller: Caller
         let byteCount: Int
         let deadline: NIODeadline
-        let task: Task<Void, Never>
+        /// Nil if the server's handler has the request.
+        let task: Task<Void, Never>?
     }
 
     /// Names the connection among those of the server.
@@ -57,6 +58,8 @@ final class WebSocketHandler: ChannelDuplexHandler {
     /// What waited to be written when it last grew less, and when that was.
     private var lastBacklog = (bytes: 0, since: NIODeadline.now())
     private var closesBy: NIODeadline?
+    /// For an injected fault: until then, nothing is sent.
+    var silentUntil: NIODeadline = .distantPast
 
     init(
         service: HTTPService, connections: Connections, subscriptions: any SubscriptionRegistry,
@@ -69,6 +72,7 @@ final class WebSocketHandler: ChannelDuplexHandler {
 
     private var limits: RPCLimits { service.limits }
     private var isClosing: Bool { closesBy != nil }
+    var isSilent: Bool { silentUntil != .distantPast && .now() < silentUntil }
 
     /// Bytes that wait for the client to read.
     private var backlog: Int {
@@ -173,6 +177,9 @@ final class WebSocketHandler: ChannelDuplexHandler {
     private func begin(_ message: ByteBuffer) {
         let bytes = Bytes(message.readableBytesView)
         let caller = Caller(connection: number, subscriptions: subscriptions)
+        if let handler = service.handler {
+            return passOn(ClientRequest(head: nil, body: bytes, caller: caller), to: handler)
+        }
         var request: JSONValue?
         if bytes.count <= limits.inlineBodyBytesMax {
             switch service.begin(bytes, from: caller) {
@@ -198,6 +205,19 @@ final class WebSocketHandler: ChannelDuplexHandler {
         calls[call] = Call(
             request: request, caller: caller, byteCount: bytes.count, deadline: .now() + limits.answerTimeout,
             task: task)
+    }
+
+    private func passOn(_ request: ClientRequest, to handler: RequestHandler) {
+        guard let channel = context?.channel else { return }
+        release(request.body.count)
+        callCount += 1
+        let call: UInt64 = callCount
+        calls[call] = Call(request: nil, caller: request.caller, byteCount: 0, deadline: .distantFuture, task: nil)
+        // Later, because the handler may respond while `beginWaiting` runs.
+        let finish: (HTTPAnswer) -> Void = { answer in
+            channel.eventLoop.assumeIsolated().execute { self.answered(call, Answer(answer.body, place: answer.place)) }
+        }
+        if !connections.pass(request, to: handler, from: channel, then: finish) { finish(service.busy) }
     }
 
     /// A worker's answer has come, unless it comes too late.
@@ -237,7 +257,7 @@ final class WebSocketHandler: ChannelDuplexHandler {
 
     /// Sends what a subscription of this connection has to tell.
     func notify(_ notifications: [Notification]) {
-        guard let context, !isClosing else { return }
+        guard let context, !isClosing, !isSilent else { return }
         guard unreadNewsBytes <= limits.webSocketBacklogBytesMax else { return drop() }
         var told: [ByteBuffer] = []
         for notification in notifications {
@@ -264,8 +284,11 @@ final class WebSocketHandler: ChannelDuplexHandler {
     /// Cuts off a client that does not read: it would not read a farewell either.
     private func drop() {
         connections.droppedReaders += 1
-        context?.close(promise: nil)
+        disconnect()
     }
+
+    /// Without a close frame.
+    func disconnect() { context?.close(promise: nil) }
 
     // MARK: Time
 
@@ -277,7 +300,7 @@ final class WebSocketHandler: ChannelDuplexHandler {
         }
         for (number, call) in calls where now >= call.deadline {
             calls[number] = nil
-            call.task.cancel()
+            call.task?.cancel()
             finish(Answer(service.dispatcher.timeoutAnswer(to: call.request)), call.caller, call.byteCount)
         }
         beginWaiting()
@@ -290,7 +313,7 @@ final class WebSocketHandler: ChannelDuplexHandler {
             if now >= largeAnswersBy { drop() }
             return
         }
-        let silence = now - lastHeard
+        let silence = now - max(lastHeard, silentUntil)
         if silence >= limits.webSocketSilenceMax { return close(saying: .goingAway) }
         if silence >= limits.webSocketPingAfter, !isAsked {
             isAsked = true
@@ -329,7 +352,7 @@ final class WebSocketHandler: ChannelDuplexHandler {
 
     /// Lets go of everything but the channel.
     private func end() {
-        for call in calls.values { call.task.cancel() }
+        for call in calls.values { call.task?.cancel() }
         (calls, waiting, early, announced, message) = ([:], [], [], [], nil)
         release(reserved)
         subscriptions.removeAll(of: number)
@@ -366,6 +389,7 @@ final class WebSocketHandler: ChannelDuplexHandler {
     }
 
     private func send(_ opcode: WebSocketOpcode, _ data: ByteBuffer) {
+        guard !isSilent else { return }
         context?.writeAndFlush(
             Self.wrapOutboundOut(WebSocketFrame(fin: true, opcode: opcode, data: data)), promise: nil)
     }

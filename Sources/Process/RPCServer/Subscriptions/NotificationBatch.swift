@@ -13,6 +13,35 @@ package struct NotificationSink: Sendable {
     let connections: NIOLoopBound<Connections>
 }
 
+// For a `RequestHandler`, which runs on the server's event loop.
+extension NotificationSink {
+    package func send<Topic>(_ result: JSONValue, for subscription: Subscription<Topic>) {
+        var content: JSONWriter = JSONWriter()
+        content.value(result)
+        var writer: JSONWriter = JSONWriter()
+        writer.notification(subscription, content.finish())
+        connections.value[socket: subscription.subscriber]?.notify([
+            Notification(subscription: subscription.id, text: writer.finish())
+        ])
+    }
+
+    /// Closes a connection that has missed notifications, or drops it without a close frame.
+    package func close(_ subscriber: UInt64, abruptly: Bool = false) {
+        if abruptly {
+            connections.value[socket: subscriber]?.disconnect()
+        } else {
+            connections.value.fail([subscriber])
+        }
+    }
+
+    package func silence(_ subscriber: UInt64, for duration: Duration) {
+        connections.value[socket: subscriber]?.silentUntil = .now() + TimeAmount(duration)
+    }
+
+    /// Nil if the connection has ended.
+    package func isSilent(_ subscriber: UInt64) -> Bool? { connections.value[socket: subscriber]?.isSilent }
+}
+
 /// Notifications on their way, by connection.
 package struct NotificationBatch {
     /// Bytes of notifications that are handed over at once.

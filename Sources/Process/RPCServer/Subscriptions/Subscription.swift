@@ -67,7 +67,7 @@ package final class Subscriptions<Topic: Sendable>: SubscriptionRegistry {
 /// The connection that a request came from: whose filters these are, and how a method talks back later.
 package final class Caller: Sendable {
     /// The connection's number.
-    let connection: UInt64
+    package let connection: UInt64
     /// nil where nobody can be talked back to: over HTTP.
     private let subscriptions: (any SubscriptionRegistry)?
     /// What the request has changed: nothing may be said of a subscription before its id has been told.
@@ -77,7 +77,7 @@ package final class Caller: Sendable {
         (self.connection, self.subscriptions) = (connection, subscriptions)
     }
 
-    var canBeToldLater: Bool { subscriptions != nil }
+    package var canBeToldLater: Bool { subscriptions != nil }
 
     /// - Parameter registry: The one that the server was started with.
     package func subscribe<Topic>(
