@@ -3,21 +3,25 @@ import ChainAccess
 import Coordination
 import JSON
 import Primitives
+package import Providers
 import Synchronization
 
-/// Chooses the node that a `ChainClient` talks to.
-final class NodeSelector: Sendable {
+/// Probes nodes for a `NodeChoice`, which picks the one that a `ChainClient` or the gateway talks to.
+package final class NodeSelector: Sendable {
+    /// A prober has connections of its own, so that it neither waits behind a long request nor inherits its timeout.
+    package typealias Clients = (client: RPCClient, prober: RPCClient)
+
     private struct State {
-        var clients: [RPCClient]
-        var current: RPCClient
+        var nodes: [Clients]
+        var choice: NodeChoice
+        /// Nil until the first node has responded.
+        var chainID: UInt64?
         var detector = StallDetector()
-        var probers: [Endpoint: RPCClient] = [:]
         /// Where the next search begins, so that all nodes get their turn.
         var nextCandidate = 0
     }
 
     private let state: Mutex<State>
-    private let chainID: UInt64
     private let timeout: Duration
     private let start = ContinuousClock.now
 
@@ -27,51 +31,78 @@ final class NodeSelector: Sendable {
     /// Per node. A request that the node holds until the next block must not delay the ones that find out why.
     private static let connectionsMax = 4
     private static let probeTimeout = Duration.seconds(2)
+    /// How long a node is left alone that throttles without saying for how long.
+    package static let restTime: Duration = .seconds(1)
 
-    init(_ addresses: [RPCAddress], chainID: UInt64, current: Int, timeout: Duration) {
-        precondition(addresses.indices.contains(current), "a client has a node")
-        let clients = addresses.map { Self.client($0, timeout: timeout) }
-        (self.chainID, self.timeout) = (chainID, timeout)
-        state = Mutex(State(clients: clients, current: clients[current]))
+    package init(_ nodes: [Clients], _ choice: NodeChoice, chainID: UInt64?, timeout: Duration) {
+        precondition(nodes.indices.contains(choice.current), "a client has a node")
+        state = Mutex(State(nodes: nodes, choice: choice, chainID: chainID))
+        self.timeout = timeout
     }
 
-    var current: RPCClient { state.withLock(\.current) }
-    var addresses: [RPCAddress] { state.withLock { $0.clients.map(\.address) } }
+    convenience init(_ addresses: [RPCAddress], chainID: UInt64, current: Int, timeout: Duration) {
+        let choice = NodeChoice(addresses.map { _ in NodeChoice.Member() }, current: current, keepsChain: false)
+        self.init(addresses.map { Self.clients($0, timeout: timeout) }, choice, chainID: chainID, timeout: timeout)
+    }
+
+    private static func clients(_ address: RPCAddress, timeout: Duration) -> Clients {
+        (client(address, timeout: timeout), client(address, timeout: min(timeout, probeTimeout), repeatsLost: true))
+    }
+
+    package var now: Duration { .now - start }
+    var current: RPCClient { state.withLock { $0.nodes[$0.choice.current].client } }
+    var addresses: [RPCAddress] { state.withLock { $0.nodes.map(\.client.address) } }
+
+    package subscript(index: Int) -> Clients { state.withLock { $0.nodes[index] } }
+
+    package func withChoice<Value: Sendable>(_ body: (inout NodeChoice) -> Value) -> Value {
+        state.withLock { body(&$0.choice) }
+    }
+
+    func prober(of node: RPCClient) -> RPCClient {
+        state.withLock { $0.nodes.first { $0.client === node }?.prober } ?? node
+    }
 
     func add(_ addresses: [RPCAddress]) {
         state.withLock { state in
-            for address in addresses where state.clients.count < Self.nodesMax {
-                guard !state.clients.contains(where: { $0.endpoint == address.endpoint }) else { continue }
-                state.clients.append(Self.client(address, timeout: timeout))
+            for address in addresses where state.nodes.count < Self.nodesMax {
+                guard !state.nodes.contains(where: { $0.client.endpoint == address.endpoint }) else { continue }
+                state.nodes.append(Self.clients(address, timeout: timeout))
+                state.choice.members.append(NodeChoice.Member())
             }
         }
     }
 
     /// The node for the next request. From time to time, this checks that the current one is up and follows the chain.
     func checked() async -> RPCClient {
-        let (node, isDue) = state.withLock { state in
-            (state.current, state.clients.count > 1 && state.detector.beginCheck(at: .now - start))
+        let (index, isDue) = state.withLock {
+            ($0.choice.current, $0.nodes.count > 1 && $0.detector.beginCheck(at: now))
         }
+        let node: RPCClient = self[index].client
         guard isDue else { return node }
-        guard let own = await probe([node]).first?.health else { return await replacement(for: [node.address]) ?? node }
-        guard state.withLock({ $0.detector.isStalled(own, at: .now - start) }) else { return node }
-        let others = await probe(candidates(besides: [node.address]))
-        return NodeHealth.best(of: others.map(\.health), toReplace: own).map { use(others[$0].client) } ?? node
+        await probe([index])
+        guard let own = withChoice({ $0.members[index].health }) else {
+            return await replacement(for: [node.address]) ?? node
+        }
+        guard state.withLock({ $0.detector.isStalled(own, at: now) }) else { return node }
+        let others: [Int] = candidates(besides: [node.address])
+        await probe(others)
+        return choose(among: [index] + others) ?? node
     }
 
     /// The node that is furthest ahead at this moment, for a request that cannot be repeated at another.
     func furthestAhead() async -> RPCClient {
-        let node = current
-        let found = await probe([node] + candidates(besides: [node.address]))
-        return NodeHealth.best(of: found.map(\.health), toReplace: nil).map { use(found[$0].client) } ?? node
+        let all: [Int] = [withChoice(\.current)] + candidates(besides: [current.address])
+        await probe(all)
+        return choose(among: all) ?? current
     }
 
     /// The current node is probed last, so that a block between the probes does not make it look behind.
     func replaceIfBehind() async {
-        let node: RPCClient = current
-        let others = await probe(candidates(besides: [node.address]))
-        let own: NodeHealth? = await probe([node]).first?.health
-        if let best = NodeHealth.best(of: others.map(\.health), toReplace: own) { _ = use(others[best].client) }
+        let (own, others): (Int, [Int]) = (withChoice(\.current), candidates(besides: [current.address]))
+        await probe(others)
+        await probe([own])
+        _ = choose(among: [own] + others)
     }
 
     /// Leaves a node that does not respond, if another does. The requests that wait for it fail over.
@@ -83,20 +114,20 @@ final class NodeSelector: Sendable {
 
     /// Switches to a node that has reached the target, if one of the next candidates has.
     func replace(byNodeAt target: Position?) async {
-        for (node, _) in await probe(candidates(besides: [current.address])) {
-            guard
-                await prober(of: node).reportOrFailure(on: PositionRequest(target.map { [$0] } ?? [])).progress
-                    == .reached
-            else { continue }
-            return _ = use(node)
+        let others: [Int] = candidates(besides: [current.address])
+        await probe(others)
+        for index in others where withChoice({ $0.members[index].health != nil }) {
+            let report: PositionReport = await self[index].prober.reportOrFailure(
+                on: PositionRequest(target.map { [$0] } ?? []))
+            if report.progress == .reached, choose(among: [index]) != nil { return }
         }
     }
 
     /// Sends a request to some other nodes, and ignores their responses: the caller has an answer from its own node.
     func sendToOthers(_ request: RPCRequest) async {
         await withTaskGroup { group in
-            for node in candidates(besides: [current.address]) {
-                let client = Self.client(node.address, timeout: min(timeout, Self.probeTimeout))
+            for index in candidates(besides: [current.address]) {
+                let client = Self.client(self[index].client.address, timeout: min(timeout, Self.probeTimeout))
                 group.addTask { _ = try? await client.call(request) }
             }
         }
@@ -106,43 +137,58 @@ final class NodeSelector: Sendable {
     func replacement(for failed: [RPCAddress]) async -> RPCClient? {
         var tried = failed
         while case let next = candidates(besides: tried), !next.isEmpty, !Task.isCancelled {
-            let found = await probe(next)
-            if let best = NodeHealth.best(of: found.map(\.health), toReplace: nil) { return use(found[best].client) }
-            tried += next.map(\.address)
+            await probe(next)
+            if let chosen = choose(among: next) { return chosen }
+            tried += next.map { self[$0].client.address }
         }
         return nil
     }
 
-    private func use(_ client: RPCClient) -> RPCClient {
-        state.withLock { $0.current = client }
-        return client
+    private func choose(among indices: [Int]) -> RPCClient? {
+        state.withLock { $0.choice.choose(among: indices, at: now) ? $0.nodes[$0.choice.current].client : nil }
     }
 
-    private func candidates(besides excluded: [RPCAddress]) -> [RPCClient] {
+    private func candidates(besides excluded: [RPCAddress]) -> [Int] {
         state.withLock { state in
-            let first = state.nextCandidate % state.clients.count
+            let (count, first) = (state.nodes.count, state.nextCandidate % state.nodes.count)
             state.nextCandidate = first + Self.candidatesMax
-            let rotated = state.clients[first...] + state.clients[..<first]
-            return Array(rotated.filter { !excluded.contains($0.address) }.prefix(Self.candidatesMax))
+            let rotated: [Int] = (first..<first + count).map { $0 % count }
+            return Array(
+                rotated.filter { !excluded.contains(state.nodes[$0].client.address) }.prefix(Self.candidatesMax))
         }
     }
 
-    /// Has connections of its own, so that a probe neither waits behind a long request nor inherits its timeout.
-    func prober(of node: RPCClient) -> RPCClient {
-        state.withLock { state in
-            let prober: RPCClient =
-                state.probers[node.endpoint]
-                ?? Self.client(node.address, timeout: min(timeout, Self.probeTimeout), repeatsLost: true)
-            state.probers[node.endpoint] = prober
-            return prober
+    /// Asks these nodes at the same time, and records how far they are. One that throttles keeps its last result.
+    ///
+    /// - Returns: What is wrong with each that cannot be used, and whether it serves another chain.
+    @discardableResult
+    package func probe(_ indices: [Int]) async -> [(index: Int, problem: String, isOtherChain: Bool)] {
+        let (own, before, needy): (Int, UInt64, [Int]) = withChoice {
+            ($0.current, $0.observations, indices.filter($0.needsGenesis))
         }
-    }
-
-    /// Those of `clients` that respond and serve this chain, in their order.
-    private func probe(_ clients: [RPCClient]) async -> [(client: RPCClient, health: NodeHealth)] {
-        let found = await NodeHealth.probe(clients.map(prober))
-        return zip(clients, found).compactMap { client, found in
-            found.flatMap { $0.chainID == chainID ? (client, $0.health) : nil }
+        let all: [Int] = needy.isEmpty ? indices : [own] + indices.filter { $0 != own }
+        let results: [Result<NodeProbe, ProviderError>] = await NodeProbe.ask(
+            all.map { (self[$0].prober, needy.contains($0) || (!needy.isEmpty && $0 == own)) })
+        return state.withLock { state in
+            zip(all, results).compactMap { index, result in
+                switch result {
+                case .failure(let error) where error.cause == .throttled:
+                    state.choice.rest(index, until: now + (error.retryAfter ?? Self.restTime))
+                    return (index, error.description, false)
+                case .failure(let error):
+                    state.choice.record(nil, of: index, before: before)
+                    return (index, error.description, false)
+                case .success(let found):
+                    let chainID: UInt64 = state.chainID ?? found.chainID
+                    state.chainID = chainID
+                    guard found.chainID == chainID else {
+                        state.choice.record(nil, of: index, before: before)
+                        return (index, "it has chain id \(found.chainID), not \(chainID)", true)
+                    }
+                    state.choice.record(found.health, genesis: found.genesis, of: index, before: before)
+                    return state.choice.hasSameChain(index) ? nil : (index, "it has another genesis block", true)
+                }
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 import JSON
 public import Primitives
+import Providers
 
 /// A node of another network that answers JSON-RPC.
 public protocol RemoteNode: Sendable {
@@ -115,16 +116,16 @@ extension RemoteNode {
         guard let error = answer["error"], !error.isNull else { return nil }
         let text = error["message"]?.string ?? "an error without a message"
         let code = error["code"]?.int64 ?? 0
-        let kind: RemoteFailure.Kind
-        switch code {
-        // JSON-RPC's own, and those of Besu for a method that is switched off.
-        case -32601, -32604, -50001: kind = .unknownMethod
-        // EIP-1474: a limit is exceeded. Providers have the code of HTTP, too.
-        case -32005, 429: kind = .silent
-        // geth: the answers of a batch would be too long. The calls before this one are answered.
-        case -32003: kind = .tooMuch
-        default: kind = .absent
-        }
+        let kind: RemoteFailure.Kind =
+            switch ProviderTrouble(code: code, message: text) {
+            case .unsupported where ![-32600, -32602].contains(code): .unknownMethod
+            // geth: the answers of a batch would be too long. The calls before this one are answered.
+            case _ where code == -32003: .tooMuch
+            case .other where code == -32005: .tooMuch
+            case .throttled, .unauthorized: .silent
+            case .temporary where text != "header not found": .silent
+            default: .absent
+            }
         return RemoteFailure(kind, "\(text) (code \(code))")
     }
 }

@@ -5,6 +5,7 @@ internal import Configuration
 package import Coordination
 internal import JSON
 public import Primitives
+internal import Providers
 
 /// The launcher's side of `rollback` and `recover`. A node coordinates them.
 public struct NetworkRollback: Sendable {
@@ -155,8 +156,9 @@ public struct NetworkRollback: Sendable {
 
     /// The transactions in the blocks above `height`, at the node that has the most blocks.
     private func transactions(above height: Height, of nodes: [NodeRecord]) async throws(ChainError) -> [Hash32] {
-        let heads = zip(nodes, await NodeHealth.probe(nodes.map { network.client($0) })).compactMap { node, found in
-            found.map { (node, $0.health) }
+        let heads = zip(nodes, await NodeProbe.ask(nodes.map { (network.client($0), false) })).compactMap {
+            node, found in
+            (try? found.get()).map { (node, $0.health) }
         }
         guard let (node, head) = heads.max(by: { $1.1.isAhead(of: $0.1) }) else {
             throw .unavailable(reason: "see \(network.command("status"))")

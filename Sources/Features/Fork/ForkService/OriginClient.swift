@@ -2,6 +2,7 @@ import ChainClient
 import Configuration
 import JSON
 import Primitives
+import Providers
 import Synchronization
 import Validation
 import Waiting

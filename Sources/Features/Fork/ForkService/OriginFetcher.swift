@@ -5,6 +5,7 @@ import Crypto
 import EVM
 import JSON
 import Primitives
+import Providers
 import Storage
 import Synchronization
 import Validation

@@ -4,6 +4,7 @@ import Crypto
 import EthRPC
 import JSON
 import Primitives
+import Providers
 import RPCServer
 import Validation
 

@@ -146,7 +146,7 @@ final class HTTPConnection: ChannelInboundHandler {
 
 extension HTTPHeaders {
     /// Those of all requests to `address`.
-    fileprivate init(asking address: RPCAddress, packed: Bool) {
+    init(asking address: RPCAddress, packed: Bool) {
         self.init()
         add(name: "Host", value: address.host)
         // Some services turn away whoever does not say what he is.

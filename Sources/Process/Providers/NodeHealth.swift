@@ -1,6 +1,3 @@
-import Chain
-import ChainAccess
-import JSON
 package import Primitives
 
 /// How far a node has followed its chain.
@@ -12,28 +9,6 @@ package struct NodeHealth: Hashable, Sendable {
 
     package init(era: UInt64, height: Height, hasProvenFault: Bool = false) {
         (self.era, self.height, self.hasProvenFault) = (era, height, hasProvenFault)
-    }
-
-    /// Asks the nodes at the same time. Nil for one that does not respond.
-    package static func probe(_ clients: [RPCClient]) async -> [(chainID: UInt64, health: NodeHealth)?] {
-        await withTaskGroup(of: (Int, (UInt64, NodeHealth)?).self) { group in
-            for (index, client) in clients.enumerated() { group.addTask { (index, await probe(client)) } }
-            var found: [(chainID: UInt64, health: NodeHealth)?] = clients.map { _ in nil }
-            for await (index, result) in group { found[index] = result }
-            return found
-        }
-    }
-
-    private static func probe(_ client: RPCClient) async -> (UInt64, NodeHealth)? {
-        let calls: [RPCRequest] = [
-            RPCRequest("eth_chainId"), RPCRequest.blockNumber, RPCRequest.latestRecovery,
-            RPCRequest.liveness,
-        ]
-        guard let answers = try? await client.batch(calls).map({ try? $0.get() }), let chainID = answers[0]?.unsigned,
-            let height = answers[1]?.unsigned
-        else { return nil }
-        let era: UInt64 = answers[2].flatMap { try? $0.recovery()?.era } ?? 0
-        return (chainID, NodeHealth(era: era, height: height, hasProvenFault: answers[3]?["stopped"]?.isNull == false))
     }
 
     /// A later era wins over any height: the blocks of an earlier one may have been discarded.
@@ -57,14 +32,14 @@ package struct StallDetector {
     private var lastCheck: Duration?
     private var lastProgress: (health: NodeHealth, time: Duration)?
 
-    static let checkInterval = Duration.seconds(1)
+    package static let checkInterval = Duration.seconds(1)
     /// Longer than the default block time. An idle chain only costs a few probes: no other node is ahead then.
-    static let stallTime = Duration.seconds(2)
+    package static let stallTime = Duration.seconds(2)
 
     package init() {}
 
     /// Returns true, and notes the time, if a check is due.
-    mutating func beginCheck(at now: Duration) -> Bool {
+    package mutating func beginCheck(at now: Duration) -> Bool {
         guard lastCheck.map({ now - $0 >= Self.checkInterval }) ?? true else { return false }
         lastCheck = now
         return true

@@ -1,0 +1,58 @@
+import Chain
+import ChainAccess
+import JSON
+import Primitives
+package import Providers
+
+/// Which chain a node serves, and how far it is.
+package struct NodeProbe: Sendable {
+    let chainID: UInt64
+    package let health: NodeHealth
+    /// Nil if it was not asked. Zero if the node does not have block 0.
+    var genesis: Hash32?
+
+    /// Asks the nodes at the same time.
+    package static func ask(_ nodes: [(client: RPCClient, forGenesis: Bool)]) async -> [Result<
+        NodeProbe, ProviderError
+    >] {
+        let tasks: [Task<Result<NodeProbe, ProviderError>, Never>] = nodes.map { client, forGenesis in
+            Task {
+                do throws(RPCClientError) { return .success(try await NodeProbe(client, forGenesis: forGenesis)) } catch
+                {
+                    return .failure(ProviderError(error))
+                }
+            }
+        }
+        var results: [Result<NodeProbe, ProviderError>] = []
+        for task in tasks { results.append(await task.value) }
+        return results
+    }
+
+    private init(_ client: RPCClient, forGenesis: Bool) async throws(RPCClientError) {
+        let calls: [RPCRequest] =
+            [RPCRequest("eth_chainId"), .blockNumber, .latestRecovery, .liveness]
+            + (forGenesis ? [.block(.height(0))] : [])
+        var answers: [Result<JSONTree, RPCRefusal>] = []
+        do { answers = try await client.batch(calls) } catch {
+            // Some free plans take no batches.
+            guard [.unsupported, .other].contains(ProviderError(error).cause) else { throw error }
+            for call in calls {
+                do { answers.append(.success(try await client.call(call))) } catch {
+                    guard case .refused(let refusal) = error else { throw error }
+                    answers.append(.failure(refusal))
+                }
+            }
+        }
+        // Only Firetower has the third and fourth method, so other refusals of those mean nothing.
+        for case .failure(let refusal) in answers where ProviderError(refusal).cause == .throttled {
+            throw .refused(refusal)
+        }
+        let results: [JSONTree?] = answers.map { try? $0.get() }
+        chainID = try client.number(results[0], "a chain id")
+        health = NodeHealth(
+            era: results[2].flatMap { try? $0.recovery()?.era } ?? 0,
+            height: try client.number(results[1], "a block number"),
+            hasProvenFault: results[3]?["stopped"]?.isNull == false)
+        if forGenesis { genesis = results[4]?["hash"]?.text.flatMap { try? Hash32(hex: $0) } ?? .zero }
+    }
+}
