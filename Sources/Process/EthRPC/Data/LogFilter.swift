@@ -11,6 +11,8 @@ package struct LogFilter: Sendable {
     }
 
     var span: Span
+    /// As the client has written it.
+    package let json: JSONValue
     /// Logs of any of these; of all contracts where it is empty.
     package let addresses: [Address]
     /// By position one of these; anything at a position where none is named.
@@ -38,6 +40,7 @@ package struct LogFilter: Sendable {
             guard let value = object[name], !value.isNull else { return nil }
             return value
         }
+        json = argument
         let (from, to) = (present("fromBlock"), present("toBlock"))
         if let hash = present("blockHash") {
             guard from == nil, to == nil else {

@@ -1,3 +1,4 @@
+import JSON
 import Primitives
 import RPCServer
 
@@ -16,19 +17,26 @@ struct FilterBook {
         case logs(LogFilter, next: LogPlace)
         /// Transactions that became pending, from the one with a number of `EventHub` on.
         case pending(next: UInt64, hydrated: Bool)
+        /// For a service that has no chain to read from later: what `publish` has brought since the last poll.
+        case queued(Topic, [JSONTree])
 
         fileprivate mutating func rollBack(to height: Height) {
             switch self {
             case .blocks(let next): self = .blocks(next: min(next, height))
             case .logs(let filter, let next) where next.height >= height:
                 self = .logs(filter, next: LogPlace(height: height))
-            case .logs, .pending: break
+            case .logs, .pending, .queued: break
             }
         }
 
         /// Addresses and topics that it holds in memory.
-        fileprivate var terms: Int {
-            if case .logs(let filter, _) = self { filter.termCount } else { 0 }
+        fileprivate var terms: Int { logFilter?.termCount ?? 0 }
+
+        var logFilter: LogFilter? {
+            switch self {
+            case .logs(let filter, _), .queued(.logs(let filter), _): filter
+            default: nil
+            }
         }
     }
 
@@ -153,6 +161,22 @@ struct FilterBook {
         delivered.retract(from: poll.start, of: poll.id)
         for log in logs { delivered.append(log, to: poll.id) }
         return true
+    }
+
+    /// The topics of the filters that have a queue.
+    mutating func topics(at now: Instant) -> [Topic] {
+        expire(at: now)
+        return entries.values.compactMap { if case .queued(let topic, _) = $0.subject { topic } else { nil } }
+    }
+
+    /// Adds the event to those queues. A full one ends its filter, so that the owner learns that it has missed something.
+    mutating func publish(_ event: FeedEvent) {
+        for id in Array(entries.keys) {
+            guard case .queued(let topic, var changes) = entries[id]?.subject else { continue }
+            move(id, to: .queued(topic, []))
+            changes += topic.results(of: event, isSubscription: false)
+            if changes.count > limits.filterChangesMax { remove(id) } else { move(id, to: .queued(topic, changes)) }
+        }
     }
 
     private func isOver(_ entry: Entry, at now: Instant) -> Bool {

@@ -1,16 +1,17 @@
-import Primitives
-import RPCServer
+package import JSON
+package import Primitives
+package import RPCServer
 import Synchronization
 
 /// The filters of all clients. Called from RPC's threads, several at a time.
-final class Filters: Sendable {
+package final class Filters: Sendable {
     private let limits: RPCLimits
     private let events: EventHub
     private let book: Mutex<FilterBook>
     private let rollbacks: @Sendable () -> RollbackHistory
 
-    init(
-        limits: RPCLimits, events: EventHub,
+    package init(
+        limits: RPCLimits, events: EventHub = EventHub(),
         rollbacks: @escaping @Sendable () -> RollbackHistory = { RollbackHistory() }
     ) {
         (self.limits, self.events, self.rollbacks) = (limits, events, rollbacks)
@@ -40,14 +41,14 @@ final class Filters: Sendable {
         try install(.pending(next: events.nextTransaction, hydrated: hydrated), of: owner)
     }
 
-    func uninstall(_ id: UInt256) -> Bool {
+    package func uninstall(_ id: UInt256) -> Bool {
         book.withLock { $0.remove(id) }
     }
 
     /// The criteria of a filter of logs.
-    func logFilter(_ id: UInt256) throws(RPCError) -> LogFilter {
+    package func logFilter(_ id: UInt256) throws(RPCError) -> LogFilter {
         try book.withLock { book throws(RPCError) in
-            guard case .logs(let filter, _) = try book.ask(id, at: .now, rollbacks()) else { throw .filterNotFound }
+            guard let filter = try book.ask(id, at: .now, rollbacks()).logFilter else { throw .filterNotFound }
             return filter
         }
     }
@@ -66,6 +67,7 @@ final class Filters: Sendable {
                 let last = min(head, next + UInt64(limits.filterChangesMax) - 1)
                 book.move(id, to: .blocks(next: last + 1))
                 return .blocks(next...last)
+            case .queued: throw .filterNotFound
             case .logs:
                 return .logs(try book.beginPoll(id), through: head)
             case .pending(let next, let hydrated):
@@ -80,6 +82,27 @@ final class Filters: Sendable {
                 book.move(id, to: .pending(next: entered.next - rest, hydrated: hydrated))
                 return .pending(hashes, hydrated: hydrated)
             }
+        }
+    }
+
+    // For a service in front of nodes, which publishes each block as it comes.
+
+    package func install(_ topic: Topic, of owner: UInt64?) throws(RPCError) -> JSONTree {
+        if case .logs(let filter) = topic { try filter.checkRange() }
+        return .string(try install(.queued(topic, []), of: owner).quantity)
+    }
+
+    package var topics: [Topic] { book.withLock { $0.topics(at: .now) } }
+
+    package func publish(_ event: FeedEvent) { book.withLock { $0.publish(event) } }
+
+    package func removeAll() { book.withLock { $0 = FilterBook(limits: limits) } }
+
+    package func takeQueue(of id: UInt256) throws(RPCError) -> JSONTree {
+        try book.withLock { book throws(RPCError) in
+            guard case .queued(let topic, let changes) = try book.ask(id, at: .now) else { throw .filterNotFound }
+            book.move(id, to: .queued(topic, []))
+            return .array(changes)
         }
     }
 

@@ -27,7 +27,7 @@ package func unsubscribeMethod(_ name: String) -> RPCMethod {
         })
 }
 
-private func ethTopic(_ arguments: Arguments, of family: String, limits: RPCLimits) throws(RPCError) -> Topic {
+package func ethTopic(_ arguments: Arguments, of family: String, limits: RPCLimits) throws(RPCError) -> Topic {
     switch try arguments.read(0, textArgument) {
     case "newHeads": return .heads
     case "syncing": return .syncing

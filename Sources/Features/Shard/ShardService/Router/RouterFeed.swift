@@ -1,15 +1,15 @@
 import ChainAccess
+import EthRPC
 import JSON
 import RPCServer
-import ServiceHost
 import ShardAgents
 import Synchronization
 
 /// Tells subscribers and polling filters of the router's new blocks and logs, and of logs that a rollback has removed.
 final class RouterFeed: NotificationSource {
     let limits = RPCLimits()
-    let subscriptions: Subscriptions<FeedTopic>
-    let filters = PollingFilters()
+    let subscriptions: Subscriptions<Topic>
+    let filters = Filters(limits: RPCLimits())
     private let sink = Mutex<NotificationSink?>(nil)
 
     init() { subscriptions = Subscriptions(limits: limits) }

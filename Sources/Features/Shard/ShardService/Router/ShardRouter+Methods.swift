@@ -191,17 +191,17 @@ extension ShardRouter {
     private var eventMethods: [RPCMethod] {
         [
             method("eth_newFilter", "Starts to collect logs.", "filter") { arguments throws(RPCError) in
-                try self.feed.filters.install(FeedTopic("eth_newFilter", arguments))
+                try self.feed.filters.install(.logs(arguments.read(0, LogFilter.init)), of: arguments.caller)
             },
-            method("eth_newBlockFilter", "Starts to collect block hashes.") { _ throws(RPCError) in
-                try self.feed.filters.install(.heads)
+            method("eth_newBlockFilter", "Starts to collect block hashes.") { arguments throws(RPCError) in
+                try self.feed.filters.install(.heads, of: arguments.caller)
             },
             method("eth_getFilterChanges", "Returns what a filter has collected.", "id") { arguments throws(RPCError) in
-                .array(try self.feed.filters.takeChanges(of: arguments.read(0, wideQuantityArgument)))
+                try self.feed.filters.takeQueue(of: arguments.read(0, wideQuantityArgument))
             },
             method("eth_getFilterLogs", "Returns all logs of a filter.", "id") { arguments throws(RPCError) in
                 try await self.logs(
-                    matching: self.feed.filters.logFilter(arguments.read(0, wideQuantityArgument)).filter)
+                    matching: self.feed.filters.logFilter(arguments.read(0, wideQuantityArgument)))
             },
             method("eth_uninstallFilter", "Removes a filter.", "id") { arguments throws(RPCError) in
                 .bool(self.feed.filters.uninstall(try arguments.read(0, wideQuantityArgument)))
@@ -211,8 +211,10 @@ extension ShardRouter {
                 [.required("topic", .text), .optional("filter", Self.argument)],
                 result: "quantity",
                 .subscribing { arguments, caller, writer throws(RPCError) in
-                    let topic = try FeedTopic("eth_subscribe", arguments)
-                    guard !topic.isAboutPool else { throw .unknownSubscription(topic.name, in: "eth") }
+                    let (name, topic) = try (
+                        arguments.read(0, textArgument), ethTopic(arguments, of: "eth", limits: self.feed.limits)
+                    )
+                    guard ["newHeads", "logs"].contains(name) else { throw .unknownSubscription(name, in: "eth") }
                     writer.quantity(
                         try caller.subscribe(to: topic, as: "eth_subscription", in: self.feed.subscriptions))
                 }),
