@@ -1,6 +1,7 @@
 import ArgumentParser
 import ChainClient
 import Commands
+import GatewayAgents
 import GatewayService
 import Launcher
 import Primitives
@@ -20,6 +21,8 @@ struct ChaosCommand: AsyncParsableCommand {
     var seeds: Int = 1
     @Flag(help: "After a failure, find the smallest set of faults with which the command still fails.")
     var shrink: Bool = false
+    @Flag(help: "Exit with 1 if the command passes, but sent no request to the gateway, or a fault never struck.")
+    var strict: Bool = false
     @Option(
         parsing: .unconditionalSingleValue,
         help: ArgumentHelp(
@@ -50,10 +53,11 @@ struct ChaosCommand: AsyncParsableCommand {
     }
 
     private func run(_ runner: ChaosRun, _ rules: [GatewayRule], from first: UInt64) async throws -> Int32 {
-        var count: UInt64 = 0
+        var (count, requestCount, struck): (UInt64, UInt64, Set<String>) = (0, 0, [])
         for seed in (0..<UInt64(seeds)).map({ first &+ $0 }) {
             let result: ChaosRun.Outcome = try await runner.run(rules, seed: seed, showsOutput: true)
             count += result.disturbances.last?.number ?? 0
+            (requestCount, struck) = (requestCount + result.requestCount, struck.union(result.struck))
             guard result.code != 0 else { continue }
             report(result, seed: seed)
             if shrink {
@@ -63,8 +67,15 @@ struct ChaosCommand: AsyncParsableCommand {
             return result.code
         }
         let which: String = seeds == 1 ? "seed \(first)" : "\(seeds) seeds from \(first)"
-        tellUser("passed with \(which), under \(count.counted("fault"))")
-        return 0
+        let gaps: [String] =
+            requestCount == 0
+            ? ["no request reached the gateway: the command must use RPC_URL or WS_URL"]
+            : rules.filter { !struck.contains($0.description) }.map { "this fault never struck: \($0)" }
+        let fails: Bool = strict && !gaps.isEmpty
+        tellUser("\(fails ? "the command " : "")passed with \(which), under \(count.counted("fault"))")
+        for gap in gaps { tellUser("*** \(fails ? "FAILED" : "WARNING"): \(gap) ***") }
+        if !gaps.isEmpty, !strict { tellUser("so less was tested than you asked for; --strict makes that a failure") }
+        return fails ? 1 : 0
     }
 
     private func report(_ result: ChaosRun.Outcome, seed: UInt64) {

@@ -1,5 +1,6 @@
 import Chain
 import Configuration
+import GatewayAgents
 import GatewayService
 import Launcher
 import Primitives
@@ -13,6 +14,9 @@ struct ChaosRun: Sendable {
         let code: Int32
         /// The latest ones.
         let disturbances: [GatewayDisturbance]
+        let requestCount: UInt64
+        /// The rules that have had an effect.
+        let struck: Set<String>
     }
 
     private let command: [String]
@@ -48,7 +52,7 @@ struct ChaosRun: Sendable {
         if !System.exists(path) { try System.makeDirectory(path, mode: 0o700) }
         defer { System.removeFile(log) }
         let options: [String] = ["--dir", path, "--base-port", "0"] + upOptions + (pinOptions[0] ?? [])
-        guard try await Spawn.run([executable, "up"] + options, log: log) == 0 else {
+        guard try await Spawn.run([executable, "up"] + options, adding: network.environment, log: log) == 0 else {
             throw TestnetError.operation(
                 "cannot start a network", reason: String(decoding: try SettingsFile.read(log), as: UTF8.self))
         }
@@ -57,8 +61,8 @@ struct ChaosRun: Sendable {
             tellUser("forked block \(number)")
         }
         let served: EntryPoint? = try entry.chosen(in: LocalNetwork(network.folder))
-        let settings = Gateway.Settings(
-            for: try LocalNetwork(network.folder), through: served, listen: Endpoint(host: "127.0.0.1", port: 0))
+        let settings = try Gateway.Settings(
+            for: LocalNetwork(network.folder), through: served, listen: Endpoint(host: "127.0.0.1", port: 0))
         let gateway = Gateway(settings, rules: rules, seed: seed) { line in
             if showsOutput, line.hasPrefix("cannot") { tellUser(line) }
         }
@@ -76,7 +80,8 @@ struct ChaosRun: Sendable {
             return try await Spawn.run(
                 command, adding: variables.merging(own) { $1 }, log: showsOutput ? nil : "/dev/null")
         }
-        return Outcome(code: code, disturbances: await gateway.disturbances)
+        return await Outcome(
+            code: code, disturbances: gateway.disturbances, requestCount: gateway.requestCount, struck: gateway.struck)
     }
 
     private func networkVariables() throws -> [String: String] {

@@ -1,3 +1,4 @@
+import GatewayAgents
 import GatewayService
 import Primitives
 
@@ -17,9 +18,19 @@ final class ChaosShrinker {
 
     func explain(_ failure: ChaosRun.Outcome, under rules: [GatewayRule]) async throws {
         tellUser("shrinking, in at most \(Self.runsMax) runs")
-        disturbances = failure.disturbances
         guard try await !fails(under: []) else { return tellUser("the command fails without any fault too") }
-        let cause: [GatewayRule] = try await minimized(rules, fails: fails)
+        // A reorganization that never comes still delays finality.
+        let suspects: [GatewayRule] = rules.filter { failure.struck.contains($0.description) || $0.fault == .reorg }
+        guard !suspects.isEmpty, failure.requestCount > 0 else {
+            return tellUser("no fault struck in the failed run, so no fault is the cause")
+        }
+        let unstable: String = "the failure did not repeat with the same seed, so it depends on timing or chance"
+        guard try await fails(under: suspects) else { return tellUser(unstable) }
+        let cause: [GatewayRule] = try await minimized(suspects, fails: fails)
+        // A command that fails at random could have led the search anywhere.
+        if cause.count < suspects.count, runCount < Self.runsMax, try await !fails(under: cause) {
+            return tellUser(unstable)
+        }
         tellUser("the cause: --seed \(seed) " + Self.options(cause))
         let (all, positions) = (disturbances.filter { $0.position != nil }, Set(disturbances.compactMap(\.position)))
         // A rule that strikes on no occasion, such as a lag of finality, still shapes the run.
