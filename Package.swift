@@ -93,6 +93,7 @@ let featureRules: [Target] = [
     pure(
         "CourtAgents",
         uses: ["Primitives", "Health", "Crypto", "ABI", "Chain", "Wasm", "ChainAccess", "CourtContracts"]),
+    pure("GatewayAgents", uses: ["Primitives", "Chain"]),
     pure("ChannelAgents", uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "OffChain"]),
     pure("PlasmaAgents", uses: ["Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "OffChain"]),
     pure(
@@ -178,12 +179,14 @@ let process: [Target] = [
             "FaultProofs", "NativeCalls", "Governance", "EconomyContracts", "Consensus", "Ranger", "RPCServer",
             "EthRPC", "DebugRPC", .nio, .nioPosix,
         ]),
+    // Which of several nodes to use, and what their errors mean.
+    pure("Providers", uses: ["Primitives"]),
     // Goes over the chains of networks that others run, which it knows by their JSON-RPC alone.
     shell(
         "Follower",
         uses: [
             "Waiting", "Primitives", "Crypto", "JSON", "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls",
-            "FaultProofs", "Storage", "EthJSON",
+            "FaultProofs", "Storage", "EthJSON", "Providers",
         ]),
     shell(
         "Configuration",
@@ -193,7 +196,8 @@ let process: [Target] = [
         "ChainClient",
         uses: [
             "Platform", "Waiting", "Primitives", "Compression", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess",
-            "Coordination", "Network", "HTTPHeads", "Configuration", .nio, .nioPosix, .nioHTTP1,
+            "Coordination", "Network", "HTTPHeads", "Providers", "Configuration", .nio, .nioPosix, .nioHTTP1,
+            .nioWebSocket,
         ]),
     // A running node: performs the decisions of `Node` on sockets, disk and clock.
     shell(
@@ -211,7 +215,7 @@ let process: [Target] = [
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "Chain", "Validation", "ChainAccess",
             "OffChain", "Coordination", "Storage", "RPCServer", "EthRPC", "Configuration", "ChainClient", "NodeHost",
-            .nio, .nioPosix, .nioHTTP1, .logging,
+            .nio, .nioHTTP1, .logging,
         ]),
 ]
 
@@ -240,7 +244,8 @@ let featureServices: [Target] = [
         "ChannelService",
         uses: [
             "Platform", "Waiting", "Primitives", "Crypto", "JSON", "ABI", "Chain", "ChainAccess", "OffChain",
-            "ChannelAgents", "Coordination", "Network", "Configuration", "ChainClient", "NodeHost", "ServiceHost", .nio,
+            "ChannelAgents", "Coordination", "Network", "RPCServer", "Configuration", "ChainClient", "NodeHost",
+            "ServiceHost", .nio,
             .nioPosix, .nioHTTP1,
         ]),
     shell(
@@ -261,17 +266,18 @@ let featureServices: [Target] = [
     shell(
         "GatewayService",
         uses: [
-            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "Coordination", "HTTPHeads",
-            "RPCServer", "EthRPC", "Configuration", "ChainClient", "NodeHost", "ServiceHost", .nio, .nioPosix,
-            .nioHTTP1, .nioWebSocket,
+            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "GatewayAgents",
+            "Coordination",
+            "RPCServer", "EthRPC", "Providers", "Configuration", "ChainClient", "NodeHost", "ServiceHost", .nio,
+            .nioPosix, .nioHTTP1,
         ]),
     shell(
         "ForkService",
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "Validation",
             "EthereumChain",
-            "Calls", "ChainAccess", "Storage", "RPCServer", "ToolProfiles", "EthRPC", "Configuration", "ChainClient",
-            "NodeHost",
+            "Calls", "ChainAccess", "Storage", "RPCServer", "ToolProfiles", "EthRPC", "Providers", "Configuration",
+            "ChainClient", "NodeHost",
             .logging,
         ]),
 ]
@@ -300,8 +306,8 @@ let tools: [Target] = [
         "Launcher",
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess",
-            "NativeCalls", "Governance", "CourtAgents", "Coordination", "Misconduct", "ToolProfiles", "Configuration",
-            "ChainClient",
+            "NativeCalls", "Governance", "CourtAgents", "Coordination", "Misconduct", "ToolProfiles", "Providers",
+            "Configuration", "ChainClient",
         ]),
     // The load generator: signs and sends thousands of transactions a second, and measures their inclusion.
     shell(
@@ -421,8 +427,8 @@ let featureCommands: [Target] = [
     shell(
         "GatewayCommands",
         uses: [
-            "Waiting", "Primitives", "JSON", "Chain", "RPCServer", "Configuration", "ChainClient", "NodeHost",
-            "ServiceHost", "GatewayService", "Launcher", "Commands", .arguments,
+            "Waiting", "Primitives", "JSON", "Chain", "GatewayAgents", "RPCServer", "Configuration", "ChainClient",
+            "NodeHost", "ServiceHost", "GatewayService", "Launcher", "Commands", .arguments,
         ], excluding: ["Dashboard"]),
     shell(
         "ForkCommands",
@@ -604,6 +610,7 @@ let featuresTests: [Target] = [
             "Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "OffChain", "PlasmaAgents", "Configuration",
             "Simulator", "PlasmaSimulator",
         ]),
+    tests("GatewayTests", uses: ["Primitives", "Chain", "GatewayAgents", "Providers", "Fixtures"]),
     tests(
         "ShardTests",
         uses: [
@@ -655,7 +662,8 @@ let processTests: [Target] = [
     tests(
         "ChainClientTests",
         uses: [
-            "Primitives", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess", "OffChain", "Node", "ChainClient",
+            "Primitives", "Crypto", "JSON", "Chain", "FaultProofs", "ChainAccess", "OffChain", "Node", "Providers",
+            "ChainClient",
         ]),
 ]
 

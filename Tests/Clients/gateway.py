@@ -24,7 +24,6 @@ from eth_account import Account
 from web3 import AsyncWeb3, HTTPProvider, Web3, WebSocketProvider
 from web3.exceptions import BlockNotFound, TransactionNotFound, Web3RPCError
 from websockets.exceptions import ConnectionClosed
-from websockets.sync.client import connect
 
 from dashboard import PICTURES, Dashboard
 from gateways import gateway
@@ -56,7 +55,8 @@ class Faults(unittest.TestCase):
         self.client.ask("anvil_dropAllTransactions")
 
     def faults(self, *lines, seed=1):
-        self.known = self.client.ask("gateway_setFaults", "\n".join(lines), seed)["disturbed"]
+        status = self.client.ask("gateway_setFaults", "\n".join(lines), seed)
+        self.known, self.requests = status["disturbed"], status["requests"]
 
     def logged(self):
         return [entry["fault"] for entry in self.client.ask("gateway_log", self.known)]
@@ -129,10 +129,12 @@ class Faults(unittest.TestCase):
 
     def test_log_limits(self):
         first, second, third = (receipt["blockNumber"] for receipt in self.transfers(3))
-        for line, code in [("log-range limit=2", -32600), ("log-range limit=2 like=quicknode", -32614), ("log-count limit=2", -32005)]:
+        query = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "eth_getLogs", "params": [{"fromBlock": hex(first), "toBlock": hex(third)}]})
+        for line, status, code in [("log-range limit=2", 400, -32600), ("log-range limit=2 like=quicknode", 413, -32614), ("log-count limit=2", 200, -32005)]:
             self.faults(line)
-            error = self.rpc_error(lambda: self.logs(first, third))
-            self.assertEqual((error["code"], len(self.logs(first, second))), (code, 2))
+            response = post(self.client.url, query)
+            error = response.json()["error"]
+            self.assertEqual((response.status_code, error["code"], len(self.logs(first, second))), (status, code, 2))
         self.assertEqual(error["data"], {"from": hex(first), "to": hex(second), "limit": 2})
 
     def test_batches(self):
@@ -321,16 +323,19 @@ class Faults(unittest.TestCase):
         path = self.network.directory / "my.faults"
         path.write_bytes("\ufeff# mine\r\n\r\nLAG Blocks=2  # slow\r\n".encode("utf-16-le"))
         self.assertEqual(self.network.json("gateway", "set", "--profile", path)["faults"], ["lag Blocks=2"])
-        for line in ["lagg", "lag blocks=0", "lag depth=2", "lag rate=101%", "lag 3", "lag at=0", "lag rate=1 rate=1", "timeout delay=5"]:
+        for line in ["lagg", "lag blocks=0", "lag depth=2", "lag rate=101%", "lag 3", "lag at=0", "lag rate=1 rate=1", "timeout delay=5",
+                     'lag methods="eth_call"', "lag methods=eth_call;eth_getLogs"]:
             path.write_text(f"latency\r\n\r\n{line}\r\n", encoding="utf-8")
             process = self.network.start("gateway", "set", "--profile", path)
             self.assertIn("line 3", process.communicate()[1])
             self.assertEqual(process.returncode, 64)
         self.assertEqual(self.network.json("gateway", "status")["faults"], ["lag Blocks=2"])
 
-    def test_other_origins_are_refused(self):
-        for headers in ({"origin": "https://elsewhere.example"}, {"host": "elsewhere.example"}):
-            self.assertEqual(requests.post(self.client.url, data="{}", headers=headers, timeout=60).status_code, 403)
+    def test_a_fault_counts_the_calls_of_a_batch(self):
+        self.faults("lag blocks=1 at=2")
+        calls = [{"jsonrpc": "2.0", "id": index, "method": "eth_blockNumber"} for index in range(3)]
+        first, second, third = (int(one["result"], 16) for one in post(self.client.url, json.dumps(calls)).json())
+        self.assertEqual((second + 1, third), (first, first))
 
     def repeating_connection(self):
         """A connection that has made two calls, and functions that write a call and read a response."""
@@ -370,16 +375,13 @@ class Faults(unittest.TestCase):
         connection.sendall(call(20))
         self.assertEqual(json.loads(response()[2])["id"], 20)
 
-    def test_clients_that_do_not_read_are_disconnected(self):
+    def test_clients_that_do_not_read_are_not_read(self):
         body = json.dumps([{"jsonrpc": "2.0", "id": 1, "method": "eth_getBlockByNumber", "params": ["latest", True]}] * 200)
-        port, url = int(self.client.url.rpartition(":")[2]), self.client.url.replace("http", "ws")
-        with socket.create_connection(("127.0.0.1", port), 60) as connection, self.assertRaises(ConnectionError):
+        port = int(self.client.url.rpartition(":")[2])
+        with socket.create_connection(("127.0.0.1", port), 3) as connection, self.assertRaises(TimeoutError):
             for _ in range(2_000):
                 connection.sendall(f"POST / HTTP/1.1\r\ncontent-length: {len(body)}\r\n\r\n{body}".encode())
-        with connect(url, max_size=None, max_queue=1, close_timeout=0) as connection, self.assertRaises(ConnectionClosed):
-            for _ in range(2_000):
-                connection.send(body)
-                time.sleep(0.02)
+        self.assertLess(self.client.ask("gateway_status")["requests"] - self.requests, 200)
 
     def test_dashboard_shows_disturbed_requests(self):
         self.faults("bad-gateway")

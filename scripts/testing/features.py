@@ -46,7 +46,7 @@ FEATURES = {
         "ProcessTests.Processes/`Following a council`", "follow-recordings",
     ],
     "fork": ["forks", "fork-origins", "fork-recordings"],
-    "gateway": ["gateway-faults", "gateway-chaos"],
+    "gateway": ["GatewayTests", "request-limits", "gateway-providers", "gateway-faults", "gateway-chaos"],
     "health": ["HealthTests"],
     "launcher": [
         "LauncherTests", "ProcessTests.Processes/`A network of processes`",

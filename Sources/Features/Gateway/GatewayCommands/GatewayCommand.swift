@@ -2,6 +2,7 @@ import ArgumentParser
 import ChainClient
 import Commands
 import Configuration
+import GatewayAgents
 import GatewayService
 import JSON
 import Launcher
@@ -27,6 +28,11 @@ struct GatewayRunCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp("A node or provider to use in place of the network in --dir. Repeatable.", valueName: "url"))
     var upstream: [String] = []
+    @Option(
+        help: ArgumentHelp(
+            "An HTTP header for all upstreams, such as 'Authorization: Bearer TOKEN'. With 2= before it, for the second only. Repeatable.",
+            valueName: "line"))
+    var header: [String] = []
     @Option(help: "The port for HTTP and WebSocket. 0 takes a free one.")
     var port: Int = 8540
     @Option(help: "The address to listen on. Anybody who reaches it can set faults.")
@@ -35,6 +41,10 @@ struct GatewayRunCommand: AsyncParsableCommand {
         help: ArgumentHelp(
             "A host name by which clients may reach it, besides localhost. Repeatable.", valueName: "name"))
     var allowHost: [String] = []
+    @Option(
+        help: ArgumentHelp("A web origin that may call it, besides those on loopback. Repeatable.", valueName: "origin")
+    )
+    var allowOrigin: [String] = []
     @Option(
         help: ArgumentHelp(
             "How often to look for new blocks (default: 50ms, and 1s for an https upstream).", valueName: "time"))
@@ -74,8 +84,17 @@ struct GatewayRunCommand: AsyncParsableCommand {
             throw ValidationError("--upstream: expected at most \(Self.upstreamsMax)")
         }
         guard upstream.isEmpty || !entry.router else { throw ValidationError("--router conflicts with --upstream") }
-        let addresses: [RPCAddress] = try upstream.map { url in
+        var addresses: [RPCAddress] = try upstream.map { url in
             do { return try RPCAddress(parsing: url) } catch { throw ValidationError("--upstream: \(error)") }
+        }
+        for line in header {
+            let number: Int? = line.firstIndex(of: "=").flatMap { Int(line[..<$0]) }
+            let chosen: [Int] = addresses.indices.filter { number == nil || number == $0 + 1 }
+            guard !chosen.isEmpty else { throw ValidationError("--header: there is no such --upstream") }
+            let text: Substring = number == nil ? line[...] : line.drop { $0 != "=" }.dropFirst()
+            do { for index in chosen { addresses[index] = try addresses[index].sending(String(text)) } } catch {
+                throw ValidationError("--header: \(error)")
+            }
         }
         let (listen, given) = (
             Endpoint(host: host, port: port),
@@ -83,10 +102,10 @@ struct GatewayRunCommand: AsyncParsableCommand {
         )
         var settings: Gateway.Settings =
             given.isEmpty
-            ? Gateway.Settings(
-                for: try folder.network(), through: try entry.chosen(in: folder.network()), listen: listen)
+            ? try Gateway.Settings(
+                for: folder.network(), through: entry.chosen(in: folder.network()), listen: listen)
             : Gateway.Settings(upstreams: given, listen: listen)
-        settings.hostNames = allowHost
+        (settings.hostNames, settings.origins) = (settings.hostNames + allowHost, settings.origins + allowOrigin)
         if addresses.contains(where: \.isSecure) { settings.pollInterval = Self.remotePollInterval }
         guard let poll else { return settings }
         guard let interval = Duration(text: poll), interval >= Self.pollIntervalMin else {
@@ -114,7 +133,9 @@ struct GatewayStatusCommand: AsyncParsableCommand {
         var table = Table("UPSTREAM", "HEIGHT", "STATE")
         for node in status["upstreams"]?.items ?? [] {
             let height: UInt64? = node["height"]?.unsigned
-            let use: String = node["isServing"] == true ? "serving" : height == nil ? "not responding" : "standby"
+            let use: String =
+                node["isOtherChain"] == true
+                ? "another chain" : node["isServing"] == true ? "serving" : height == nil ? "not responding" : "standby"
             table.add(
                 node["name"]?.text ?? "", height.map(String.init) ?? "-",
                 use + (node["hasStopped"] == true ? ", stopped at a fault" : ""))

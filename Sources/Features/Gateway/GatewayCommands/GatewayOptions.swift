@@ -2,6 +2,7 @@ import ArgumentParser
 import ChainClient
 import Commands
 import Configuration
+import GatewayAgents
 import GatewayService
 import JSON
 import Launcher
@@ -94,7 +95,7 @@ struct EntryPointOptions: ParsableArguments {
 
 extension Gateway.Settings {
     /// - Parameter entry: The upstream to use in place of the network's nodes.
-    init(for network: LocalNetwork, through entry: EntryPoint?, listen: Endpoint) {
+    init(for network: LocalNetwork, through entry: EntryPoint?, listen: Endpoint) throws {
         var upstreams: [Upstream] = (network.record.rangers + network.record.council).map {
             Upstream(name: $0.name, address: RPCAddress($0.rpc), isPreferred: $0.role == .ranger)
         }
@@ -102,6 +103,9 @@ extension Gateway.Settings {
             upstreams = [Upstream(name: entry.name, address: RPCAddress(entry.endpoint), isPreferred: true)]
         }
         self.init(upstreams: upstreams, listen: listen)
+        let node: NodeConfiguration = try NodeConfiguration(
+            file: network.folder.configPath(of: network.record.nodes[0].name))
+        (hostNames, origins) = (node.rpcHostNames, node.rpcOrigins)
         self.network = System.absolute(network.folder.path)
     }
 }

@@ -1,4 +1,5 @@
 import Crypto
+import GatewayAgents
 import JSON
 import Primitives
 import RPCServer
@@ -7,17 +8,19 @@ import RPCServer
 extension Gateway {
     private typealias Outcome = Result<JSONValue, RPCError>
 
-    func answer(
-        _ call: GatewayCall, with decisions: [FaultDecision], over socket: GatewaySocket?
-    ) async throws(RPCError) -> JSONValue {
-        if GatewayFeed.serves(call, over: socket) {
-            do { return call.response(.success(try await answerFromFeed(call, over: socket))) } catch {
-                return call.response(.failure(error))
+    /// - Returns: Also the HTTP status and `Retry-After` that the call would have by itself.
+    func answer(_ call: GatewayCall, with decisions: [FaultDecision], in request: GatewayRequest) async throws(RPCError)
+        -> (response: JSONValue, status: Int, retryAfter: Duration?)
+    {
+        if GatewayFeed.serves(call, in: request), let caller = request.caller {
+            do { return (call.response(.success(try await answerFromFeed(call, of: caller))), 200, nil) } catch {
+                let isThrottled: Bool = error.code == RPCError.busy.code && upstreams.restTime > .zero
+                return (call.response(.failure(error)), isThrottled ? 429 : 200, isThrottled ? upstreams.restTime : nil)
             }
         }
         if let decision = decisions[.lostTransaction], let hash = await hash(ofUnsent: call) {
             record(decision, nil, "accepted \(hash.hex), and lost it")
-            return call.response(.success(.string(hash.hex)))
+            return (call.response(.success(.string(hash.hex))), 200, nil)
         }
         var (view, forwarded): (LaggingView?, GatewayCall) = (nil, call)
         let needsView: Bool =
@@ -25,30 +28,37 @@ extension Gateway {
         if needsView {
             let current: LaggingView = try await self.view(behindBy: decisions[.lag]?.rule.amount ?? 0, for: call)
             if let refusal = rangeRefusal(of: call, in: current, by: decisions[.logRange]) {
-                return call.response(.failure(refusal))
+                return (
+                    call.response(.failure(refusal)), decisions[.logRange]?.rule.provider == .quicknode ? 413 : 400, nil
+                )
             }
             let rewrite: LaggingView.Rewrite = current.rewrite(call)
             if let decision = decisions[.lag], current.isBehind, current.changes(call) {
                 record(decision, call, "answered as of block \(current.head)")
             }
             switch rewrite {
-            case .answer(let outcome): return call.response(outcome)
+            case .answer(let outcome): return (call.response(outcome), 200, nil)
             case .forward(let rewritten): (view, forwarded) = (current, rewritten)
             }
         }
         let reply: GatewayReply = try await forward(GatewayRequest(forwarded))
-        guard let response = reply.responses.first else {
-            return call.response(.failure(.internalError("the upstream has returned HTTP status \(reply.status)")))
-        }
-        guard let result = response["result"] else { return response }
-        return altered(result, of: call, in: view, by: decisions).map(call.response) ?? response
+        let response: JSONValue =
+            reply.responses.first
+            ?? call.response(.failure(.internalError("the upstream has returned HTTP status \(reply.status)")))
+        let outcome: Outcome? = response["result"].flatMap { altered($0, of: call, in: view, by: decisions) }
+        return (outcome.map(call.response) ?? response, reply.status, reply.retryAfter)
     }
 
     private func view(behindBy lag: Height, for call: GatewayCall) async throws(RPCError) -> LaggingView {
         let actual: Height = try await upstreams.height()
         let (head, distance) = (actual - min(lag, actual), schedule.finalityLag(at: age))
         let final: Height = finalizedHeight(at: actual) ?? actual
-        if LaggingView.asksForFinality(call) { chain.finalized = final }
+        if LaggingView.asksForFinality(call) {
+            chain.finalized = final
+            if final < actual {
+                struck.formUnion(schedule.rules.filter { $0.fault == .finalityLag }.map(\.description))
+            }
+        }
         return LaggingView(
             head: head, isBehind: head < actual,
             finalized: distance == 0 ? nil : head < actual ? min(final, head - min(distance, head)) : final)

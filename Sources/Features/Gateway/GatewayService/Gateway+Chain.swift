@@ -1,5 +1,6 @@
 import ChainClient
 import Configuration
+import GatewayAgents
 import JSON
 import Primitives
 import RPCServer

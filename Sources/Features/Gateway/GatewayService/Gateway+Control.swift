@@ -1,6 +1,7 @@
 import ChainClient
 import Configuration
 import Coordination
+import GatewayAgents
 import JSON
 import NodeHost
 import Primitives
@@ -54,7 +55,7 @@ extension Gateway {
         case .position:
             let report: PositionReport = try await upstreams.report(on: arguments.positionRequest())
             // Its own reorganization waits for this response, and updates the feed afterwards.
-            if report.progress == .reached, !chain.isReorganizing { try await feed.update { notify($0, of: $1) } }
+            if report.progress == .reached, !chain.isReorganizing { try await feed.update() }
             return report.json
         case .log:
             let known: UInt64 = try number(0) ?? 0

@@ -1,5 +1,6 @@
 import ChainClient
 import Configuration
+import GatewayAgents
 import JSON
 import Primitives
 import RPCServer
@@ -8,50 +9,58 @@ import Waiting
 // The way of a request: through the faults of the transport, to a node, and back.
 extension Gateway {
     func respond(to request: GatewayRequest) async -> GatewayReply {
-        if request.calls.contains(where: Self.isControl) { return await control(request) }
-        let decisions: [FaultDecision] = schedule.decide(on: request, at: age)
+        let decisions: [FaultDecision] = schedule.decide(
+            onCalls: request.calls.map(\.method), at: age, applies: request.isAffected)
         if !decisions.isEmpty, let refusal = await refusal(of: request, by: decisions) { return refusal }
         var reply: GatewayReply
         do throws(RPCError) {
             reply = try await betweenReorgs { () throws(RPCError) in try await serve(request, decisions) }
         } catch {
-            reply = request.reply(upstreamFailure: error)
+            reply = self.reply(to: request, after: error)
         }
         // With automine there is a new block now. Deciding on it at once makes a run repeatable.
         if request.calls.contains(where: \.sendsTransaction) { await disturbChain() }
         if let decision = decisions[.timeoutAfterSend] {
-            record(decision, request.calls.first, "sent the transaction, and did not respond")
+            record(decision, request.calls[decision.call], "sent the transaction, and did not respond")
             await pause(decision.rule.delay)
             return .timedOut
         }
         if let decision = decisions[.truncate], reply.body.count > 1 {
             reply.isTruncated = true
-            record(decision, request.calls.first, "sent \(reply.sentByteCount) of \(reply.body.count) bytes")
+            record(decision, request.calls[decision.call], "sent \(reply.sentByteCount) of \(reply.body.count) bytes")
         }
         return reply
     }
 
-    /// Nil if the request may reach a node.
+    private func reply(to request: GatewayRequest, after failure: RPCError) -> GatewayReply {
+        var reply: GatewayReply = request.reply(
+            failure, status: [RPCError.responseTooLarge.code: 200, RPCError.busy.code: 429][failure.code] ?? 502)
+        if reply.status == 429, upstreams.restTime > .zero { reply.retryAfter = upstreams.restTime }
+        return reply
+    }
+
+    /// Nil if the request may reach a node. A fault that strikes one call of a batch delays or refuses all of it.
     private func refusal(of request: GatewayRequest, by decisions: [FaultDecision]) async -> GatewayReply? {
-        let call: GatewayCall? = request.calls.first
-        for var decision in decisions where decision.rule.fault == .latency {
+        var delayed: Set<Int> = []
+        for var decision in decisions
+        where decision.rule.fault == .latency && delayed.insert(decision.position).inserted {
             let jitter: UInt64 = decision.generator.pick(0...decision.rule.jitter.wholeMilliseconds)
             let delay: Duration = decision.rule.delay + .milliseconds(jitter)
-            record(decision, call, "waited \(delay.text)")
+            record(decision, request.calls[decision.call], "waited \(delay.text)")
             await pause(delay)
         }
         if let decision = decisions[.rateLimit] {
-            record(decision, call, "refused with 429")
+            record(decision, request.calls[decision.call], "refused with 429")
             var reply: GatewayReply = request.reply(RPCError(code: -32005, message: "rate limit exceeded"), status: 429)
             reply.retryAfter = decision.rule.delay
             return reply
         }
         if let decision = decisions[.badGateway] {
-            record(decision, call, "refused with 502")
+            record(decision, request.calls[decision.call], "refused with 502")
             return GatewayReply(status: 502, body: Bytes("Bad Gateway\n".utf8))
         }
         if let decision = decisions[.timeout] {
-            record(decision, call, "did not respond")
+            record(decision, request.calls[decision.call], "did not respond")
             await pause(decision.rule.delay)
             return .timedOut
         }
@@ -66,7 +75,7 @@ extension Gateway {
         let needsOwnAnswer: Bool =
             decisions.contains { Self.changesResults($0.rule.fault) }
             || (asksForFinality && schedule.finalityLag(at: age) > 0)
-            || request.calls.contains { GatewayFeed.serves($0, over: request.socket) }
+            || request.calls.contains { GatewayFeed.serves($0, in: request) }
             || (schedule.has(.nullReceipt) && request.calls.contains { $0.name == "eth_getTransactionReceipt" })
         // The node refuses a batch that is too large.
         guard needsOwnAnswer, request.calls.count <= RPCLimits().batchMax else {
@@ -74,20 +83,22 @@ extension Gateway {
             if asksForFinality { chain.finalized = try await upstreams.height() }
             return reply
         }
-        var responses: [JSONValue] = []
-        for call in request.calls {
-            let own: [FaultDecision] = decisions.filter {
-                $0.rule.fault.applies(to: call, in: request) && $0.rule.matches(call.method)
-            }
-            let response: JSONValue = try await answer(call, with: own, over: request.socket)
+        var (responses, statuses, retryAfter): ([JSONValue], Set<Int>, Duration?) = ([], [], nil)
+        for (index, call) in request.calls.enumerated() {
+            let (response, status, pause) = try await answer(
+                call, with: decisions.filter { $0.call == index }, in: request)
             if call.id != nil || call.method.isEmpty { responses.append(response) }
+            statuses.insert(status)
+            retryAfter = pause ?? retryAfter
         }
         if var decision = decisions[.reorderBatch], responses.count > 1 {
             let order: [Int] = decision.generator.shuffled(Array(responses.indices))
             responses = (order == order.sorted() ? order.reversed() : order).map { responses[$0] }
             record(decision, nil, "reordered \(responses.count) responses")
         }
-        return request.reply(responses)
+        var reply: GatewayReply = request.reply(responses, status: statuses.count == 1 ? statuses.removeFirst() : 200)
+        reply.retryAfter = retryAfter
+        return reply
     }
 
     private static func changesResults(_ fault: GatewayFault) -> Bool {
@@ -101,8 +112,8 @@ extension Gateway {
     /// - Returns: False if `respond` has to serve the request.
     func passThrough(_ request: GatewayRequest, completion: @escaping @Sendable (GatewayReply) -> Void) -> Bool {
         func isPlainRead(_ call: GatewayCall) -> Bool {
-            call.isRepeatable && !call.mustSurviveFailover && !Self.isControl(call)
-                && !GatewayFeed.serves(call, over: request.socket) && !LaggingView.asksForFinality(call)
+            call.isRepeatable && !call.sendsTransaction && !(upstreams.hasSeveral && call.showsHeight)
+                && !GatewayFeed.serves(call, in: request) && !LaggingView.asksForFinality(call)
         }
         func finish(_ reply: GatewayReply) {
             chain.requestCount -= 1
@@ -116,7 +127,7 @@ extension Gateway {
                 do throws(RPCError) {
                     finish(try await upstreams.post(request.body, isRepeatable: true, after: attempt).reply)
                 } catch {
-                    finish(request.reply(upstreamFailure: error))
+                    finish(self.reply(to: request, after: error))
                 }
             }
         }
@@ -139,7 +150,7 @@ extension Gateway {
                 continue
             }
             let result: JSONValue? = responses[index]["result"]
-            if call.name == "eth_blockNumber", let height = result?.quantity { upstreams.note(height) }
+            if let result { upstreams.observe(result, of: call, in: reply) }
             guard call.sendsTransaction else { continue }
             if let result {
                 let isSigned: Bool = call.name == "eth_sendRawTransaction"
@@ -152,7 +163,7 @@ extension Gateway {
             {
                 // The node that has failed had passed it on, so this one calls it known.
                 responses[index] = call.response(.success(hash))
-                reply = request.reply(responses)
+                reply.body = request.reply(responses).body
             }
         }
         if !accepted.isEmpty { await upstreams.replicate(accepted) }

@@ -1,66 +1,80 @@
 import Configuration
 import EthRPC
+import GatewayAgents
 import JSON
 import Primitives
 import RPCServer
-import ServiceHost
 
 // Filters and subscriptions, and the faults of their notifications.
 extension Gateway {
-    func updateFeed() async throws(RPCError) {
-        try await betweenReorgs { () throws(RPCError) in try await feed.update { notify($0, of: $1) } }
-    }
-
-    func answerFromFeed(_ call: GatewayCall, over socket: GatewaySocket?) async throws(RPCError) -> JSONValue {
+    func answerFromFeed(_ call: GatewayCall, of caller: Caller) async throws(RPCError) -> JSONValue {
         let arguments = Arguments(values: call.parameters)
+        let topic: Topic
         switch call.name {
         case "eth_uninstallFilter": return .bool(feed.filters.uninstall(try arguments.read(0, wideQuantityArgument)))
-        case "eth_unsubscribe":
-            guard let socket, feed.unsubscribe(try arguments.read(0, wideQuantityArgument).quantity, on: socket) else {
-                throw .server("subscription not found")
-            }
-            return .bool(true)
         case "eth_getFilterChanges":
-            try await feed.update { notify($0, of: $1) }
-            return JSONValue(.array(try feed.filters.takeChanges(of: arguments.read(0, wideQuantityArgument))))
+            try await feed.update()
+            return JSONValue(try feed.filters.takeQueue(of: arguments.read(0, wideQuantityArgument)))
         case "eth_getFilterLogs":
             let filter: JSONValue = try feed.filters.logFilter(arguments.read(0, wideQuantityArgument)).json
             let query = GatewayCall(call.replacing(0, with: filter).json.setting("method", .string("eth_getLogs")))
-            let response: JSONValue = try await answer(query, with: [], over: nil)
+            let response: JSONValue = try await answer(query, with: [], in: GatewayRequest(query)).response
             guard let logs = response["result"] else {
-                let error: JSONValue? = response["error"]
-                throw RPCError(code: Int(error?["code"]?.int64 ?? -32000), message: error?["message"]?.string ?? "")
+                throw response.error ?? .server("the upstream has returned no logs")
             }
             return logs
-        default:
-            let topic = try FeedTopic(call.name, arguments)
-            try await feed.update(joining: topic) { notify($0, of: $1) }
-            guard call.name == "eth_subscribe", let socket else { return JSONValue(try feed.filters.install(topic)) }
-            return .string(try feed.subscribe(to: topic, on: socket))
+        case "eth_newFilter": topic = .logs(try arguments.read(0, LogFilter.init))
+        case "eth_newBlockFilter": topic = .heads
+        case "eth_newPendingTransactionFilter":
+            guard try arguments.flag(0) != true else {
+                throw .invalidParameters("only the hashes of pending transactions are available here")
+            }
+            topic = .pending(full: false)
+        case let name where name.hasSuffix("_unsubscribe"):
+            try caller.unsubscribe(arguments.read(0, wideQuantityArgument))
+            return .bool(true)
+        default: return .string(try await subscribe(call, arguments, for: caller).quantity)
         }
+        try await feed.update(joining: topic)
+        return JSONValue(try feed.filters.install(topic, of: caller.connection))
     }
 
-    func notify(_ subscription: GatewayFeed.Subscription, of result: JSONTree) {
-        let socket: GatewaySocket = subscription.socket
-        guard socket.isOpen, !socket.isSilent else { return }
+    private func subscribe(_ call: GatewayCall, _ arguments: Arguments, for caller: Caller) async throws(RPCError)
+        -> UInt256
+    {
+        let (name, family): (String, String) = (
+            try arguments.read(0, textArgument), String(call.method.prefix { $0 != "_" })
+        )
+        let isFollowed: Bool =
+            ["newHeads", "logs"].contains(name) || (name == "newPendingTransactions" && call[1] != .bool(true))
+        let topic: Topic? =
+            call.name == "eth_subscribe" && isFollowed ? try ethTopic(arguments, of: family, limits: RPCLimits()) : nil
+        if let topic { try await feed.update(joining: topic) }
+        let id: UInt256 = try caller.subscribe(to: (name, topic), as: "\(family)_subscription", in: feed.subscriptions)
+        guard topic == nil else { return id }
+        do { try await feed.relay(call, as: id) } catch {
+            _ = feed.subscriptions.remove(id, of: caller.connection)
+            throw error
+        }
+        return id
+    }
+
+    func notify(_ subscription: Subscription<GatewayFeed.Subject>, of result: JSONValue) {
+        guard let sink = feed.sink, sink.isSilent(subscription.subscriber) == false else { return }
         let decisions: [FaultDecision] = schedule.decide(on: .notification, subscription.topic.name, at: age)
-        let about: String = (result["blockNumber"] ?? result["number"])?.unsigned.map { " about block \($0)" } ?? ""
+        let about: String = result.height.map { " about block \($0)" } ?? ""
         if let decision = decisions[.socketDrop] {
             record(decision, nil, "closed the connection in place of a notification\(about)")
-            return socket.close()
+            return sink.close(subscription.subscriber, abruptly: true)
         }
         if let decision = decisions[.socketSilence] {
             record(decision, nil, "silent for \(decision.rule.delay.text), from a notification\(about) on")
-            return socket.silence(for: decision.rule.delay)
+            return sink.silence(subscription.subscriber, for: decision.rule.delay)
         }
         if let decision = decisions[.socketSkip] { return record(decision, nil, "skipped a notification\(about)") }
-        let content: JSONValue = .fields(["subscription": .string(subscription.id), "result": JSONValue(result)])
-        let message: Bytes = JSONValue.fields([
-            "jsonrpc": .string("2.0"), "method": .string("eth_subscription"), "params": content,
-        ]).encoded
-        socket.send(message)
+        sink.send(result, for: subscription)
         guard let decision = decisions[.socketRepeat] else { return }
         record(decision, nil, "repeated a notification\(about)")
-        socket.send(message)
+        sink.send(result, for: subscription)
     }
 }

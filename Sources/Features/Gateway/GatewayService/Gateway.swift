@@ -1,10 +1,11 @@
 import ChainClient
+package import GatewayAgents
 import JSON
 import NIOCore
+import NIOHTTP1
 import NIOPosix
 package import Primitives
 import RPCServer
-import ServiceHost
 import Waiting
 
 /// One JSON-RPC address in front of several nodes: a good provider, with the faults that it is given.
@@ -16,6 +17,7 @@ package actor Gateway {
         package var upstreams: [Upstream]
         package var listen: Endpoint
         package var hostNames: [String] = []
+        package var origins: [String] = []
         /// How often it looks for new blocks.
         package var pollInterval: Duration = .milliseconds(50)
         /// The directory of the network, if it has one.
@@ -30,7 +32,10 @@ package actor Gateway {
     var schedule: FaultSchedule
     var chain = ChainFaultState()
     var seenReceipts = RecentHashes()
-    private(set) var requestCount: UInt64 = 0
+    /// Of clients: the `gateway_` methods do not count.
+    package private(set) var requestCount: UInt64 = 0
+    /// The rules that have had an effect, as they are written.
+    package internal(set) var struck: Set<String> = []
     /// The latest ones, oldest first.
     package private(set) var disturbances: [GatewayDisturbance] = []
     let log: @Sendable (String) -> Void
@@ -38,27 +43,49 @@ package actor Gateway {
     private let loop: any EventLoop
     private let start: ContinuousClock.Instant = .now
     private var scheduledAt: ContinuousClock.Instant = .now
-    private var server: GatewayServer?
+    private var server: RPCServer?
+    /// Has the server's limits, and explains a body that is not JSON as a node does.
+    private let dispatcher: Dispatcher
 
     private static let checkIntervalMin: Duration = .milliseconds(250)
+    private static let connectionsMax: Int = 1_024
 
     package nonisolated var unownedExecutor: UnownedSerialExecutor { unsafe loop.executor.asUnownedSerialExecutor() }
 
     package init(_ settings: Settings, rules: [GatewayRule], seed: UInt64, log: @escaping @Sendable (String) -> Void) {
         let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
-        let upstreams = UpstreamPool(settings.upstreams, on: loop, log: log)
+        let upstreams = UpstreamPool(settings, on: loop, log: log)
+        var limits: RPCLimits = RPCLimits()
+        // Faults hold requests for long, and that must not keep others from being read.
+        (limits.connectionsMax, limits.webSocketsMax) = (Self.connectionsMax, Self.connectionsMax)
+        (limits.webSocketCallsMax, limits.requestsWaitingMax) = (Self.connectionsMax, 4 * Self.connectionsMax)
+        dispatcher = Dispatcher([], limits: limits)
         (self.settings, self.loop, self.log, self.upstreams) = (settings, loop, log, upstreams)
-        (schedule, feed) = (FaultSchedule(rules, seed: seed), GatewayFeed(upstreams))
+        (schedule, feed) = (FaultSchedule(rules, seed: seed), GatewayFeed(upstreams, on: loop))
     }
 
     /// Listens, and returns its URL. It fails if no node responds, or if the nodes cannot have the chain faults.
     package func listen() async throws -> String {
-        _ = try await upstreams.height()
+        try await upstreams.start()
         try await requireSupport(for: schedule.rules)
-        let server: GatewayServer = try await GatewayServer(for: self, on: loop, settings)
-        (self.server, scheduledAt) = (server, .now)
+        let server: RPCServer = try await RPCServer.start(
+            ServerOptions(
+                http: (settings.listen.host, settings.listen.port), webSocket: nil, hostNames: settings.hostNames,
+                origins: settings.origins),
+            dispatcher: dispatcher,
+            handler: RequestHandler(on: loop, isREST: false) { request, responder in
+                self.assumeIsolated { $0.accept(request, responder) }
+            },
+            status: HandlerStatus(page: "Firetower gateway. Send JSON-RPC by POST or WebSocket.\n") {
+                await self.readiness()
+            },
+            subscriptions: feed.subscriptions)
+        (self.server, scheduledAt, feed.sink) = (server, .now, server.sink)
+        feed.notify = { self.notify($0, of: $1) }
         return "http://\(Endpoint(host: settings.listen.host, port: server.port))"
     }
+
+    private func readiness() async -> (head: UInt64, reasons: [String]) { await upstreams.readiness() }
 
     /// Follows the nodes and the chain until the task is cancelled, and then closes all connections.
     package func run() async {
@@ -66,7 +93,8 @@ package actor Gateway {
             group.addTask { await self.checkUpstreams() }
             group.addTask { await self.followChain() }
         }
-        server?.close()
+        await server.take()?.stop()
+        feed.notify = { _, _ in }
         await Task { await endFeeSpike() }.value
     }
 
@@ -81,7 +109,7 @@ package actor Gateway {
         repeat {
             do throws(RPCError) {
                 await disturbChain()
-                try await updateFeed()
+                try await betweenReorgs { () throws(RPCError) in try await feed.update() }
                 problem = nil
             } catch {
                 if error != problem, !Task.isCancelled { log("cannot follow the chain: \(error.message)") }
@@ -98,16 +126,22 @@ package actor Gateway {
         log("faults: " + (rules.isEmpty ? "none" : rules.map(\.description).joined(separator: "; ") + "; seed \(seed)"))
     }
 
-    /// - Parameter completion: Is called on the event loop.
-    func accept(_ body: Bytes, from socket: GatewaySocket?, completion: @escaping @Sendable (GatewayReply) -> Void) {
-        requestCount += 1
-        let request = GatewayRequest(body, from: socket)
-        if !passThrough(request, completion: completion) {
-            Task.immediate { completion(await self.respond(to: request)) }
+    private func accept(_ client: ClientRequest, _ responder: ClientResponder) {
+        let request: GatewayRequest
+        do { request = GatewayRequest(client.body, try dispatcher.parse(client.body), from: client.caller) } catch {
+            requestCount += 1
+            return responder.respond(.json(.ok, dispatcher.answer(error)))
         }
+        let send: @Sendable (GatewayReply) -> Void = { responder.respond($0.answer(overWebSocket: client.head == nil)) }
+        guard !request.calls.contains(where: Self.isControl) else {
+            return _ = Task.immediate { send(await self.control(request)) }
+        }
+        requestCount += 1
+        if !passThrough(request, completion: send) { Task.immediate { send(await self.respond(to: request)) } }
     }
 
     func record(_ decision: FaultDecision, _ call: GatewayCall? = nil, _ effect: String) {
+        struck.insert(decision.rule.description)
         let parameters: Bytes =
             call.flatMap { $0.parameters.isEmpty ? nil : JSONValue.array($0.parameters).encoded } ?? []
         let shown: String = String(decoding: parameters.prefix(GatewayDisturbance.parameterBytesMax), as: UTF8.self)

@@ -1,7 +1,11 @@
+import Configuration
 import Crypto
+import GatewayAgents
 import JSON
 import NIOCore
+import NIOHTTP1
 import Primitives
+import Providers
 import RPCServer
 
 /// One call of a request. It may be invalid: the node then says why.
@@ -15,6 +19,11 @@ struct GatewayCall: Sendable {
     /// Methods that do something else when they run a second time.
     private static let unrepeatable: [String] = [
         "evm_", "anvil_", "hardhat_", "testnet_", "personal_", "eth_sendTransaction", "eth_sendUnsigned",
+    ]
+
+    private static let heightMethods: [String] = [
+        "eth_blockNumber", "eth_getBlockBy", "eth_getBlockReceipts", "eth_getHeader", "eth_getTransaction",
+        "eth_getLogs",
     ]
 
     init(_ json: JSONValue) {
@@ -31,7 +40,11 @@ struct GatewayCall: Sendable {
 
     var sendsTransaction: Bool { name == "eth_sendRawTransaction" || name == "eth_sendTransaction" }
     /// Whether its result promises something that the next node must keep: a transaction, or a height.
-    var mustSurviveFailover: Bool { sendsTransaction || name == "eth_blockNumber" }
+    var mustSurviveFailover: Bool { sendsTransaction || showsHeight }
+    var showsHeight: Bool {
+        Self.heightMethods.contains(where: name.hasPrefix) && name != "eth_getTransactionCount"
+            && self[0] != .string("pending")
+    }
     var isRepeatable: Bool { !Self.unrepeatable.contains(where: name.hasPrefix) }
 
     /// Nil unless it sends a signed transaction.
@@ -60,19 +73,32 @@ struct GatewayCall: Sendable {
 /// The body of an HTTP request, or a WebSocket message.
 struct GatewayRequest: Sendable {
     let body: Bytes
-    /// Empty if the body is not JSON.
     let calls: [GatewayCall]
     let isBatch: Bool
-    let socket: GatewaySocket?
+    /// Nil for the gateway's own calls.
+    let caller: Caller?
 
-    init(_ body: Bytes, from socket: GatewaySocket? = nil) {
-        // The node explains what is wrong with a body that cannot be parsed.
-        let document: JSONValue? = try? JSONParser.parse(body)
-        (self.body, self.socket, isBatch) = (body, socket, document?.array != nil)
-        calls = (document?.array ?? document.map { [$0] } ?? []).map(GatewayCall.init)
+    init(_ body: Bytes, _ document: JSONValue, from caller: Caller?) {
+        (self.body, self.caller, isBatch) = (body, caller, document.array != nil)
+        calls = (document.array ?? [document]).map(GatewayCall.init)
     }
 
-    init(_ call: GatewayCall) { (body, calls, isBatch, socket) = (call.json.encoded, [call], false, nil) }
+    init(_ call: GatewayCall) { self.init(call.json.encoded, call.json, from: nil) }
+
+    var isOverWebSocket: Bool { caller?.canBeToldLater == true }
+
+    func isAffected(by fault: GatewayFault, at index: Int) -> Bool {
+        let call: GatewayCall = calls[index]
+        return switch fault {
+        case .nullReceipt: call.name == "eth_getTransactionReceipt"
+        case .missingLogs, .logRange, .logCount: call.name == "eth_getLogs"
+        case .lostTransaction, .timeoutAfterSend: call.sendsTransaction
+        case .batchLimit, .reorderBatch: isBatch
+        case .badGateway, .truncate: !isOverWebSocket
+        case .lag: LaggingView.canAffect(call)
+        default: fault.occasion == .request
+        }
+    }
 
     func reply(_ responses: [JSONValue], status: Int = 200) -> GatewayReply {
         guard let first = responses.first else { return GatewayReply(status: status, body: []) }
@@ -82,10 +108,6 @@ struct GatewayRequest: Sendable {
     func reply(_ error: RPCError, status: Int = 200) -> GatewayReply {
         reply((calls.isEmpty ? [GatewayCall(.null)] : calls).map { $0.response(.failure(error)) }, status: status)
     }
-
-    func reply(upstreamFailure error: RPCError) -> GatewayReply {
-        reply(error, status: error == .responseTooLarge ? 200 : 502)
-    }
 }
 
 struct GatewayReply: Sendable {
@@ -93,13 +115,37 @@ struct GatewayReply: Sendable {
     var body: Bytes
     var retryAfter: Duration?
     var isTruncated: Bool = false
+    /// The index of the upstream that has sent it.
+    var source: Int?
+    var place: LargeAnswers.Place?
 
     /// A WebSocket gets no message for it.
     static let timedOut = GatewayReply(status: 504, body: Bytes("Gateway Timeout\n".utf8))
 
-    var isJSON: Bool { body.first == UInt8(ascii: "{") || body.first == UInt8(ascii: "[") }
-    /// Whether its HTTP head is the usual one.
-    var isResult: Bool { status == 200 && retryAfter == nil && isJSON }
+    /// Errors are short, so longer responses are not searched for one.
+    private static let errorBytesMax: Int = 16 << 10
+
+    /// Some providers throttle with HTTP status 200.
+    var isThrottled: Bool {
+        guard status != 429, body.count <= Self.errorBytesMax, body.contains(Array("\"error\"".utf8)) else {
+            return status == 429
+        }
+        return responses.contains {
+            $0.error.map { ProviderTrouble(code: Int64($0.code), message: $0.message) } == .throttled
+        }
+    }
+
+    func answer(overWebSocket: Bool) -> HTTPAnswer {
+        let isJSON: Bool = body.first == UInt8(ascii: "{") || body.first == UInt8(ascii: "[") || body.isEmpty
+        let isSent: Bool = !overWebSocket || status != Self.timedOut.status
+        var answer: HTTPAnswer = .json(HTTPResponseStatus(statusCode: status), ByteBuffer(bytes: isSent ? body : []))
+        if !isJSON { answer.contentType = "text/plain" }
+        // The header counts whole seconds.
+        if let retryAfter { answer.headers = [("retry-after", String((retryAfter.wholeMilliseconds + 999) / 1_000))] }
+        (answer.truncatedLength, answer.place) = (isTruncated ? sentByteCount : nil, place)
+        return answer
+    }
+
     var sentByteCount: Int { isTruncated ? body.count / 2 : body.count }
 
     /// Empty if the body is not JSON.
@@ -118,6 +164,18 @@ extension JSONValue {
     }
 
     var quantity: UInt64? { try? quantityArgument(self) }
+
+    /// Nil unless it is a response with an error.
+    var error: RPCError? {
+        guard let error = self["error"], !error.isNull else { return nil }
+        return RPCError(
+            code: Int(error["code"]?.int64 ?? -32000), message: error["message"]?.string ?? "", data: error["data"])
+    }
+
+    /// The highest block that this result names.
+    var height: Height? {
+        array.map { $0.compactMap(\.height).max() } ?? (self["blockNumber"] ?? self["number"])?.quantity
+    }
 
     var encoded: Bytes {
         var writer = JSONWriter()

@@ -1,29 +1,34 @@
 import Chain
 import ChainAccess
 import ChainClient
+import EthRPC
+import GatewayAgents
 import JSON
+import NIOCore
 import Primitives
 import RPCServer
-import ServiceHost
 import Waiting
 
 /// Follows the chain for filters and subscriptions. They are the gateway's own, so they outlast any node, and the
 /// upstream needs only HTTP. It lives in the gateway's actor.
 final class GatewayFeed {
-    struct Subscription {
-        let id: String
-        let topic: FeedTopic
-        let socket: GatewaySocket
-    }
+    private typealias Tracker = ChainTracker<JSONTree>
+    /// The name that faults match. Without a topic, the upstream's notifications are passed on.
+    typealias Subject = (name: String, topic: Topic?)
 
-    let filters = PollingFilters()
-    private(set) var subscriptions: [Subscription] = []
+    let filters: Filters = Filters(limits: RPCLimits())
+    let subscriptions: Subscriptions<Subject> = Subscriptions(limits: RPCLimits())
+    /// Both are set once the gateway listens.
+    var sink: NotificationSink?
+    var notify: (Subscription<Subject>, JSONValue) -> Void = { _, _ in }
     private let upstreams: UpstreamPool
-    /// Oldest first. Empty while nobody listens.
-    private var recent: [FeedBlock] = []
-    private var recentLogCounts: [Int] = []
+    private let loop: any EventLoop
+    private var tracker: Tracker = Tracker()
+    private var relays: [UInt256: (upstream: Int, stream: WebSocketStream)] = [:]
     /// The node's filter for pending transactions.
     private var pendingFilter: JSONValue?
+    /// How many blocks from before the start one round fetches. It halves if the upstream refuses.
+    private var ancestorBatch: Int = GatewayFeed.ancestorBatchMax
     private var isUpdating: Bool = false { didSet { updates.notify() } }
     private let updates: ChangeSignal = ChangeSignal()
 
@@ -31,55 +36,70 @@ final class GatewayFeed {
         "eth_newFilter", "eth_newBlockFilter", "eth_newPendingTransactionFilter", "eth_getFilterChanges",
         "eth_getFilterLogs", "eth_uninstallFilter",
     ]
-    /// A reorganization that is deeper than what is kept, or a longer gap, ends all filters and subscriptions.
-    private static let (blocksMax, logsMax, gapMax): (Int, Int, Int) = (128, 100_000, 1_024)
+    /// Within the batch limit of free plans.
+    private static let ancestorBatchMax: Int = 8
     private static let bodyFields: Set<String> = ["transactions", "uncles", "withdrawals", "size", "totalDifficulty"]
 
-    init(_ upstreams: UpstreamPool) { self.upstreams = upstreams }
+    init(_ upstreams: UpstreamPool, on loop: any EventLoop) { (self.upstreams, self.loop) = (upstreams, loop) }
 
-    static func serves(_ call: GatewayCall, over socket: GatewaySocket?) -> Bool {
-        methods.contains(call.name) || (socket != nil && ["eth_subscribe", "eth_unsubscribe"].contains(call.name))
+    static func serves(_ call: GatewayCall, in request: GatewayRequest) -> Bool {
+        methods.contains(call.name)
+            || (request.isOverWebSocket && (call.name.hasSuffix("_subscribe") || call.name.hasSuffix("_unsubscribe")))
     }
 
-    func subscribe(to topic: FeedTopic, on socket: GatewaySocket) throws(RPCError) -> String {
-        let limits = RPCLimits()
-        guard subscriptions.count < limits.subscriptionsMax,
-            subscriptions.count(where: { $0.socket === socket }) < limits.subscriptionsPerConnectionMax
-        else { throw .server("too many subscriptions") }
-        let id: String = PollingFilters.randomID().quantity
-        subscriptions.append(Subscription(id: id, topic: topic, socket: socket))
-        return id
+    /// Passes a subscription on over a WebSocket. It ends with that connection, and so does the client's.
+    func relay(_ call: GatewayCall, as id: UInt256) async throws(RPCError) {
+        let index: Int = try await upstreams.chosen()
+        let response: JSONValue? = await withCheckedContinuation { continuation in
+            var waiting: CheckedContinuation<JSONValue?, Never>? = continuation
+            let stream = WebSocketStream(to: upstreams.upstreams[index].address, on: loop, sending: call.json.encoded) {
+                [self] message in
+                let json: JSONValue? = message.flatMap { try? JSONParser.parse($0) }
+                if let first = waiting.take() { return first.resume(returning: json) }
+                guard let subscription = subscriptions.all.first(where: { $0.id == id }) else { return }
+                if let result = json?["params"]?["result"] {
+                    notify(subscription, result)
+                } else {
+                    sink?.close(subscription.subscriber)
+                }
+            }
+            relays[id] = (index, stream)
+        }
+        guard response?["result"] == nil else { return }
+        throw response?.error ?? .server("this subscription needs a WebSocket, and the upstream has accepted none")
     }
 
-    func unsubscribe(_ id: String, on socket: GatewaySocket) -> Bool {
-        guard let index = subscriptions.firstIndex(where: { $0.id == id && $0.socket === socket }) else { return false }
-        subscriptions.remove(at: index)
-        return true
-    }
-
-    /// Catches up with the chain, and tells `notify` what each subscriber gets.
+    /// Catches up with the chain, and tells each listener. If the upstream throttles or lacks logs, it continues next time.
     ///
-    /// - Parameter joining: A topic that somebody is about to listen to.
-    func update(joining: FeedTopic? = nil, notify: (Subscription, JSONTree) -> Void) async throws(RPCError) {
+    /// - Parameter joining: A topic that somebody is about to listen to, for which it must reach the head.
+    func update(joining: Topic? = nil) async throws(RPCError) {
         guard await updates.wait(until: { !isUpdating }) else { throw .timeout }
         isUpdating = true
         defer { isUpdating = false }
-        subscriptions.removeAll { !$0.socket.isOpen }
-        let topics: [FeedTopic] = filters.topics + subscriptions.map(\.topic) + (joining.map { [$0] } ?? [])
-        guard !topics.isEmpty else { return (recent, recentLogCounts, pendingFilter) = ([], [], nil) }
-        var events: [FeedEvent] = []
-        if topics.contains(where: \.isAboutPool) {
-            events.append(.pending(try await pendingHashes()))
-        } else {
-            pendingFilter = nil
+        for subscription in subscriptions.all where sink?.isSilent(subscription.subscriber) == nil {
+            subscriptions.removeAll(of: subscription.subscriber)
         }
-        events += try await chainEvents()
-        for event in events {
-            filters.publish(event)
-            for subscription in subscriptions {
-                for result in subscription.topic.results(of: event, isSubscription: true) {
-                    notify(subscription, result)
-                }
+        for (id, relay) in relays
+        where relay.upstream != upstreams.current || !subscriptions.all.contains(where: { $0.id == id }) {
+            relays.removeValue(forKey: id)?.stream.close()
+        }
+        let listened: [Topic] = filters.topics + subscriptions.all.compactMap(\.topic.topic)
+        if listened.isEmpty { (tracker, ancestorBatch) = (Tracker(), Self.ancestorBatchMax) }
+        guard joining != nil || (!listened.isEmpty && upstreams.restTime == .zero) else { return }
+        do throws(RPCError) {
+            let wantsPending: Bool = (listened + [joining]).contains { if case .pending = $0 { true } else { false } }
+            if wantsPending { publish(.pending(try await pendingHashes())) } else { pendingFilter = nil }
+            try await followChain(wantsLogs: listened.contains { if case .logs = $0 { true } else { false } })
+        } catch {
+            guard joining == nil, error.code == RPCError.busy.code else { throw error }
+        }
+    }
+
+    private func publish(_ event: FeedEvent) {
+        filters.publish(event)
+        for subscription in subscriptions.all {
+            for result in subscription.topic.topic?.results(of: event, isSubscription: true) ?? [] {
+                notify(subscription, JSONValue(result))
             }
         }
     }
@@ -94,71 +114,64 @@ final class GatewayFeed {
         return []
     }
 
-    private func chainEvents() async throws(RPCError) -> [FeedEvent] {
-        var (header, added): (Header, [Header]) = (try await self.header("eth_getBlockByNumber", .string("latest")), [])
-        guard let oldest = recent.first else {
-            try await start(at: header)
-            return []
-        }
-        while !recent.contains(where: { $0.hash == header.hash }) {
-            guard header.height > oldest.height, added.count < Self.gapMax else {
-                // Their owners must learn that they have missed something.
+    private func followChain(wantsLogs: Bool) async throws(RPCError) {
+        let head: Tracker.Block = try Self.block(
+            await upstreams.call("eth_getBlockByNumber", .string("latest"), .bool(false)))
+        tracker.see(head: head, mayShrink: !upstreams.isHosted)
+        while let step = tracker.next(wantsLogs: wantsLogs) {
+            switch step {
+            case .fetchBlock(let hash):
+                guard
+                    tracker.add(
+                        try Self.block(await upstreams.call("eth_getBlockByHash", .string(hash.hex), .bool(false))))
+                else {
+                    throw .server("the upstream has returned another block than \(hash.hex)")
+                }
+            case .fetchLogs(let hash): try await fetchLogs(of: hash)
+            case .added(let block): publish(.added(Self.feedBlock(block)))
+            case .removed(let blocks): for block in blocks { publish(.removed(Self.feedBlock(block))) }
+            case .lost:
                 filters.removeAll()
-                for subscription in subscriptions { subscription.socket.close() }
-                recent = []
-                return try await chainEvents()
+                for subscription in subscriptions.all { sink?.close(subscription.subscriber) }
             }
-            added.append(header)
-            if header.parent == recent.last?.hash { break }
-            header = try await self.header("eth_getBlockByHash", .string(header.parent.hex))
         }
-        var new: [(block: FeedBlock, logCount: Int)] = []
-        for header in added.reversed() { new.append(try await block(of: header)) }
-        let kept: Int = recent.count { $0.height < added.last?.height ?? header.height + 1 }
-        let events: [FeedEvent] = recent[kept...].map(FeedEvent.removed) + new.map { .added($0.block) }
-        (recent, recentLogCounts) = (recent[..<kept] + new.map(\.block), recentLogCounts[..<kept] + new.map(\.logCount))
-        while recent.count > Self.blocksMax || (recent.count > 1 && recentLogCounts.reduce(0, +) > Self.logsMax) {
-            recent.removeFirst()
-            recentLogCounts.removeFirst()
+        let heights: [Height] = tracker.missingAncestors(countMax: ancestorBatch)
+        let found: [JSONValue] = await upstreams.results(ofOptional: heights.map { .block(.height($0)) })
+        if found.count(where: { (try? Self.block($0)).map { tracker.add(ancestor: $0) } == true }) < heights.count {
+            ancestorBatch /= 2
         }
-        return events
     }
 
-    /// Nobody has seen the logs of these blocks, but a reorganization may begin at any of them.
-    private func start(at head: Header) async throws(RPCError) {
-        var headers: [Header] = [head]
-        while let last = headers.last, last.height > 0, headers.count <= GatewayRule.depthMax {
-            headers.append(try await header("eth_getBlockByHash", .string(last.parent.hex)))
+    private func fetchLogs(of block: Hash32) async throws(RPCError) {
+        let found: [JSONTree] =
+            (try await upstreams.call("eth_getLogs", .fields(["blockHash": .string(block.hex)])).array ?? []).map(
+                JSONTree.init)
+        let logs: [(log: Log, content: JSONTree)] = found.compactMap { json in
+            (try? json.chainLog()).map { ($0.log, json) }
         }
-        recent = headers.reversed().map { FeedBlock(height: $0.height, hash: $0.hash, header: nil) { _ in [] } }
-        recentLogCounts = recent.map { _ in 0 }
+        if logs.count == found.count, tracker.accept(logs, indexes: found.compactMap { $0["logIndex"]?.unsigned }) {
+            return
+        }
+        let problem: String = "the logs of block \(block.hex) do not match its bloom filter"
+        if let index = upstreams.current { _ = await upstreams.leave(index, because: problem) }
+        throw RPCError(code: RPCError.busy.code, message: problem)
     }
 
-    private typealias Header = (height: Height, hash: Hash32, parent: Hash32, fields: [String: JSONTree])
-
-    private func header(_ method: String, _ block: JSONValue) async throws(RPCError) -> Header {
-        let json = JSONTree(try await upstreams.call(method, block, .bool(false)))
+    private static func block(_ value: JSONValue) throws(RPCError) -> Tracker.Block {
+        let json: JSONTree = JSONTree(value)
         guard case .object(let fields) = json, let height = json["number"]?.unsigned,
             let hash = try? Hash32(hex: json["hash"]?.text ?? ""),
-            let parent = try? Hash32(hex: json["parentHash"]?.text ?? "")
-        else { throw .server("\(method): the block is gone") }
-        upstreams.note(height)
-        return (height, hash, parent, fields.filter { !Self.bodyFields.contains($0.key) })
+            let parent = try? Hash32(hex: json["parentHash"]?.text ?? ""),
+            let bloom = try? Bytes(hex: json["logsBloom"]?.text ?? ""), bloom.count == LogsBloom.byteCount
+        else { throw .server(value.isNull ? "a block is gone" : "the upstream has returned an invalid block") }
+        return Tracker.Block(
+            height: height, hash: hash, parent: parent, bloom: LogsBloom(bloom),
+            content: .object(fields.filter { !bodyFields.contains($0.key) }))
     }
 
-    private func block(of header: Header) async throws(RPCError) -> (block: FeedBlock, logCount: Int) {
-        var logs: [(log: Log, json: JSONTree)] = []
-        if header.fields["logsBloom"]?.text?.dropFirst(2).allSatisfy({ $0 == "0" }) != true {
-            let found: JSONValue = try await upstreams.call(
-                "eth_getLogs", .fields(["blockHash": .string(header.hash.hex)]))
-            for json in (found.array ?? []).map(JSONTree.init) {
-                do { logs.append((try json.chainLog().log, json)) } catch { throw .server(error.description) }
-            }
+    private static func feedBlock(_ block: Tracker.Block) -> FeedBlock {
+        FeedBlock(height: block.height, hash: block.hash, header: block.content) { isWanted in
+            (block.logs ?? []).filter { isWanted($0.log) }.map(\.content)
         }
-        let block = FeedBlock(height: header.height, hash: header.hash, header: .object(header.fields)) {
-            [logs] isWanted in
-            logs.filter { isWanted($0.log) }.map(\.json)
-        }
-        return (block, logs.count)
     }
 }

@@ -4,6 +4,7 @@ import Coordination
 import JSON
 import NIOCore
 import Primitives
+import Providers
 import RPCServer
 import ServiceHost
 import Waiting
@@ -23,62 +24,81 @@ package struct Upstream: Sendable {
 /// Sends all requests to one node, so that clients see one chain. If that fails, it changes to a node that has at least
 /// the same blocks. It lives in the gateway's actor.
 final class UpstreamPool {
-    private struct Member {
-        let upstream: Upstream
-        let client: RPCClient
-        /// Has a short timeout, and never waits behind the clients' requests.
-        let prober: RPCClient
-        /// Nil if it has not responded.
-        var health: NodeHealth?
-    }
-
-    private var members: [Member]
-    /// Nil during a failover.
-    private var current: Int?
-    /// The one that has served last, and how far it had come.
-    private var last: (index: Int, health: NodeHealth)?
-    private var detector = StallDetector()
+    let upstreams: [Upstream]
+    private let nodes: NodeSelector
+    /// For responses beyond the usual limit, of which only a few may be in memory.
+    private let large: (clients: [RPCClient], places: LargeAnswers)
+    /// Between the probes of a failover.
+    private let retryInterval: Duration
     private var isChoosing: Bool = false
-    /// Counts what clients have been told about the height.
-    private var observations: UInt64 = 0
-    private let start: ContinuousClock.Instant = .now
+    /// The upstreams that were last seen on another chain.
+    private var strangers: Set<Int> = []
     private let log: (String) -> Void
 
     private static let connectionsMax: Int = 64
     /// Longer than a node takes for anything.
     private static let requestTimeout: Duration = .seconds(40)
     private static let probeTimeout: Duration = .seconds(1)
-    private static let (failoverTimeout, failoverInterval): (Duration, Duration) = (.seconds(10), .milliseconds(20))
+    private static let failoverTimeout: Duration = .seconds(10)
     /// How long a failover waits for a preferred node to catch up.
     private static let preferenceTime: Duration = .milliseconds(200)
     private static let attemptsMax: Int = 4
 
-    init(_ upstreams: [Upstream], on loop: any EventLoop, log: @escaping (String) -> Void) {
-        func client(_ address: RPCAddress, timeout: Duration) -> RPCClient {
+    init(_ settings: Gateway.Settings, on loop: any EventLoop, log: @escaping (String) -> Void) {
+        let limits: RPCLimits = RPCLimits()
+        func client(
+            _ upstream: Upstream, timeout: Duration = Self.requestTimeout, bytesMax: Int = limits.responseBytesMax
+        ) -> RPCClient {
             var options = RPCClientOptions()
             (options.timeout, options.connectionsMax) = (timeout, Self.connectionsMax)
-            (options.takesPacked, options.answerBytesMax) = (address.isSecure, RPCLimits().traceAnswerBytesMax)
-            return RPCClient(address, options, on: loop)
+            (options.takesPacked, options.answerBytesMax) = (upstream.address.isSecure, bytesMax)
+            return RPCClient(upstream.address, options, on: loop)
         }
-        members = upstreams.map {
-            Member(
-                upstream: $0, client: client($0.address, timeout: Self.requestTimeout),
-                prober: client($0.address, timeout: Self.probeTimeout * ($0.address.isSecure ? 5 : 1)))
-        }
-        (current, self.log) = (upstreams.count == 1 ? 0 : nil, log)
+        (upstreams, retryInterval, self.log) = (
+            settings.upstreams, min(settings.pollInterval, Self.probeTimeout) / 2, log
+        )
+        nodes = NodeSelector(
+            upstreams.map { (client($0), client($0, timeout: Self.probeTimeout * ($0.address.isSecure ? 5 : 1))) },
+            NodeChoice(
+                upstreams.map { .init(isPreferred: $0.isPreferred, isHosted: $0.address.isSecure) }, keepsChain: true),
+            chainID: nil, timeout: Self.requestTimeout)
+        large = (upstreams.map { client($0, bytesMax: limits.traceAnswerBytesMax) }, LargeAnswers(limits: limits))
     }
 
-    var hasSeveral: Bool { members.count > 1 }
+    private var choice: NodeChoice { nodes.withChoice { $0 } }
+    var hasSeveral: Bool { upstreams.count > 1 }
+    /// Nil during a failover.
+    var current: Int? { nodes.withChoice { $0.hasFailed ? nil : $0.current } }
+    var isHosted: Bool { choice.members[choice.current].isHosted }
+    /// How much longer the current upstream wants to be left alone.
+    var restTime: Duration { max(.zero, choice.members[choice.current].restsUntil - nodes.now) }
 
     var json: JSONTree {
         .array(
-            members.enumerated().map { index, member in
+            zip(upstreams, choice.members).enumerated().map { index, entry in
                 [
-                    "name": .string(member.upstream.name), "url": .string(member.upstream.address.description),
-                    "isServing": .bool(index == current), "height": member.health.map { .count($0.height) } ?? .null,
-                    "hasStopped": .bool(member.health?.hasProvenFault == true),
+                    "name": .string(entry.0.name), "url": .string(entry.0.address.description),
+                    "isServing": .bool(index == current), "height": entry.1.health.map { .count($0.height) } ?? .null,
+                    "hasStopped": .bool(entry.1.health?.hasProvenFault == true),
+                    "isOtherChain": .bool(strangers.contains(index)),
                 ]
             })
+    }
+
+    /// Throws unless some upstream responds, and all that do have the same chain.
+    func start() async throws(RPCError) {
+        if hasSeveral, let other = await nodes.probe(Array(upstreams.indices)).first(where: \.isOtherChain) {
+            throw .server(
+                "\(upstreams[other.index].name) serves another chain than \(upstreams[choice.current].name): \(other.problem)"
+            )
+        }
+        let poll: Poll = Poll(every: retryInterval, atMost: Self.failoverTimeout)
+        while true {
+            do { return _ = try await height() } catch {
+                guard error.code == RPCError.busy.code, await poll.until({ restTime == .zero }), await poll.next()
+                else { throw error }
+            }
+        }
     }
 
     // MARK: Requests
@@ -87,34 +107,61 @@ final class UpstreamPool {
     struct Attempt {
         fileprivate let index: Int
         fileprivate let outcome: Result<RPCClient.Relayed, RPCClientError>
+
+        fileprivate var reply: GatewayReply? {
+            (try? outcome.get()).map {
+                GatewayReply(status: $0.status, body: $0.body, retryAfter: $0.retryAfter, source: index)
+            }
+        }
     }
 
-    /// The node's response as it is.
+    /// The node's response as it is. If all throttle or report an error of their own, it is the last such response.
     ///
     /// - Parameter first: An attempt of `begin` that has brought no reply.
     /// - Returns: Also whether a node that has failed may have run the request before.
     func post(
         _ body: Bytes, isRepeatable: Bool, after first: Attempt? = nil
     ) async throws(RPCError) -> (reply: GatewayReply, isRepeated: Bool) {
-        var (isRepeated, reason, first): (Bool, String, Attempt?) = (false, "", first)
+        var (isRepeated, reason, first, refusal): (Bool, String, Attempt?, GatewayReply?) = (false, "", first, nil)
         for _ in 0..<(hasSeveral ? Self.attemptsMax : 2) {
-            let attempt: Attempt = if let made = first.take() { made } else { try await attempt(body) }
+            let attempt: Attempt =
+                if let made = first.take() { made } else { await attempt(body, at: try await chosen()) }
             if let reply = reply(of: attempt) { return (reply, isRepeated) }
-            var hasArrived: Bool = true
+            var mayHaveRun: Bool = true
             switch attempt.outcome {
-            case .success(let response): reason = "HTTP status \(response.status)"
-            case .failure(.answerTooLarge): throw .responseTooLarge
+            case .success(let response):
+                (refusal, reason, mayHaveRun) = (
+                    attempt.reply, "HTTP status \(response.status)", response.status != 429
+                )
+                let isDown: Bool = (502...504).contains(response.status)
+                if isDown { abandon(attempt.index, because: reason) }
+                let hasLeft: Bool =
+                    isDown ? true : await leave(attempt.index, because: reason, for: response.retryAfter)
+                if let refusal, !hasLeft || (mayHaveRun && !isRepeatable) { return (refusal, isRepeated) }
+            case .failure(.answerTooLarge):
+                return (try await largeReply(to: body, at: attempt.index, isRepeatable), isRepeated)
             case .failure(let error):
-                if case .unreachable = error { hasArrived = false }
+                if case .unreachable = error { mayHaveRun = false }
                 reason = error.description
+                abandon(attempt.index, because: reason)
+                guard isRepeatable || !mayHaveRun else {
+                    throw .internalError("the node failed during the call, which may or may not have run: \(reason)")
+                }
             }
-            abandon(attempt.index, because: reason)
-            guard isRepeatable || !hasArrived else {
-                throw .internalError("the node failed during the call, which may or may not have run: \(reason)")
-            }
-            isRepeated = isRepeated || hasArrived
+            isRepeated = isRepeated || mayHaveRun
         }
-        throw .internalError("no upstream node has responded: \(reason)")
+        guard let refusal else { throw .internalError("no upstream node has responded: \(reason)") }
+        return (refusal, isRepeated)
+    }
+
+    private func largeReply(to body: Bytes, at index: Int, _ isRepeatable: Bool) async throws(RPCError) -> GatewayReply
+    {
+        guard let place = large.places.enter() else { throw .busy }
+        guard isRepeatable, var reply = await attempt(body, at: index, isLarge: true).reply else {
+            throw .responseTooLarge
+        }
+        reply.place = place
+        return reply
     }
 
     /// Makes the first attempt of `post` without a task.
@@ -122,26 +169,24 @@ final class UpstreamPool {
     /// - Returns: False during a failover, and then nothing is sent.
     func begin(_ body: Bytes, completion: @escaping (Attempt) -> Void) -> Bool {
         guard let index = current else { return false }
-        members[index].client.relay(body) { completion(Attempt(index: index, outcome: $0)) }
+        nodes[index].client.relay(body) { completion(Attempt(index: index, outcome: $0)) }
         return true
     }
 
-    /// Nil if the node has failed.
+    /// Nil if the node has failed, or if another should be tried.
     func reply(of attempt: Attempt) -> GatewayReply? {
-        guard case .success(let (status, body, retryAfter)) = attempt.outcome,
-            !hasSeveral || !(502...504).contains(status)
-        else { return nil }
-        return GatewayReply(status: status, body: body, retryAfter: retryAfter)
+        guard let reply = attempt.reply, !hasSeveral || (reply.status < 500 && !reply.isThrottled) else { return nil }
+        return reply
     }
 
-    private func attempt(_ body: Bytes) async throws(RPCError) -> Attempt {
-        let index: Int = if let current { current } else { try await chosen() }
-        do { return Attempt(index: index, outcome: .success(try await members[index].client.relay(body))) } catch {
+    private func attempt(_ body: Bytes, at index: Int, isLarge: Bool = false) async -> Attempt {
+        let client: RPCClient = isLarge ? large.clients[index] : nodes[index].client
+        do { return Attempt(index: index, outcome: .success(try await client.relay(body))) } catch {
             return Attempt(index: index, outcome: .failure(error))
         }
     }
 
-    /// For the gateway's own calls.
+    /// For the gateway's own calls. Throttling has the code of `RPCError.busy`.
     func call(_ method: String, _ parameters: JSONValue...) async throws(RPCError) -> JSONValue {
         try await outcome(of: method, parameters).mapError { RPCError.server($0.message) }.get()
     }
@@ -165,24 +210,35 @@ final class UpstreamPool {
             ]))
         let reply: GatewayReply = try await post(call.json.encoded, isRepeatable: call.isRepeatable).reply
         let response: JSONValue? = reply.responses.first
-        if let result = response?["result"] { return .success(result) }
-        let error: JSONValue? = response?["error"]
-        return .failure(
-            RPCError(
-                code: Int(error?["code"]?.int64 ?? -32000),
-                message: "\(method): \(error?["message"]?.string ?? "HTTP status \(reply.status)")",
-                data: error?["data"]))
+        if let result = response?["result"] {
+            observe(result, of: call, in: reply)
+            return .success(result)
+        }
+        let error: RPCError = response?.error ?? .server("HTTP status \(reply.status)")
+        guard reply.isThrottled, let source = reply.source else {
+            return .failure(RPCError(code: error.code, message: "\(method): \(error.message)", data: error.data))
+        }
+        nodes.withChoice { $0.rest(source, until: nodes.now + (reply.retryAfter ?? NodeSelector.restTime)) }
+        throw RPCError(code: RPCError.busy.code, message: "\(method): \(error.message)")
+    }
+
+    /// The results of optional calls, as far as the current node gives them at the first attempt.
+    func results(ofOptional calls: [RPCRequest]) async -> [JSONValue] {
+        let answers: [Result<JSONValue, RPCRefusal>]? = try? await nodes[choice.current].prober.answers(to: calls)
+        return answers?.compactMap { try? $0.get() } ?? []
     }
 
     /// Answers a barrier for the node that serves, and leaves one that does not reach the target.
     func report(on request: PositionRequest) async throws(RPCError) -> PositionReport {
-        let index: Int = if let current { current } else { try await chosen() }
-        var report: PositionReport = await members[index].prober.reportOrFailure(on: PositionRequest(request.targets))
+        let (index, before): (Int, UInt64) = (try await chosen(), choice.observations)
+        var report: PositionReport = await nodes[index].prober.reportOrFailure(on: PositionRequest(request.targets))
         if report.progress != .reached, report.progress != PositionReport.outdated, hasSeveral {
             abandon(index, because: "it has not passed a barrier")
             report.progress = .behind("it is changing to another node")
-        } else if let position = report.position, position.era > last?.health.era ?? .max {
-            last = (index, NodeHealth(era: position.era, height: position.height))
+        } else if let position = report.position, position.era > choice.seen?.era ?? .max {
+            nodes.withChoice {
+                $0.record(NodeHealth(era: position.era, height: position.height), of: index, before: before)
+            }
         }
         return PositionReport(report.progress)
     }
@@ -191,107 +247,120 @@ final class UpstreamPool {
         guard let height = try await call("eth_blockNumber").quantity else {
             throw .server("eth_blockNumber: the upstream has returned no number")
         }
-        note(height)
         return height
     }
 
-    /// A client has learned of this block.
-    func note(_ height: Height) {
-        observations += 1
-        if let known = last?.health, height > known.height { last?.health = NodeHealth(era: known.era, height: height) }
+    /// No later node may be behind the blocks that this result shows.
+    func observe(_ result: JSONValue, of call: GatewayCall, in reply: GatewayReply) {
+        guard call.showsHeight, let source = reply.source,
+            let height = call.name == "eth_blockNumber" ? result.quantity : result.height
+        else { return }
+        nodes.withChoice { $0.observe(height, at: source) }
     }
 
     /// Gives transactions to a second node, because the first could die before it has passed them on. Its verdict does
     /// not matter: it may have them already.
     func replicate(_ transactions: [JSONValue]) async {
         let calls: [RPCRequest] = transactions.map { RPCRequest("eth_sendRawTransaction", JSONTree($0)) }
-        for index in members.indices.reversed() where index != current && members[index].health != nil {
+        for index in upstreams.indices.reversed()
+        where index != current && choice.members[index].health != nil && choice.hasSameChain(index) {
             do {
-                _ = try await members[index].prober.answers(to: calls)
+                _ = try await nodes[index].prober.answers(to: calls)
                 return
             } catch {
-                members[index].health = nil
+                nodes.withChoice { $0.fail(index) }
             }
         }
     }
 
     // MARK: Choosing a node
 
-    /// Probes all nodes, and leaves the current one if it has failed, stalled or built on a proven bad block.
+    /// Probes the nodes, and leaves the current one if it has failed, stalled or built on a proven bad block.
     func check() async {
         guard hasSeveral else { return }
-        let (index, before) = (current, observations)
-        await probe(Array(members.indices))
-        guard let index, index == current else { return }
-        guard let own = members[index].health else { return abandon(index, because: "it does not respond") }
-        // A rollback lowers the height, but this probe may be older than what a client has seen.
-        if observations == before || own.isAhead(of: last?.health ?? own) { last = (index, own) }
-        let (others, isStalled) = (members.compactMap(\.health), detector.isStalled(own, at: .now - start))
-        guard let better = NodeHealth.best(of: others, toReplace: own).map({ others[$0] }) else {
-            // The time without blocks on an idle chain is no stall, even if another node gets the next block first.
-            return detector = StallDetector()
-        }
-        if better.hasProvenFault {
-            abandon(index, because: "another node has stopped at a proven fault")
-        } else if isStalled {
-            abandon(index, because: "it has stalled at block \(own.height)")
-        }
+        let index: Int? = current
+        await probe(Array(upstreams.indices))
+        guard let index, index == current, let reason = nodes.withChoice({ $0.review(at: nodes.now) }) else { return }
+        abandon(index, because: reason)
     }
 
     func hasProvenFault() async -> Bool {
-        await NodeHealth.probe(members.map(\.prober)).contains { $0?.health.hasProvenFault == true }
+        await nodes.probe(Array(upstreams.indices))
+        return choice.members.contains { $0.health?.hasProvenFault == true }
+    }
+
+    /// Why clients should not use the gateway now.
+    func readiness() async -> (head: UInt64, reasons: [String]) {
+        let problems: [(index: Int, problem: String, isOtherChain: Bool)] = await nodes.probe(Array(upstreams.indices))
+        var trial: NodeChoice = choice
+        guard trial.choose(among: Array(upstreams.indices), at: nodes.now),
+            let health = trial.members[trial.current].health
+        else {
+            return (0, [noUpstream] + problems.map { "\(upstreams[$0.index].name): \($0.problem)" })
+        }
+        return (health.height, health.hasProvenFault ? ["the chain has stopped at a proven fault"] : [])
+    }
+
+    private var noUpstream: String {
+        "no upstream node responds" + (choice.seen.map { " and has block \($0.height), which clients have seen" } ?? "")
     }
 
     private func abandon(_ index: Int, because reason: String) {
         guard hasSeveral, index == current else { return }
-        log("leaving \(members[index].upstream.name): \(reason)")
-        (current, members[index].health) = (nil, nil)
+        log("leaving \(upstreams[index].name): \(reason)")
+        nodes.withChoice { $0.fail(index) }
         // The requests that wait for it fail, and are repeated at the next node.
-        members[index].client.close()
+        nodes[index].client.close()
     }
 
+    /// Prefers other nodes for a while, if one is far enough. Returns whether requests go elsewhere now.
+    func leave(_ index: Int, because reason: String, for time: Duration? = nil) async -> Bool {
+        nodes.withChoice { $0.rest(index, until: nodes.now + (time ?? NodeSelector.restTime)) }
+        _ = await Poll(every: retryInterval).until { !isChoosing }
+        guard hasSeveral, index == current else { return hasSeveral }
+        let others: [Int] = upstreams.indices.filter {
+            choice.members[$0].health != nil && choice.members[$0].restsUntil <= nodes.now
+        }
+        return await choose(among: others, probing: others, after: "\(upstreams[index].name): \(reason)")
+    }
+
+    /// One that throttles is left alone.
     private func probe(_ indices: [Int]) async {
-        let clients: [RPCClient] = indices.map { members[$0].prober }
-        for (index, found) in zip(indices, await NodeHealth.probe(clients)) { members[index].health = found?.health }
+        let problems = await nodes.probe(
+            indices.filter { choice.members[$0].restsUntil <= nodes.now })
+        strangers.subtract(indices.filter { choice.members[$0].health != nil && choice.hasSameChain($0) })
+        for (index, problem, isOtherChain) in problems where isOtherChain && strangers.insert(index).inserted {
+            log("cannot use \(upstreams[index].name): \(problem)")
+        }
     }
 
-    private func chosen() async throws(RPCError) -> Int {
-        let begin: ContinuousClock.Instant = .now
-        var target: NodeHealth?
-        let poll: Poll = Poll(every: Self.failoverInterval, atMost: Self.failoverTimeout)
+    func chosen() async throws(RPCError) -> Int {
+        let (begin, all): (Duration, [Int]) = (nodes.now, Array(upstreams.indices))
+        let poll: Poll = Poll(every: retryInterval, atMost: Self.failoverTimeout)
         repeat {
             if current == nil, !isChoosing {
-                isChoosing = true
-                await choose(reaching: &target, waited: .now - begin)
-                isChoosing = false
+                // A node that hangs must not delay the choice among the others.
+                let (waited, responding): (Duration, [Int]) = (
+                    nodes.now - begin, all.filter { choice.members[$0].health != nil }
+                )
+                let probed: [Int] = responding.isEmpty || waited > Self.probeTimeout ? all : responding
+                _ = await choose(among: all, probing: probed, waitsForPreferred: waited < Self.preferenceTime)
             }
             if let current { return current }
         } while await poll.next()
-        let known: String = last.map { " and has block \($0.health.height), which clients have seen" } ?? ""
-        throw .internalError("no upstream node responds\(known)")
+        throw .internalError(noUpstream)
     }
 
-    /// The last node may have served a block that no probe has shown. It got that from some other node, so the target
-    /// is the furthest that any has come after the failure.
-    private func choose(reaching target: inout NodeHealth?, waited: Duration) async {
-        let responding: [Int] = members.indices.filter { members[$0].health != nil }
-        await probe(responding.isEmpty || waited > Self.probeTimeout ? Array(members.indices) : responding)
-        let found: [NodeHealth] = members.compactMap(\.health)
-        guard let best = NodeHealth.best(of: found, toReplace: nil).map({ found[$0] }) else { return }
-        if target == nil || best.hasProvenFault || target?.isAhead(of: best) == true { target = best }
-        let eligible: [Int] = members.indices.filter { index in
-            guard let health = members[index].health, let target else { return false }
-            guard !target.hasProvenFault else { return health.hasProvenFault && health.era == target.era }
-            // If the same node is further back now, the chain was rolled back or replaced.
-            return !target.isAhead(of: health) && (index == last?.index || last?.health.isAhead(of: health) != true)
-        }
-        let mayWait: Bool =
-            waited < Self.preferenceTime && members.contains { $0.upstream.isPreferred && $0.health != nil }
-        guard
-            let index = eligible.first(where: { members[$0].upstream.isPreferred }) ?? (mayWait ? nil : eligible.first),
-            let health = members[index].health
-        else { return }
-        (current, last, detector) = (index, (index, health), StallDetector())
-        log("serving from \(members[index].upstream.name), at block \(health.height)")
+    private func choose(
+        among indices: [Int], probing probed: [Int], waitsForPreferred: Bool = false, after problem: String? = nil
+    ) async -> Bool {
+        isChoosing = true
+        defer { isChoosing = false }
+        await probe(probed)
+        guard nodes.withChoice({ $0.choose(among: indices, at: nodes.now, waitsForPreferred: waitsForPreferred) })
+        else { return false }
+        if let problem { log("leaving \(problem)") }
+        log("serving from \(upstreams[choice.current].name), at block \(choice.seen?.height ?? 0)")
+        return true
     }
 }

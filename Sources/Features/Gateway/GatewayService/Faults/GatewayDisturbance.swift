@@ -1,4 +1,5 @@
 import Configuration
+import GatewayAgents
 package import JSON
 import Primitives
 import ServiceHost

@@ -1,3 +1,5 @@
+package import GatewayAgents
+
 /// Profiles are text with one rule per line. A `#` starts a comment.
 package enum GatewayProfile {
     package static let rulesMax: Int = 256

@@ -1,29 +1,9 @@
 import Configuration
+package import GatewayAgents
 import Primitives
 
-/// One line of a profile: a fault, and when it strikes. For example `lag blocks=5 rate=30% methods=eth_get*`.
-package struct GatewayRule: Sendable, CustomStringConvertible {
-    package let fault: GatewayFault
-    /// As they were written.
-    private var words: [String] = []
-
-    private(set) var rate: Double = 1
-    /// In lower case. One that ends in a star is a prefix.
-    private var methods: [String] = []
-    /// If there are any, the fault strikes on exactly these occasions, which count from 1 for each method.
-    private(set) var ordinals: Set<UInt64> = []
-    private var after: Duration = .zero
-    private var duration: Duration?
-
-    /// The value of `blocks`, `depth`, `limit` or `factor`.
-    private(set) var amount: UInt64 = 0
-    private(set) var delay: Duration = .zero
-    private(set) var jitter: Duration = .zero
-    private(set) var provider: HostedProvider = .alchemy
-    private(set) var handling: ReorgHandling = .random
-
-    /// Subscriptions can follow a reorganization of this depth.
-    package static let depthMax: UInt64 = 64
+// Rules as users write them.
+extension GatewayRule {
     private static let amountMax: UInt64 = 1_000_000
 
     package init(_ line: some StringProtocol) throws(ProfileError) {
@@ -32,7 +12,7 @@ package struct GatewayRule: Sendable, CustomStringConvertible {
             let known: String = GatewayFault.allCases.map(\.rawValue).joined(separator: ", ")
             throw ProfileError("unknown fault \"\(parts.first?.prefix(40) ?? "")\"; expected one of \(known)")
         }
-        (self.fault, words) = (fault, Array(parts.dropFirst()))
+        self.init(fault, words: Array(parts.dropFirst()))
         let defaults: [String] = fault.defaults.split(separator: " ").map { String($0) }
         for word in defaults { try set(word) }
         let allowed: [String] = defaults.map(Self.name(in:)) + commonSettings
@@ -49,8 +29,6 @@ package struct GatewayRule: Sendable, CustomStringConvertible {
             try set(word)
         }
     }
-
-    package var description: String { ([fault.rawValue] + words).joined(separator: " ") }
 
     private var commonSettings: [String] {
         switch fault.occasion {
@@ -76,9 +54,15 @@ package struct GatewayRule: Sendable, CustomStringConvertible {
         switch name {
         case "rate":
             let share: Double? = text.hasSuffix("%") ? Double(text.dropLast()).map { $0 / 100 } : Double(text)
-            rate = try expect(share.flatMap { (0...1).contains($0) ? $0 : nil }, "0% to 100%, or 0 to 1")
+            let rate: Double = try expect(share.flatMap { (0...1).contains($0) ? $0 : nil }, "0% to 100%, or 0 to 1")
+            threshold = UInt64((rate * Double(1 << Self.drawBits as UInt64)).rounded(.up))
         case "methods":
-            let isValid: Bool = list.allSatisfy { !$0.isEmpty && !$0.dropLast().contains("*") }
+            let isValid: Bool = list.allSatisfy { name in
+                !name.isEmpty
+                    && name.dropLast(name.last == "*" ? 1 : 0).allSatisfy {
+                        $0.isASCII && ($0.isLetter || $0.isNumber || "_.".contains($0))
+                    }
+            }
             methods = try expect(isValid ? list : nil, "names such as eth_call,eth_get*")
         case "at":
             let numbers: [UInt64] = list.compactMap { UInt64($0) }.filter { $0 > 0 }
@@ -93,15 +77,6 @@ package struct GatewayRule: Sendable, CustomStringConvertible {
             let most: UInt64 = name == "depth" ? Self.depthMax : Self.amountMax
             amount = try expect(UInt64(text).flatMap { (1...most).contains($0) ? $0 : nil }, "1 to \(most.grouped)")
         }
-    }
-
-    /// - Parameter age: The time since the rule was set.
-    func isActive(at age: Duration) -> Bool { age >= after && duration.map { age < after + $0 } ?? true }
-
-    func matches(_ method: String) -> Bool {
-        guard !methods.isEmpty else { return true }
-        let method: String = method.lowercased()
-        return methods.contains { $0.hasSuffix("*") ? method.hasPrefix($0.dropLast()) : method == $0 }
     }
 
     /// The same fault, on only some occasions of one method.

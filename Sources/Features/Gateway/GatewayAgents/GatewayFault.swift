@@ -23,9 +23,9 @@ package enum GatewayFault: String, CaseIterable, Sendable {
     case feeSpike = "fee-spike"
 
     /// What a fault's rate refers to.
-    enum Occasion { case request, notification, block, always }
+    package enum Occasion { case request, notification, block, always }
 
-    var occasion: Occasion {
+    package var occasion: Occasion {
         switch self {
         case .socketDrop, .socketSilence, .socketSkip, .socketRepeat: .notification
         case .reorg, .feeSpike: .block
@@ -61,7 +61,7 @@ package enum GatewayFault: String, CaseIterable, Sendable {
         case .badGateway: "HTTP 502"
         case .timeout: "Does not pass the request on, and returns HTTP 504 after `delay`"
         case .truncate: "Runs the request, and closes the connection after half of the response"
-        case .logRange: "Refuses logs of more than `limit` blocks, `like` alchemy (-32600) or quicknode (-32614)"
+        case .logRange: "Refuses logs of more than `limit` blocks, `like` alchemy (HTTP 400) or quicknode (HTTP 413)"
         case .logCount: "Refuses to return more than `limit` logs, like Infura (-32005)"
         case .batchLimit: "Refuses a batch of more than `limit` calls (-32600)"
         case .reorderBatch: "Returns the responses of a batch in another order"
@@ -76,18 +76,6 @@ package enum GatewayFault: String, CaseIterable, Sendable {
         case .feeSpike: "Multiplies the base fee by `factor`, and restores it after `delay`"
         }
     }
-
-    func applies(to call: GatewayCall, in request: GatewayRequest) -> Bool {
-        switch self {
-        case .nullReceipt: call.name == "eth_getTransactionReceipt"
-        case .missingLogs, .logRange, .logCount: call.name == "eth_getLogs"
-        case .lostTransaction, .timeoutAfterSend: call.sendsTransaction
-        case .batchLimit, .reorderBatch: request.isBatch
-        case .badGateway, .truncate: request.socket == nil
-        case .lag: LaggingView.canAffect(call)
-        default: occasion == .request
-        }
-    }
 }
 
 /// What a reorganization does with the transactions of the discarded blocks.
@@ -98,6 +86,6 @@ package enum ReorgHandling: String, CaseIterable, Sendable {
 }
 
 /// The provider whose error `log-range` returns.
-enum HostedProvider: String, CaseIterable {
+package enum HostedProvider: String, CaseIterable, Sendable {
     case alchemy, quicknode
 }

@@ -1,0 +1,96 @@
+package import Primitives
+
+/// A rule that strikes on one occasion.
+package struct FaultDecision: Sendable {
+    package let rule: GatewayRule
+    /// The rule's index in its profile.
+    package let position: Int
+    /// The index of the call in its request.
+    package let call: Int
+    package let method: String
+    package let ordinal: UInt64
+    /// For the fault's details, such as its jitter.
+    package var generator: SeededGenerator
+}
+
+extension [FaultDecision] {
+    package subscript(fault: GatewayFault) -> FaultDecision? { first { $0.rule.fault == fault } }
+}
+
+/// Decides which faults strike.
+///
+/// A decision depends only on the seed, the rule, the method and how often the rule has met that method. So neither the
+/// other rules nor calls of other methods change it, which lets a failure survive shrinking.
+package struct FaultSchedule: Sendable {
+    package let rules: [GatewayRule]
+    package let seed: UInt64
+    private var counts: [[String: UInt64]]
+
+    /// What chain faults count under.
+    package static let blockMethod: String = "block"
+    /// Further methods, and those with odd names, share one count.
+    private static let (methodsMax, methodBytesMax): (Int, Int) = (256, 64)
+
+    package init(_ rules: [GatewayRule], seed: UInt64) {
+        (self.rules, self.seed, counts) = (rules, seed, rules.map { _ in [:] })
+    }
+
+    package func has(_ fault: GatewayFault) -> Bool { rules.contains { $0.fault == fault } }
+
+    /// How far `finalized` is behind. Reorganizations need some room, so they imply a lag.
+    package func finalityLag(at age: Duration) -> Height {
+        let explicit: [GatewayRule] = rules.filter { $0.fault == .finalityLag && $0.isActive(at: age) }
+        return (explicit.isEmpty ? rules.filter { $0.fault == .reorg } : explicit).map(\.amount).max() ?? 0
+    }
+
+    /// Each call counts by itself, in or outside a batch. Only the faults of batches count a request once.
+    ///
+    /// - Parameter applies: Whether the fault can affect the call with this index.
+    package mutating func decide(onCalls methods: [String], at age: Duration, applies: (GatewayFault, Int) -> Bool)
+        -> [FaultDecision]
+    {
+        decide(at: age) { rule in
+            let calls: [(Int, String)] = methods.enumerated().filter { applies(rule.fault, $0) && rule.matches($1) }
+            return [.batchLimit, .reorderBatch].contains(rule.fault) ? Array(calls.prefix(1)) : calls
+        }
+    }
+
+    /// - Parameter method: The topic of a notification, or `blockMethod`.
+    package mutating func decide(on occasion: GatewayFault.Occasion, _ method: String, at age: Duration)
+        -> [FaultDecision]
+    {
+        decide(at: age) { $0.fault.occasion == occasion && $0.matches(method) ? [(0, method)] : [] }
+    }
+
+    /// - Parameter subjects: The calls that a rule counts, each with its index and method.
+    private mutating func decide(at age: Duration, subjects: (GatewayRule) -> [(Int, String)]) -> [FaultDecision] {
+        var decisions: [FaultDecision] = []
+        let active: [(Int, GatewayRule)] = rules.enumerated().filter { $1.isActive(at: age) }
+        for (position, rule, call, name) in active.flatMap({ position, rule in
+            subjects(rule).map { (position, rule, $0, $1) }
+        }) {
+            var method: String = name
+            let isPlain: Bool =
+                (1...Self.methodBytesMax).contains(method.utf8.count)
+                && method.allSatisfy { $0.isLetter || $0.isNumber || $0 == "_" }
+            if !isPlain || (counts[position].count >= Self.methodsMax && counts[position][method] == nil) {
+                method = "*"
+            }
+            let ordinal: UInt64 = counts[position][method, default: 0] + 1
+            counts[position][method] = ordinal
+            let occasion: UInt64 = Self.hash("\(rule.fault.rawValue) \(method) \(ordinal)", with: seed)
+            let draw: UInt64 = Self.hash(rule.description, with: occasion) >> (64 - GatewayRule.drawBits)
+            guard rule.ordinals.isEmpty ? draw < rule.threshold : rule.ordinals.contains(ordinal) else { continue }
+            decisions.append(
+                FaultDecision(
+                    rule: rule, position: position, call: call, method: method, ordinal: ordinal,
+                    generator: SeededGenerator(seed: occasion)))
+        }
+        return decisions
+    }
+
+    /// The same in every process, unlike `Hasher`.
+    private static func hash(_ text: String, with seed: UInt64) -> UInt64 {
+        text.utf8.reduce(SeededGenerator.mix(seed)) { SeededGenerator.mix($0 &+ UInt64($1) &+ 1) }
+    }
+}
