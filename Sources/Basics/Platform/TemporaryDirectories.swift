@@ -10,8 +10,6 @@ package enum TemporaryDirectories {
 
     package static func add(_ path: String) { paths.withLock { $0.append(path) } }
 
-    package static func remove(_ path: String) { paths.withLock { $0.removeAll { $0 == path } } }
-
     package static func contain(_ path: String) -> Bool { directory(of: path) != nil }
 
     /// The environment variables for a process whose files are at `path`.

@@ -5,9 +5,6 @@ import Validation
 
 // Cheat codes that wait for the next block: how they reach all nodes (cheat-codes.md).
 extension Node {
-    /// How long a peer is waited for until it confirms overrides.
-    public static var overrideTimeout: Duration { OverrideGossip.timeout }
-
     /// In the order in which blocks will apply them.
     public var pendingOverrides: [Override] { overrides.all }
 

@@ -25,14 +25,6 @@ public struct LocalNetwork: Sendable {
 
     public func process(_ node: NodeRecord) -> NodeProcess { NodeProcess(node.name, in: folder) }
 
-    /// The nodes named, or all of them if none is.
-    public func nodes(_ names: [String]) throws(TestnetError) -> [NodeRecord] {
-        guard !names.isEmpty else { return record.nodes }
-        var nodes: [NodeRecord] = []
-        for name in names { nodes.append(try record.node(name)) }
-        return nodes
-    }
-
     /// The nodes whose process exists, paused ones too.
     public var runningNodes: [NodeRecord] { record.nodes.filter { process($0).state != .stopped } }
 

@@ -31,7 +31,6 @@ struct `The vote log` {
         let (path, era) = (scratch["votes.log"], Hash32(5, 6, 7, 8))
         let directory = String(path.dropLast("/votes.log".count))
         if isTemporary { TemporaryDirectories.add(directory) }
-        defer { TemporaryDirectories.remove(directory) }
         #expect(TemporaryDirectories.contain(path) == isTemporary)
         for outside in ["\(directory)-copy/votes.log", "\(directory)/../votes.log"] {
             #expect(!TemporaryDirectories.contain(outside))

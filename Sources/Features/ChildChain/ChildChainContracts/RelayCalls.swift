@@ -166,11 +166,6 @@ public enum MailboxCall {
         MailboxABI.leave.data((chain, account, header, witness))
     }
 
-    /// Where the parent keeps that an account has left; 0 where it has not.
-    public static func slot(of account: Address, leaving chain: UInt64) -> UInt256 {
-        Mailbox.slot(of: account, leaving: chain)
-    }
-
     /// Gives back letters that a frozen chain has not taken.
     ///
     /// - Parameter letters: From the first of them on.

@@ -99,10 +99,6 @@ public enum CourtCall {
             ))
     }
 
-    public static func replay(_ program: Hash32, from pre: Hash32, steps: UInt64, witness: Bytes) -> Bytes {
-        CourtABI.replay.data((program, pre, steps, witness))
-    }
-
     public static func open(from first: UInt64) -> Bytes { CourtABI.open.data(first) }
     public static func move(_ id: UInt64) -> Bytes { CourtABI.move.data(id) }
     public static func input(_ id: UInt64) -> Bytes { CourtABI.input.data(id) }

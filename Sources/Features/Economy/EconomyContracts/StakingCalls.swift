@@ -55,41 +55,14 @@ public enum StakingCall {
     /// In peb.
     public static let minimum: Bytes = StakingABI.minimumStake.data()
 
-    /// Puts the value of the transaction at stake for a node; for none where that is zero.
-    public static func delegate(for node: Address) -> Bytes { StakingABI.delegate.data(node) }
-
-    /// Pays what a stake has brought.
-    public static func collect(for node: Address) -> Bytes { StakingABI.collect.data(node) }
-
-    public enum Part: String, CaseIterable, Sendable {
-        /// What is at stake, and what waits to be withdrawn: both can be lost.
-        case staking, unstaking
-        /// What it has brought.
-        case earned
-    }
-
     /// Asks for what can still be lost for an offence, in peb.
     public static func seizable(from node: Address, _ owner: Address, forOffenceAt height: Height) -> Bytes {
         StakingABI.seizable.data((node, owner, height))
-    }
-
-    /// Asks for peb.
-    public static func question(_ part: Part, of node: Address, _ owner: Address) -> Bytes {
-        switch part {
-        case .staking: StakingABI.staking.data((node, owner))
-        case .unstaking: StakingABI.unstaking.data((node, owner))
-        case .earned: StakingABI.earned.data((node, owner))
-        }
     }
 }
 
 /// How services are registered.
 public enum ServiceCall {
-    /// - Parameter nonce: Of the transaction by which the caller has deployed the service.
-    public static func register(_ service: Address, deployedBy nonce: UInt64) -> Bytes {
-        ContributionsABI.registerService.data((service, nonce))
-    }
-
     /// The input of a call that asks for all of them; the answer is read by `services(in:)`.
     public static let question: Bytes = ContributionsABI.services.data()
 
