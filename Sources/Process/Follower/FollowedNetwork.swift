@@ -25,8 +25,8 @@ public enum FollowedNetwork: Sendable {
     }
 
     /// The chain at `path`; made where there is no file.
-    func store(at path: String) throws(StorageError) -> ForeignStore {
-        try ForeignStore(path: path, chainID: chainID, genesis: try firstBlock, accounts: accounts)
+    func store(at path: String, progress: @escaping (String) -> Void = { _ in }) throws(StorageError) -> ForeignStore {
+        try ForeignStore(path: path, chainID: chainID, genesis: try firstBlock, accounts: accounts, progress: progress)
     }
 
     /// Goes on where `store` stands.

@@ -45,16 +45,18 @@ public actor Follower {
     ///   - nodes: Blocks are taken from the first that answers; the others must tell the same.
     ///   - path: The chain's file; made where there is none.
     ///   - executor: A thread of its own.
+    ///   - migrating: Receives progress while the file of an earlier version is migrated.
     ///   - tell: Called in order, on this actor.
     /// - Throws: Where the file is damaged, or of another chain.
     public init(
         _ network: FollowedNetwork, from nodes: [any RemoteNode], keeping path: String, _ options: FollowOptions,
-        on executor: any SerialExecutor, tell: @escaping @Sendable (FollowEvent) -> Void
+        on executor: any SerialExecutor, migrating: @escaping @Sendable (String) -> Void = { _ in },
+        tell: @escaping @Sendable (FollowEvent) -> Void
     ) throws(StorageError) {
         precondition(!nodes.isEmpty, "there is a node to ask")
         (self.executor, self.network) = (executor, network)
         sources = nodes.map { BlockSource($0, of: network) }
-        store = try network.store(at: path)
+        store = try network.store(at: path, progress: migrating)
         audit = try network.audit(keeping: store)
         (self.options, self.tell) = (options, tell)
         progress = FollowProgress(

@@ -35,10 +35,12 @@ extension ChainStore {
             return (newHead, left, discarded)
         }
         let (target, flushedHeight) = (newHead.height, flushedHeight)
-        try rollBackState(to: target) { () throws(StorageError) in
+        try state.rewind(to: target) { () throws(StorageError) in
             for (block, encoded) in left {
                 if let encoded { try tables.eras.keep(encoded, hash: block.hash, at: block.number) }
                 guard block.number <= flushedHeight else { continue }
+                try tables.logs.delete(
+                    try tables.blocks.receipts(at: block.number)?.logAddresses ?? [], at: block.number)
                 for (prefix, position) in block.transactions.indexEntries {
                     try tables.state.forgetTransaction(prefix: prefix, height: block.number, position: position)
                 }
@@ -49,6 +51,8 @@ extension ChainStore {
             try tables.councils.forget(above: target)
             if mayFollow { try tables.reports.forgetFollowed(through: .max >> 1) }
             try tables.votes.forget(above: target)
+            if history.oldest > 0 { try tables.meta.set(.historyStart, min(history.oldest, target)) }
+            if isHistoryHeld { try tables.meta.set(.historyHeld, 0) }
         }
         knownEras = eras
         if let record = change.next, record.height == target, !mayFollow {

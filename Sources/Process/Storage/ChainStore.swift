@@ -14,8 +14,9 @@ public import Validation
 public final class ChainStore {
     /// The state is written at the latest after this many blocks: so many are executed again after a crash.
     public static let pendingBlocksMax = 64
-    /// The state is written at the latest when so many bytes of changes wait in memory.
-    public static let pendingBytesMax = 16 << 20
+    /// The state is written at the latest when so many bytes of changes wait in memory. A flush of a large state touches most
+    /// pages of its tables whatever its size, so a larger one costs less per change.
+    public static let pendingBytesMax = 64 << 20
     /// The state is written at the latest when so many transactions wait for their index: those of 64 full blocks would hold
     /// up the next one.
     public static let pendingTransactionsMax: Int = 32_768
@@ -49,7 +50,7 @@ public final class ChainStore {
     private let lock: File
     let database: Database
     let tables: Tables
-    private let state: StateStore
+    let state: StateStore
     /// At most `pendingBlocksMax`, since they are written with the state.
     private var held: [SealedBlock] = []
     /// Whether certified blocks above the head may be stored.
@@ -58,6 +59,8 @@ public final class ChainStore {
     var knownEras: Eras?
     /// The result of `councils(since:)`, until a block changes it.
     var knownCouncils: ProvenCouncils?
+    /// See `holdHistory`.
+    var isHistoryHeld: Bool
 
     /// Opens what `ChainStore.open` has checked.
     init(opened: OpenedChain) {
@@ -71,6 +74,8 @@ public final class ChainStore {
         hasVoteLog = opened.hasVoteLog
         conversion = opened.conversion
         mayFollow = opened.hasFollowed
+        isHistoryHeld = opened.isHistoryHeld
+        state.recent.window.oldest = opened.historyStart
     }
 
     // MARK: Reading
@@ -94,17 +99,19 @@ public final class ChainStore {
     /// writes here. If much state waits to be written, that comes first: call `flushIfDue` when nobody waits.
     public func append(_ block: SealedBlock) throws(StorageError) {
         try prepare(for: block)
+        let oldest = try oldestState(after: block.block)
         try write(held + [block])
-        adopt(block)
+        adopt(block, keepingStateFrom: oldest)
     }
 
     /// Takes over the next block, and leaves writing it to the next `append`, `writeHeld` or `flush`: a node that catches up
     /// then waits for the medium once for many. Until then no reader sees it, and a crash loses it.
     public func hold(_ block: SealedBlock) throws(StorageError) {
         try prepare(for: block)
+        let oldest = try oldestState(after: block.block)
         state.recent.hide(above: writtenHeight)
         held.append(block)
-        adopt(block)
+        adopt(block, keepingStateFrom: oldest)
     }
 
     /// Puts the blocks that are held on the medium.
@@ -142,9 +149,10 @@ public final class ChainStore {
         state.recent.hide(above: .max)
     }
 
-    private func adopt(_ block: SealedBlock) {
+    private func adopt(_ block: SealedBlock, keepingStateFrom oldest: Height) {
         head = ChainHead(block.block, certificate: block.certificate)
         state.adopt(RecentBlock(block.validated))
+        state.recent.window.oldest = oldest
     }
 
     /// Takes over the state of a block that is stored already but whose state was lost in a crash.
@@ -159,28 +167,24 @@ public final class ChainStore {
             throw .otherBlock(height: height, expected: expected, found: block.hash)
         }
         if isFlushDue { try flush() }
+        state.recent.window.oldest = try oldestState(after: block.block)
         state.adopt(RecentBlock(block))
     }
 
     // MARK: Going back
 
-    /// Takes back what blocks above `height` have done to the state, and with it whatever `writeMore` does.
-    func rollBackState(
-        to height: Height, with writeMore: () throws(StorageError) -> Void
-    ) throws(StorageError) {
-        try state.rewind(to: height, with: writeMore)
-    }
-
     /// This block is the last one again.
     func went(backTo block: ChainHead) {
-        (head, mayFollow) = (block, false)
+        (head, mayFollow, isHistoryHeld) = (block, false, false)
+        state.recent.window.oldest = min(history.oldest, block.height)
     }
 
     // MARK: Writing the state behind
 
     /// Whether so much state waits that the next `append` would write it.
     public var isFlushDue: Bool {
-        state.isFlushDue(after: Self.pendingBlocksMax) || state.pendingTransactionCount >= Self.pendingTransactionsMax
+        state.isFlushDue(after: Self.pendingBlocksMax, bytesMax: Self.pendingBytesMax)
+            || state.pendingTransactionCount >= Self.pendingTransactionsMax
     }
 
     /// Writes the state if enough has gathered, or else a part of what a file from an older version lacks. Good to

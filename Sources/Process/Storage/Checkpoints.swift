@@ -12,7 +12,7 @@ extension StateStore {
         guard lacksCheckpoints else { return }
         // Where the chain has gone back, what lies between is not known any more.
         guard let lowest = try tables.trieHistory.checkpoint(from: 0), lowest.height > 0,
-            lowest.moment == lowest.height, try view(upTo: height).pin() == nil
+            lowest.moment == lowest.height, recent.window.oldest == 0, try view(upTo: height).pin() == nil
         else {
             lacksCheckpoints = false
             return
@@ -29,7 +29,8 @@ extension StateStore {
                 let nodes = tries.nodes.map { (columns: $0.key.columns, node: $0.value) }
                     .sorted { $0.columns < $1.columns }
                 for case (let columns, let node?) in nodes {
-                    try tables.trieHistory.write(node, at: columns, below: lowest.height)
+                    try tables.trieHistory.write(
+                        node, at: columns, in: TrieHistoryTables.migratedSegment, below: lowest.height)
                 }
                 try tables.trieHistory.writeCheckpoint(at: height, root: tries.root)
             }

@@ -47,16 +47,19 @@ public final class ForeignStore {
     ///
     /// - Parameters:
     ///   - genesis: Its first block, which `accounts` is the state of.
+    ///   - progress: Receives lines about the conversion of an earlier version's file.
     /// - Throws: A `StorageError` that names the file, what was expected and found.
     public init(
-        path: String, chainID: UInt64, genesis: ForeignBlock, accounts: [GenesisAccount]
+        path: String, chainID: UInt64, genesis: ForeignBlock, accounts: [GenesisAccount],
+        progress: @escaping (String) -> Void = { _ in }
     ) throws(StorageError) {
         self.path = path
         let identity = ChainIdentity(chainID: chainID, genesis: genesis.hash)
         lock = try ChainStore.lock(path)
         let database = try Database(path: path, mode: .owner)
+        let compression = BlockCompression(dictionary: genesis.header)
         if try ChainStore.isEmpty(database) {
-            try ChainStore.create(database, identity, GenesisState(holding: accounts)) {
+            try ChainStore.create(database, identity, GenesisState(holding: accounts), compression) {
                 (tables) throws(StorageError) in
                 try Self.write(
                     Row(
@@ -67,7 +70,9 @@ public final class ForeignStore {
         }
         try ChainStore.checkIdentity(of: database, identity)
         try database.execute(Schema.ownerPragmas + "PRAGMA cache_size = -\(Self.cacheKiB);")
-        _ = try Migration.run(on: database)
+        _ = try Migration.run(
+            on: database, Migration.Context(compression: { compression }, report: Migration.Context.throttled(progress))
+        )
         let tables = Tables(database)
         let (height, root) = try tables.meta.state()
         state = StateStore(database, tables, height: height, root: root, lead: 0)
@@ -95,11 +100,13 @@ public final class ForeignStore {
     }
 
     /// Whether so much waits that `flush` should write it.
-    public var isFlushDue: Bool { state.isFlushDue(after: Self.pendingBlocksMax) }
+    public var isFlushDue: Bool { state.isFlushDue(after: Self.pendingBlocksMax, bytesMax: Self.pendingBytesMax) }
 
     /// Blocks that wait at most. More than in `ChainStore`: what a crash takes is fetched again, and the pages of the
     /// indexes over hashes, which a few blocks touch all over the file, are written less often.
     public static let pendingBlocksMax = 8_192
+    /// Bytes of state changes that wait at most.
+    private static let pendingBytesMax = 16 << 20
 
     /// Takes the next block and the state after it. Both wait for `flush`.
     ///
@@ -112,7 +119,7 @@ public final class ForeignStore {
             height: state.height + 1,
             timestampMilliseconds: timestamp.multipliedReportingOverflow(by: 1000).partialValue, gasUsed: gasUsed)
         waiting.append(Row(block: block, facts: facts, receipts: receipts, senders: senders))
-        state.adopt(RecentBlock(facts.height, transactions, changes, settlement))
+        state.adopt(RecentBlock(facts.height, transactions, receipts, changes, settlement))
     }
 
     /// Writes what waits, and with it what its owner needs to go on from there.

@@ -16,6 +16,8 @@ struct OpenedChain {
     let lead: Height
     let hasVoteLog: Bool
     let hasFollowed: Bool
+    let historyStart: Height
+    let isHistoryHeld: Bool
     let conversion: StoreConversion?
 }
 
@@ -26,28 +28,36 @@ extension ChainStore {
     /// - Parameter checkingAllPages: Reads the whole file first (`PRAGMA quick_check`): about a second a gigabyte.
     ///   Without it, only what is read later is checked.
     /// - Parameter patience: Waits, once the chain is open, where the disk refuses for now; without it that is an error.
+    /// - Parameter progress: Receives lines about a conversion while it runs.
     /// - Throws: A `StorageError` that names the file, what was expected and found, and what to do.
     public static func open(
-        path: String, genesis: Genesis, checkingAllPages: Bool = false, patience: DiskPatience<StorageError>? = nil
+        path: String, genesis: Genesis, checkingAllPages: Bool = false, patience: DiskPatience<StorageError>? = nil,
+        progress: @escaping (String) -> Void = { _ in }
     ) throws(StorageError) -> ChainStore {
         let identity = genesis.identity
         let lock = try lock(path)
         let database = try Database(path: path, mode: .owner)
         if try isEmpty(database) {
-            try create(database, identity, GenesisState(genesis), at: genesis.height) { (tables) throws(StorageError) in
+            try create(database, identity, GenesisState(genesis), BlockCompression(genesis), at: genesis.height) {
+                (tables) throws(StorageError) in
                 try tables.blocks.insert(genesis.block(), certificate: nil, receipts: [], senders: [])
             }
         }
         try checkIdentity(of: database, identity)
         try database.execute(Schema.ownerPragmas(for: database.path))
         if checkingAllPages { try checkPages(of: database) }
-        let conversion = try Migration.run(on: database)
+        let conversion = try Migration.run(
+            on: database,
+            Migration.Context(compression: { BlockCompression(genesis) }, report: Migration.Context.throttled(progress))
+        )
         let tables = Tables(database)
         let (head, stateHeight, stateRoot) = try readEnds(tables)
         let opened = OpenedChain(
             lock: lock, database: database, tables: tables, head: head, stateHeight: stateHeight, stateRoot: stateRoot,
             lead: try tables.trieHistory.lead(at: stateHeight), hasVoteLog: try tables.meta.text(.voteLog) != nil,
-            hasFollowed: try tables.reports.followedHeight() != nil, conversion: conversion)
+            hasFollowed: try tables.reports.followedHeight() != nil,
+            historyStart: try tables.meta.height(.historyStart) ?? 0,
+            isHistoryHeld: try tables.meta.height(.historyHeld) == 1, conversion: conversion)
         if let patience { database.patience = patience }
         return ChainStore(opened: opened)
     }
@@ -76,7 +86,8 @@ extension ChainStore {
     ///
     /// - Parameter height: The last one that block 0 covers.
     static func create(
-        _ database: Database, _ identity: ChainIdentity, _ state: GenesisState, at height: Height = 0,
+        _ database: Database, _ identity: ChainIdentity, _ state: GenesisState, _ compression: BlockCompression,
+        at height: Height = 0,
         writeBlock: (Tables) throws(StorageError) -> Void
     ) throws(StorageError) {
         try database.execute(Schema.ownerPragmas(for: database.path))
@@ -87,6 +98,7 @@ extension ChainStore {
             try tables.meta.set(.schemaVersion, UInt64(Schema.version))
             try tables.meta.set(.chainID, identity.chainID)
             try tables.meta.set(.genesisHash, identity.genesis.hex)
+            try tables.meta.set(.blockDictionary, compression.dictionary)
             try tables.meta.set(.stateHeight, height)
             try tables.meta.set(.stateRoot, state.settlement.stateRoot.hex)
             try tables.trieHistory.writeCheckpoint(at: height, root: state.settlement.stateRoot)

@@ -17,8 +17,8 @@ public struct PastLedger: LedgerReader {
     /// The nodes that differ from the stored ones because blocks were undone; nil where there was none.
     private let undone: [TrieKey: Bytes?]
 
-    /// Accounts and slots that may be undone for one proof: what 50 full blocks change, some seconds of work.
-    public static let undoneChangesMax = 50_000
+    /// Accounts and slots that may be undone for one proof: more than one flush holds, and some seconds of work.
+    public static let undoneChangesMax = 120_000
 
     init(
         view: StoreView, height: Height, undoneChangesMax: Int = PastLedger.undoneChangesMax

@@ -14,21 +14,23 @@ final class RecentBlock: Sendable {
     let changes: StateChanges
     /// Its `indexEntries`, ascending.
     let transactions: [(prefix: UInt64, position: Int)]
+    let logAddresses: Set<Address>
     let accountTrie: TrieUpdate
     let storageTries: [StorageTrieUpdate]
 
     convenience init(_ block: ValidatedBlock) {
         self.init(
-            block.number, block.block.transactions, block.storedChanges,
+            block.number, block.block.transactions, block.receipts, block.storedChanges,
             Settlement(accountTrie: block.accountTrie, storageTries: block.storageTries),
             runLength: block.block.extension.runLength)
     }
 
     init(
-        _ height: Height, _ transactions: [Transaction], _ changes: StateChanges, _ settlement: Settlement,
+        _ height: Height, _ transactions: [Transaction], _ receipts: [Receipt], _ changes: StateChanges,
+        _ settlement: Settlement,
         runLength: UInt64 = 0
     ) {
-        lastHeight = height + runLength
+        (lastHeight, logAddresses) = (height + runLength, receipts.logAddresses)
         (self.height, stateRoot, self.changes) = (height, settlement.stateRoot, changes)
         self.transactions = transactions.indexEntries.sorted { ($0.prefix, $0.position) < ($1.prefix, $1.position) }
         (accountTrie, storageTries) = (settlement.accountTrie, settlement.storageTries)
@@ -45,7 +47,7 @@ final class RecentBlock: Sendable {
         }
         return nodes + MemoryLayout<StateChanges.AccountChange>.stride * changes.accounts.count
             + MemoryLayout<StateChanges.StorageChange>.stride * changes.storage.count
-            + changes.code.reduce(0) { $0 + $1.code.count } + 16 * transactions.count
+            + changes.code.reduce(0) { $0 + $1.code.count } + 16 * transactions.count + 32 * logAddresses.count
     }
 
     /// Calls `visit` for each trie node that the block wrote or, with nil, removed.
@@ -112,6 +114,7 @@ final class RecentBlocks: Sendable {
         var rollbackCount = 0
         /// Blocks above it are not in the file yet.
         var shownMax: Height = .max
+        var window = HistoryWindow()
     }
 
     private let content: Mutex<Content>
@@ -121,6 +124,12 @@ final class RecentBlocks: Sendable {
     }
 
     var all: [RecentBlock] { content.withLock { $0.blocks } }
+
+    /// Only the owner sets it.
+    var window: HistoryWindow {
+        get { content.withLock { $0.window } }
+        set { content.withLock { $0.window = newValue } }
+    }
 
     var count: Int { content.withLock { $0.blocks.count } }
 

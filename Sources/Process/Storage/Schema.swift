@@ -3,13 +3,13 @@ internal import Platform
 /// How the chain lies in its file. `sqlite3 chain.sqlite .schema` prints these comments: they are the manual.
 enum Schema {
     /// Raised whenever a table comes, goes or changes its meaning, together with a `Migration` that leads here.
-    static let version = 4
+    static let version = 5
     /// "FTWR", in the file's header: tells a chain from any other SQLite file.
     static let applicationID: Int32 = 0x4654_5752
 
     static let tables = """
         CREATE TABLE meta( -- Facts about this file.
-            key TEXT PRIMARY KEY, -- schema_version, chain_id, genesis_hash, state_height, state_root, vote_log
+            key TEXT PRIMARY KEY, -- schema_version, chain_id, genesis_hash, state_height, state_root, …
             value ANY NOT NULL
         ) STRICT, WITHOUT ROWID;
 
@@ -19,20 +19,21 @@ enum Schema {
             timestamp_ms INTEGER NOT NULL, -- milliseconds since 1970
             transaction_count INTEGER NOT NULL,
             gas_used INTEGER NOT NULL,
+            -- If the header's first byte is 0, the next three columns are deltas against meta.block_dictionary.
             header BLOB NOT NULL, -- RLP, as Ethereum encodes it
             extension BLOB NOT NULL, -- RLP; its keccak256 is the header's extraData
             certificate BLOB, -- RLP of the commit certificate: who sealed it; NULL for genesis
             crc INTEGER NOT NULL -- CRC-32C of certificate
         ) STRICT;
-        CREATE UNIQUE INDEX block_hashes ON blocks(hash);
+        \(blockHashes)
 
-        CREATE TABLE bodies( -- The transactions of each block.
+        CREATE TABLE bodies( -- The transactions of each block that has any.
             height INTEGER PRIMARY KEY,
             transactions BLOB NOT NULL, -- RLP list, as in Ethereum's block body
             crc INTEGER NOT NULL
         ) STRICT;
 
-        CREATE TABLE receipts( -- What the transactions of each block did, and who sent them.
+        CREATE TABLE receipts( -- What those transactions did, and who sent them.
             height INTEGER PRIMARY KEY,
             receipts BLOB NOT NULL, -- RLP list of [type, status, cumulative gas used, logs]; blooms are not stored
             senders BLOB NOT NULL, -- addresses of 20 bytes, concatenated: recovering them is slow
@@ -93,13 +94,18 @@ enum Schema {
         CREATE INDEX storage_history_by_slot ON storage_history(address, slot, height);
 
         CREATE TABLE trie_nodes( -- The latest Merkle Patricia tries; nodes under 32 bytes are inlined.
-            owner BLOB NOT NULL, -- empty: the account trie; else keccak256 of the address whose storage it is
+            owner BLOB NOT NULL, -- empty: the account trie; 0: the storage of block hashes (EIP-2935); else
+                -- keccak256 of the address whose storage it is
             path BLOB NOT NULL, -- nibbles packed in bytes, then a byte with their number
             node BLOB NOT NULL, -- RLP
             PRIMARY KEY (owner, path)
         ) STRICT, WITHOUT ROWID;
 
-        \(trieHistory)
+        \(trieDeltas)
+
+        \(trieCheckpoints)
+
+        \(logHeights)
 
         \(councils)
 
@@ -134,7 +140,6 @@ enum Schema {
             signature BLOB NOT NULL, -- P-256, r and s of 32 bytes each
             PRIMARY KEY (height, validator, round, kind, signature)
         ) STRICT, WITHOUT ROWID;
-        CREATE INDEX votes_by_validator ON votes(validator, round);
 
         CREATE TABLE followed( -- Sealed blocks received after the node halted because of a fault.
             height INTEGER NOT NULL,
@@ -145,26 +150,46 @@ enum Schema {
         ) STRICT;
         """
 
-    /// Since version 3; some files of version 2 have them.
-    static let trieHistory = """
-        CREATE TABLE IF NOT EXISTS trie_history( -- The tries at past checkpoints: the nodes changed since
-            -- the checkpoint before `height`. A node at checkpoint h is the row with the lowest height above h, or
-            -- else the row in trie_nodes. Other heights follow from account_history and storage_history.
-            owner BLOB NOT NULL,
-            path BLOB NOT NULL,
-            height INTEGER NOT NULL,
-            head INTEGER NOT NULL, -- length of the prefix shared with the next row of this node, or with trie_nodes
-            tail INTEGER NOT NULL, -- length of the shared suffix
-            run INTEGER NOT NULL, -- how many rows of this node, ending with this one, share bytes with the next
-            node BLOB NOT NULL, -- the bytes between prefix and suffix: the whole node if head and tail are 0
-            PRIMARY KEY (owner, path, height)
-        ) STRICT, WITHOUT ROWID;
-
-        CREATE TABLE IF NOT EXISTS trie_checkpoints( -- The heights whose tries are in trie_nodes and trie_history.
+    /// Since version 3; some files of version 2 have it.
+    static let trieCheckpoints = """
+        CREATE TABLE IF NOT EXISTS trie_checkpoints( -- The heights whose tries are in trie_nodes and trie_deltas.
             height INTEGER PRIMARY KEY,
             root BLOB NOT NULL -- of the account trie
         ) STRICT;
         """
+
+    /// Since version 5.
+    static let trieDeltas = """
+        CREATE TABLE trie_deltas( -- The tries at past checkpoints: the nodes changed since the checkpoint before
+            -- `height`. A node at checkpoint h is the row with the lowest height above h, or else the row in
+            -- trie_nodes. Other heights follow from account_history and storage_history.
+            segment INTEGER NOT NULL,
+            owner BLOB NOT NULL,
+            path BLOB NOT NULL,
+            height INTEGER NOT NULL,
+            node BLOB NOT NULL, -- RLP or, if the first byte is 0, a delta against the node's next version
+            PRIMARY KEY (segment, owner, path, height)
+        ) STRICT, WITHOUT ROWID;
+
+        CREATE TABLE trie_segments( -- Consecutive ranges of heights in trie_deltas. Only the last one takes new rows.
+            id INTEGER PRIMARY KEY,
+            first INTEGER NOT NULL,
+            last INTEGER NOT NULL,
+            room INTEGER NOT NULL -- the number of rows that it still takes
+        ) STRICT;
+        """
+
+    /// Since version 5.
+    static let logHeights = """
+        CREATE TABLE log_heights( -- The blocks that have logs, up to meta.state_height.
+            address BLOB NOT NULL, -- the contract that emitted one; empty for any contract
+            height INTEGER NOT NULL,
+            PRIMARY KEY (address, height)
+        ) STRICT, WITHOUT ROWID;
+        """
+
+    /// Since version 5.
+    static let blockHashes = "CREATE INDEX block_hashes ON blocks(substr(hash, 1, 8));"
 
     /// Since version 3.
     static let councils = """
@@ -191,7 +216,7 @@ enum Schema {
             block BLOB NOT NULL -- RLP of [block, certificate], as peers send it
         ) STRICT;
 
-        CREATE TABLE rewinds( -- From these heights on, checkpoints are stored in trie_history with a height offset.
+        CREATE TABLE rewinds( -- From these heights on, checkpoints are stored in trie_deltas with a height offset.
             height INTEGER PRIMARY KEY,
             lead INTEGER NOT NULL -- the offset
         ) STRICT;

@@ -115,9 +115,9 @@ final class StateStore {
         pendingTransactionCount += block.transactions.count
     }
 
-    /// Whether so much waits that it should be written: so many sealed blocks, or `ChainStore.pendingBytesMax`.
-    func isFlushDue(after blocksMax: Int) -> Bool {
-        recent.count >= blocksMax || pendingBytes >= ChainStore.pendingBytesMax
+    /// Whether so much waits that it should be written: so many sealed blocks, or so many bytes.
+    func isFlushDue(after blocksMax: Int, bytesMax: Int) -> Bool {
+        recent.count >= blocksMax || pendingBytes >= bytesMax
     }
 
     /// About how much memory the unwritten state takes: each block's changes, for readers, and the latest of each key.
@@ -142,6 +142,7 @@ final class StateStore {
             try tables.meta.set(.stateHeight, height)
             try tables.meta.set(.stateRoot, root.hex)
             try tables.trieHistory.writeCheckpoint(at: height, root: root)
+            try tables.prune(below: recent.window.oldest)
         }
         (flushedHeight, flushedRoot) = (height, root)
         accounts.settle()
@@ -160,13 +161,14 @@ final class StateStore {
         for (key, word) in slots.pending.sorted(by: { $0.key < $1.key }) {
             try tables.state.write(word, at: key.address, key.slot)
         }
-        let sorted = nodes.pending.map { (columns: $0.key.columns, node: $0.value) }
+        let sorted = nodes.pending.map { (columns: $0.key.columns, node: $0.value, cached: nodes.stored($0.key)) }
             .sorted { $0.columns < $1.columns }
-        for (columns, node) in sorted {
-            let earlier = try tables.state.node(at: columns)
+        let segment = try tables.trieHistory.segment(for: height + lead, rowCount: sorted.count)
+        for (columns, node, cached) in sorted {
+            let earlier: Bytes? = if let cached { cached } else { try tables.state.node(at: columns) }
             guard earlier != node else { continue }
             if let earlier {
-                try tables.trieHistory.write(earlier, at: columns, below: height + lead, before: node)
+                try tables.trieHistory.write(earlier, at: columns, in: segment, below: height + lead, before: node)
             }
             try tables.state.write(node, at: columns)
         }
@@ -178,6 +180,7 @@ final class StateStore {
             for change in block.changes.accounts { try tables.history.write(change, at: block.height) }
             for change in block.changes.storage { try tables.history.write(change, at: block.height) }
             for new in block.changes.code { try tables.state.write(new.code, of: new.hash) }
+            try tables.logs.insert(block.logAddresses, at: block.height)
             places += block.transactions.map { ($0.prefix, block.height, $0.position) }
         }
         // The order of SQLite's signed integers.
@@ -230,6 +233,7 @@ final class StateStore {
     /// Undoes the flushed blocks above `target`.
     private func rewindFile(to target: Height, with writeMore: () throws(StorageError) -> Void) throws(StorageError) {
         let view = StoreView(tables: tables, recent: [], flushedHeight: flushedHeight)
+        try view.checkState(at: target)
         let latest = TrieHistoryTables.Checkpoint(
             height: flushedHeight, root: flushedRoot, moment: flushedHeight + lead)
         let newLead = latest.moment + 1 - target
@@ -267,12 +271,13 @@ final class StateStore {
         // A node that was made since has no version before, so that it would seem to have been there.
         let isKnown = checkpoint?.height == target
         let sorted = nodes.map { (columns: $0.key.columns, node: $0.value) }.sorted { $0.columns < $1.columns }
+        let segment = try tables.trieHistory.segment(for: moment, rowCount: isKnown ? 0 : sorted.count)
         for (columns, node) in sorted {
             let latest = try tables.state.node(at: columns)
             let earlier = try tables.trieHistory.node(at: columns, kept, latest: latest)
             try tables.trieHistory.forget(columns, after: kept)
             if !isKnown, let earlier, earlier != node {
-                try tables.trieHistory.write(earlier, at: columns, below: moment, before: node)
+                try tables.trieHistory.write(earlier, at: columns, in: segment, below: moment, before: node)
             }
             try tables.state.write(node, at: columns)
         }

@@ -32,6 +32,14 @@ public final class StoreReader: Sendable {
     /// The last block whose state is known. Answered from memory, without waiting for anybody.
     public var headHeight: Height { recent.stateHeight }
 
+    /// The past states that the node offers. Answered from memory.
+    public var history: HistoryWindow {
+        // Blocks that are held back have moved the window already.
+        var window = recent.window
+        window.oldest = min(window.oldest, headHeight)
+        return window
+    }
+
     /// Runs `body` on the chain as it is now; it stays so until `body` returns, whatever is appended meanwhile.
     ///
     /// Keep it short: while a view is open the write-ahead log cannot be folded into the file.

@@ -14,12 +14,13 @@ final class Tables {
     let votes: VoteTable
     let councils: CouncilTable
     let eras: EraTable
+    let logs: LogIndexTable
     let path: String
 
     init(_ database: Database) {
         path = database.path
         meta = MetaTable(database)
-        blocks = BlockTables(database)
+        blocks = BlockTables(database, meta)
         state = StateTables(database)
         history = HistoryTables(database)
         trieHistory = TrieHistoryTables(database)
@@ -27,6 +28,7 @@ final class Tables {
         votes = VoteTable(database)
         councils = CouncilTable(database)
         eras = EraTable(database)
+        logs = LogIndexTable(database)
     }
 }
 
@@ -257,6 +259,8 @@ public struct StoreView {
 
     func checkState(at height: Height) throws(StorageError) {
         guard height <= stateHeight else { throw .unknownHeight(height, head: stateHeight) }
+        guard height < flushedHeight, let oldest = try tables.meta.height(.prunedHeight) else { return }
+        try HistoryWindow(oldest: oldest).check(height)
     }
 
     // MARK: Councils

@@ -102,7 +102,10 @@ struct StoredTries: TrieNodeSource {
         let key = TrieKey(owner, path)
         guard let past else { return try tables.checkedNode(hash, at: key) }
         let columns = key.columns
-        let node = try tables.trieHistory.node(at: columns, past, latest: tables.state.node(at: columns))
+        let latest = try tables.state.node(at: columns)
+        // For an unchanged node this saves a probe of every later segment.
+        if let latest, keccak256(latest) == hash { return latest }
+        let node = try tables.trieHistory.node(at: columns, past, latest: latest)
         return try tables.check(node, hash, at: key)
     }
 }

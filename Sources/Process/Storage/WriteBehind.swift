@@ -32,6 +32,9 @@ struct WriteBehind<Key: Hashable, Value> {
         return value
     }
 
+    /// The file's value, if it is cached.
+    func stored(_ key: Key) -> Value? { young[key] ?? old[key] }
+
     /// Notes a value that the file does not have.
     mutating func change(_ key: Key, to value: Value) {
         pendingCost += cost(value)

@@ -49,7 +49,7 @@ struct `A chain's file that is not what it should be` {
 
     @Test func `of a newer version is refused and left alone`() throws {
         let (store, chain) = try store(blocks: 1)
-        try store.database.execute("UPDATE meta SET value = 99 WHERE key = 'schema_version'; DROP TABLE trie_history")
+        try store.database.execute("UPDATE meta SET value = 99 WHERE key = 'schema_version'; DROP TABLE trie_deltas")
         #expect(try store.database.text("PRAGMA wal_checkpoint(TRUNCATE)") == "0")
         try scratch.copyDatabase("chain.sqlite", to: "copy.sqlite")
         let path = scratch["copy.sqlite"]
@@ -109,11 +109,14 @@ struct `A chain's file that is not what it should be` {
     }
 
     static let wounds: [Wound] = [
-        Wound(sql: "UPDATE blocks SET header = CAST(x'00' || substr(header, 2) AS BLOB) WHERE height = 2") { view, _ in
+        Wound(sql: "UPDATE blocks SET header = CAST(x'f9' || substr(header, 2) AS BLOB) WHERE height = 2") { view, _ in
             _ = try view.header(at: 2)
         },
         Wound(sql: "UPDATE blocks SET header = (SELECT header FROM blocks WHERE height = 1) WHERE height = 2") {
             view, _ in _ = try view.block(at: 2)
+        },
+        Wound(sql: "UPDATE blocks SET header = x'00fd'") {
+            view, _ in _ = try view.header(at: 2)
         },
         Wound(sql: changing(byte: 21, of: "extension", in: "blocks")) { view, _ in _ = try view.block(at: 2) },
         Wound(sql: changing(byte: 91, of: "certificate", in: "blocks")) { view, _ in _ = try view.certificate(at: 2) },
@@ -151,7 +154,7 @@ struct `A chain's file that is not what it should be` {
         Wound(sql: "UPDATE trie_nodes SET node = CAST(node || x'77' AS BLOB)") { view, chain in
             _ = try view.proof(of: chain.addresses[0], slots: [], at: 4)
         },
-        Wound(sql: "UPDATE trie_history SET node = CAST(node || x'77' AS BLOB)") { view, chain in
+        Wound(sql: "UPDATE trie_deltas SET node = CAST(node || x'77' AS BLOB)") { view, chain in
             _ = try view.proof(of: chain.addresses[0], slots: [], at: 0)
         },
         Wound(sql: "UPDATE trie_checkpoints SET root = zeroblob(32)") { view, chain in
@@ -178,6 +181,7 @@ struct `A chain's file that is not what it should be` {
     @Test(arguments: [
         "DELETE FROM meta WHERE key = 'state_height'", "UPDATE meta SET value = 9 WHERE key = 'state_height'",
         "UPDATE blocks SET header = x'c0' WHERE height = 4", "DELETE FROM trie_nodes",
+        "DELETE FROM meta WHERE key = 'block_dictionary'",
         "UPDATE blocks SET hash = zeroblob(32) WHERE height = 3", "DELETE FROM blocks WHERE height > 0",
     ])
     func `with broken ends is not opened`(sql: String) throws {

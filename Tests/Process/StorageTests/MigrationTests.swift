@@ -14,7 +14,7 @@ struct `A store of an earlier version` {
         scratch = try Scratch()
     }
 
-    /// Makes a store of version 2 of one of today's. Some kept past tries, in tables that they made on the side.
+    /// Makes a store of version 2 of one of version 4. Some kept past tries, in tables that they made on the side.
     static func aging(hasPastTries: Bool) -> String {
         """
         UPDATE meta SET value = 2 WHERE key = 'schema_version';
@@ -29,7 +29,7 @@ struct `A store of an earlier version` {
 
     static let grown = Result {
         var chain = try TestChain(seed: 31)
-        for _ in 0..<12 { try chain.grow(transfers: 4) }
+        for _ in 0..<12 { try chain.grow(transfers: 4, calling: TestChain.emitters) }
         return chain
     }
 
@@ -43,6 +43,7 @@ struct `A store of an earlier version` {
             try store.append(block)
             if block.number == Height(flushed) { try store.flush() }
         }
+        try store.database.downgradeToVersion4()
         try store.database.execute(aging)
         let copy = scratch.fresh("copy.sqlite")
         try scratch.copyDatabase(name, to: copy)
@@ -64,6 +65,8 @@ struct `A store of an earlier version` {
             #expect(try store.view.ledger(at: height).stateRoot == chain.ledgers[Int(height)].stateRoot)
             if height > 0 { #expect(try store.view.block(at: height) == chain.blocks[Int(height) - 1].block) }
         }
+        #expect(try store.view.heightsWithLogs(of: [], in: 0...99, countMax: 99) == Array(1...chain.head.number))
+        #expect(try store.view.height(of: chain.blocks[1].hash) == 2)
     }
 
     private func fresh(_ chain: TestChain) throws -> String {
@@ -72,8 +75,10 @@ struct `A store of an earlier version` {
         return path
     }
 
-    private func schema(_ database: Database) throws -> String? {
-        try database.text("SELECT group_concat(sql, ';\n') FROM (SELECT sql FROM sqlite_schema ORDER BY name)")
+    /// Without comments: a table that a migration leaves alone keeps its old ones.
+    private func schema(_ database: Database) throws -> [Substring]? {
+        try database.text("SELECT group_concat(sql, ';\n') FROM (SELECT sql FROM sqlite_schema ORDER BY name)")?
+            .split(separator: "\n").flatMap { $0.prefix { $0 != "-" }.split(separator: " ") }
     }
 
     @Test(arguments: [false, true])
@@ -88,24 +93,45 @@ struct `A store of an earlier version` {
         try expectConversion(of: name, chain, from: 3)
     }
 
-    /// What a process leaves behind that was killed after each statement in turn, with as much of the unfinished
-    /// transaction on disk as SQLite ever puts there.
-    @Test(arguments: [false, true])
-    func `is as before where its conversion was interrupted, and is converted by the next start`(
-        hasPastTries: Bool
-    ) throws {
-        let (name, chain) = try store(Self.aging(hasPastTries: hasPastTries))
+    /// Copies what a killed process leaves behind at each progress report, with as much of the unfinished transaction on
+    /// disk as SQLite ever puts there.
+    @Test(arguments: [2, 4])
+    func `is as before where its conversion was interrupted, and is converted by the next start`(version: Int) throws {
+        let (name, chain) = try store(version == 2 ? Self.aging(hasPastTries: true) : "")
         let database = try Database(path: scratch[name], mode: .owner)
         try database.execute("PRAGMA cache_size = 1")
-        let statements = try Migration.statements(from: 2, MetaTable(database))
-        for count in 0...statements.count {
-            let copy = scratch.fresh("killed.sqlite")
-            try database.execute("BEGIN IMMEDIATE")
-            for statement in statements.prefix(count) { try database.execute(statement) }
+        var copies: [Result<String, any Error>] = []
+        let context = Migration.Context(
+            compression: { BlockCompression(chain.genesis) },
+            report: { _ in
+                let copy = scratch.fresh("killed.sqlite")
+                copies.append(Result { try scratch.copyDatabase(name, to: copy) }.map { copy })
+            })
+        _ = try Migration.run(on: database, context)
+        #expect(copies.count == 4)
+        for copy in copies { try expectConversion(of: copy.get(), chain, from: version) }
+    }
+
+    @Test func `is as before wherever the disk filled up during its conversion`() throws {
+        let (name, chain) = try store("VACUUM")
+        let database = try Database(path: scratch[name], mode: .owner)
+        let context = Migration.Context(compression: { BlockCompression(chain.genesis) }, report: { _ in })
+        let pages = try #require(Int(database.text("PRAGMA page_count") ?? ""))
+        let failures = try (pages..<pages + 99).prefix { limit in
+            try database.execute("PRAGMA max_page_count = \(limit)")
+            do throws(StorageError) {
+                _ = try Migration.run(on: database, context)
+                return false
+            } catch {
+                #expect(error == .diskFull(path: database.path))
+            }
+            let copy = scratch.fresh("full.sqlite")
             try scratch.copyDatabase(name, to: copy)
-            try database.execute("ROLLBACK")
-            try expectConversion(of: copy, chain)
+            try expectConversion(of: copy, chain, from: 4)
+            return true
         }
+        #expect(failures.count >= 3)
+        #expect(try MetaTable(database).version() == Schema.version)
     }
 
     @Test func `is as before where its conversion failed`() throws {

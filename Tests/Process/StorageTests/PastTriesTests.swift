@@ -21,10 +21,16 @@ struct `The tries of past blocks` {
     }
 
     /// What a process finds that starts after the store's was killed, with its state caught up.
+    ///
+    /// - Parameter sql: Runs on the file after it was rewritten as version 4.
     func reopen(_ store: ChainStore, _ chain: TestChain, changing sql: String? = nil) throws -> ChainStore {
         let copy = scratch.fresh("copy.sqlite")
         try scratch.copyDatabase(String(store.path.dropFirst(scratch.path.count + 1)), to: copy)
-        if let sql { try Database(path: scratch[copy], mode: .owner).execute(sql) }
+        if let sql {
+            let database = try Database(path: scratch[copy], mode: .owner)
+            try database.downgradeToVersion4()
+            try database.execute(sql)
+        }
         let store = try open(chain, copy)
         for block in chain.blocks[Int(store.stateHeight)..<Int(store.head.height)] {
             try store.reapply(block.validated)
@@ -163,32 +169,23 @@ struct `The tries of past blocks` {
         #expect(try steps(store, at: 200...216) < 2 * short)
     }
 
-    @Test(arguments: 1...20)
-    func `keep of a node what it does not share with the next`(seed: UInt64) throws {
-        var dice = Dice(seed: seed)
-        let later = (0..<Int.random(in: 1...40, using: &dice)).map { _ in UInt8.random(in: 0...2, using: &dice) }
-        var node = later
-        let start = Int.random(in: 0...node.count, using: &dice)
-        let changed = (0..<Int.random(in: 0...5, using: &dice)).map { _ in UInt8.random(in: 0...2, using: &dice) }
-        node.replaceSubrange(start..<Int.random(in: start...node.count, using: &dice), with: changed)
-        let earlier = EarlierNode(node, before: later)
-        #expect(earlier.middle.count <= changed.count)
-        #expect(earlier.node(before: later) == node)
-        #expect(EarlierNode(middle: node).node(before: []) == node)
-        #expect(EarlierNode(head: 1, tail: later.count, middle: []).node(before: later) == nil)
-    }
-
-    @Test func `read no more rows for a node than their limit, however often it changed`() throws {
+    @Test func `read few rows for a node, however often it changed, also over several segments`() throws {
         var chain = try TestChain(seed: 8)
+        var eras = Eras(chain.genesis.identity)
         let store = try open(chain)
-        for _ in 0..<50 {
+        for height in 1...100 {
             try store.append(chain.grow(transfers: 1))
             try store.flush()
+            if height % 9 == 0 { try store.database.execute("UPDATE trie_segments SET room = 0") }
         }
-        let lengths = try (0...50).map {
-            try store.tables.trieHistory.nodes(TrieKey(nil, .root).columns, from: $0).count
+        #expect(try store.database.text("SELECT count(*) FROM trie_segments") == "12")
+        let lengths = try (0..<100).map {
+            try store.tables.trieHistory.versions(TrieKey(nil, .root).columns, from: $0).count
         }
-        #expect(lengths.max() == TrieHistoryTables.versionsMax)
-        try expectProofs(store, chain, at: stride(from: 0, through: 50, by: 7))
+        #expect(lengths.reduce(0, +) / lengths.count < 2 * TrieHistoryTables.versionsPerWholeNode)
+        try expectProofs(store, chain, at: stride(from: 0, through: 100, by: 11))
+        _ = try `A chain that goes on from a block of its past`().rollBack(store, &chain, to: 40, &eras)
+        try grow(&chain, store, to: 57)
+        try expectProofs(store, chain, at: stride(from: 0, through: 57, by: 8))
     }
 }

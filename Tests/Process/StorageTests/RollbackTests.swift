@@ -9,14 +9,14 @@ import Validation
 
 @Suite
 struct `A chain that goes on from a block of its past` {
-    private let tries: `The tries of past blocks`
+    let tries: `The tries of past blocks`
 
     init() throws {
         tries = try `The tries of past blocks`()
     }
 
     /// The decision to go on from block `height` of `chain`.
-    private func decision(_ era: UInt64, _ chain: TestChain, from height: Height, after eras: Eras) -> Decision {
+    func decision(_ era: UInt64, _ chain: TestChain, from height: Height, after eras: Eras) -> Decision {
         Decision(
             RecoveryRecord(
                 era: era, height: height, block: chain.blocks.prefix(Int(height)).last?.hash ?? chain.genesis.hash,
@@ -26,7 +26,7 @@ struct `A chain that goes on from a block of its past` {
     }
 
     /// Both go on from `height`.
-    private func rollBack(
+    func rollBack(
         _ store: ChainStore, _ chain: inout TestChain, to height: Height, _ eras: inout Eras
     ) throws -> ChainStore.DiscardedBlocks {
         eras.begin(decision((eras.latest?.era ?? 0) + 1, chain, from: height, after: eras))
@@ -77,7 +77,7 @@ struct `A chain that goes on from a block of its past` {
         /// Rows in all tables but that of blocks that are kept aside.
         func rows() throws -> Int {
             let tables = [
-                "blocks", "transactions", "accounts", "storage", "account_history", "trie_nodes", "trie_history",
+                "blocks", "transactions", "accounts", "storage", "account_history", "trie_nodes", "trie_deltas",
             ]
             return try tables.reduce(0) { sum, table in
                 sum + (try #require(Int(store.database.text("SELECT count(*) FROM \(table)") ?? "")))

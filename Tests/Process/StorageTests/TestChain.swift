@@ -23,6 +23,9 @@ struct TestChain: Sendable {
     /// An account with code and storage, which transfers leave alone.
     static let contract = Address(hex20: 0xc0de)
 
+    /// Contracts that emit a log when they are called.
+    static let emitters = [Address(hex20: 0xe1), Address(hex20: 0xe2)]
+
     init(seed: UInt64, accounts: Int = 6, chainID: UInt64 = 2_019) throws {
         keys = try (0..<accounts).map { try AccountKey(keccak256(Bytes("account \($0)".utf8))) }
         validators = try (0..<4).map { try NodeKey(keccak256(Bytes("validator \($0)".utf8))) }
@@ -37,7 +40,7 @@ struct TestChain: Sendable {
             council: Council(members), timestampMilliseconds: 1_700_000_000_000,
             accounts: keys.map {
                 GenesisAccount(address: $0.address, balance: UInt256(1_000_000_000_000_000_000) * 1_000)
-            } + [contract])
+            } + [contract] + Self.emitters.map { GenesisAccount(address: $0, code: [0x5f, 0x5f, 0xa0]) })
         nonces = keys.map { _ in 0 }
         dice = Dice(seed: seed)
         head = genesis.block()
@@ -59,8 +62,9 @@ struct TestChain: Sendable {
 
     /// Adds a block with so many random transfers.
     @discardableResult
-    mutating func grow(transfers: Int) throws -> SealedBlock {
-        let candidates = try (0..<transfers).map { _ in try randomTransfer() }
+    mutating func grow(transfers: Int, calling contracts: [Address] = []) throws -> SealedBlock {
+        let candidates =
+            try (0..<transfers).map { _ in try randomTransfer() } + contracts.map { try randomTransfer(to: $0) }
         let ancestry = ancestry
         let request = BuildRequest(
             ancestry: ancestry,
@@ -100,14 +104,15 @@ struct TestChain: Sendable {
             })
     }
 
-    private mutating func randomTransfer() throws -> SentTransaction {
+    private mutating func randomTransfer(to contract: Address? = nil) throws -> SentTransaction {
         let sender = Int.random(in: keys.indices, using: &dice)
         let target =
             Bool.random(using: &dice)
             ? strangers.randomElement(using: &dice)! : keys.randomElement(using: &dice)!.address
-        let content = Transaction.Content(
+        var content = Transaction.Content(
             chainID: genesis.rules.chainID, nonce: nonces[sender], maxFeePerGas: 100_000_000_000, to: target,
             value: UInt256(UInt64.random(in: 0...1_000_000, using: &dice)))
+        if let contract { (content.to, content.gasLimit) = (contract, 50_000) }
         nonces[sender] += 1
         return SentTransaction(.signed(content, by: keys[sender]), from: keys[sender].address)
     }

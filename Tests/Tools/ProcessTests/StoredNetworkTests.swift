@@ -17,7 +17,7 @@ extension Processes {
         /// A release, the version of its stores, and where a network that it has made lies.
         struct Release: CustomTestStringConvertible {
             let commit: String
-            /// Nil where it is that of today: nothing has to be converted.
+            /// Nil if the test does not check the migration.
             let storeVersion: Int?
             let isFixture: Bool
             /// Rules version 11 needs a feature beyond the built-in ones.
@@ -26,14 +26,14 @@ extension Processes {
             static let all = [
                 Release(commit: "35309f5", storeVersion: 2, isFixture: true),
                 Release(commit: "7a15f71", storeVersion: 3, isFixture: false),
-                Release(commit: "1ac9b16", storeVersion: nil, isFixture: false),
-                Release(commit: "2fe3f50", storeVersion: nil, isFixture: false),
-                Release(commit: "87dd4ef", storeVersion: nil, isFixture: false),
-                Release(commit: "d302d58", storeVersion: nil, isFixture: false),
-                Release(commit: "1ee8d18", storeVersion: nil, isFixture: false),
-                Release(commit: "7dafa8b", storeVersion: nil, isFixture: false, hasSampleFeature: true),
+                Release(commit: "1ac9b16", storeVersion: 4, isFixture: false),
+                Release(commit: "2fe3f50", storeVersion: 4, isFixture: false),
+                Release(commit: "87dd4ef", storeVersion: 4, isFixture: false),
+                Release(commit: "d302d58", storeVersion: 4, isFixture: false),
+                Release(commit: "1ee8d18", storeVersion: 4, isFixture: false),
+                Release(commit: "7dafa8b", storeVersion: 4, isFixture: false, hasSampleFeature: true),
                 // Its genesis has the entries `shanghai` and `sendersWithCode`.
-                Release(commit: "8403adb", storeVersion: nil, isFixture: false),
+                Release(commit: "8403adb", storeVersion: 4, isFixture: false),
             ]
 
             /// Those of `Tests/Stores` run without the fixtures too.

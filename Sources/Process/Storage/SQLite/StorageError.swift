@@ -34,6 +34,8 @@ public enum StorageError: LedgerFailure, DiskFailure, Hashable {
     case staleLedger(height: Height, head: Height)
     /// There is no such block, or its state is not known yet.
     case unknownHeight(Height, head: Height)
+    /// The state of this block is older than the history that is kept.
+    case pruned(Height, oldest: Height, limit: Height?)
     /// The trie lacks this node, or holds something else in its place.
     case malformedNode(Hash32)
     /// No code with this hash is stored.
@@ -84,6 +86,9 @@ public enum StorageError: LedgerFailure, DiskFailure, Hashable {
             "the state of block \(height) was read after the chain had moved to block \(head)"
         case .unknownHeight(let height, let head):
             "block \(height) is not known, the head is \(head)"
+        case .pruned(let height, let oldest, let limit):
+            "the state of block \(height) was pruned: pruneHistory (--prune-history) limits the history"
+                + (limit.map { " to \($0) blocks" } ?? "") + ", and the oldest available block is \(oldest)"
         case .malformedNode(let hash):
             "the trie is damaged at node \(hash.hex): move the chain database away and sync again"
         case .unknownCode(let hash):

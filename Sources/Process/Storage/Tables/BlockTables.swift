@@ -10,11 +10,16 @@ final class BlockTables {
     private let path: String
     private let insertBlock, insertBody, insertReceipts: Statement
     private let forgetTables: [Statement]
-    private let lastHeight, heightByHash, readBlock, readHash, readBody, readReceipts: Statement
-    private let heightThrough, heightByHashRange: Statement
+    private let lastHeight, heightByHashRange, readBlock, readHash, readBody, readReceipts: Statement
+    private let heightThrough, readIsEmpty: Statement
+    private let meta: MetaTable
+    private var knownCompression: BlockCompression?
 
-    init(_ database: Database) {
-        path = database.path
+    /// The RLP of an empty list. A block with this body has no row in `bodies` and `receipts`.
+    private static let emptyList: Bytes = [0xc0]
+
+    init(_ database: Database, _ meta: MetaTable) {
+        (path, self.meta) = (database.path, meta)
         insertBlock = database.prepare(
             """
             INSERT INTO blocks(height, hash, timestamp_ms, transaction_count, gas_used, header, extension,
@@ -27,10 +32,11 @@ final class BlockTables {
             database.prepare("DELETE FROM \(table) WHERE height > ?1")
         }
         lastHeight = database.prepare("SELECT height FROM blocks ORDER BY height DESC LIMIT 1")
-        heightByHash = database.prepare("SELECT height FROM blocks WHERE hash = ?1")
         heightThrough = database.prepare(
-            "SELECT height FROM blocks WHERE height <= ?1 ORDER BY height DESC LIMIT 1")
-        heightByHashRange = database.prepare("SELECT height FROM blocks WHERE hash BETWEEN ?1 AND ?2")
+            "SELECT height FROM blocks WHERE height <= ?1 ORDER BY height DESC LIMIT 1 OFFSET ?2")
+        heightByHashRange = database.prepare(
+            "SELECT height FROM blocks WHERE substr(hash, 1, 8) = substr(?1, 1, 8) AND hash BETWEEN ?1 AND ?2")
+        readIsEmpty = database.prepare("SELECT transaction_count = 0 FROM blocks WHERE height = ?1")
         readBlock = database.prepare(
             "SELECT hash, header, extension, certificate, crc FROM blocks WHERE height = ?1")
         readHash = database.prepare("SELECT hash FROM blocks WHERE height = ?1")
@@ -84,18 +90,26 @@ final class BlockTables {
         insertBlock.bind(1, facts.height).bind(2, row.hash)
         insertBlock.bind(3, facts.timestampMilliseconds)
         insertBlock.bind(4, UInt64(senders.count)).bind(5, facts.gasUsed)
-        insertBlock.bind(6, row.header).bind(7, row.extension)
-        if let certificate = row.certificate {
-            insertBlock.bind(8, certificate).bind(9, UInt64(Checksum.of(certificate)))
-        } else {
-            insertBlock.bindNull(8).bind(9, UInt64(Checksum.of([])))
-        }
-        try insertBlock.run()
+        let stored = try compression().compress(row)
+        insertBlock.bind(6, stored.header).bind(7, stored.extension)
+        if let certificate = stored.certificate { insertBlock.bind(8, certificate) } else { insertBlock.bindNull(8) }
+        try insertBlock.bind(9, UInt64(Checksum.of(row.certificate ?? []))).run()
+        guard body != Self.emptyList || !receipts.isEmpty else { return }
         try insertBody.bind(1, facts.height).bind(2, body).bind(3, UInt64(Checksum.of(body))).run()
         let outcome = Outcome(
             receipts: list(of: receipts.map(StoredReceipt.init), bytesEach: 8), senders: senders.flatMap(\.bytes))
         insertReceipts.bind(1, facts.height).bind(2, outcome.receipts).bind(3, outcome.senders)
         try insertReceipts.bind(4, outcome.checksum).run()
+    }
+
+    private func compression() throws(StorageError) -> BlockCompression {
+        if let knownCompression { return knownCompression }
+        guard let dictionary = try meta.bytes(.blockDictionary) else {
+            throw damaged("meta.block_dictionary", expected: "a row", found: "none")
+        }
+        let compression = BlockCompression(dictionary: dictionary)
+        knownCompression = compression
+        return compression
     }
 
     /// What a row of `receipts` holds.
@@ -129,13 +143,14 @@ final class BlockTables {
     }
 
     func height(of hash: Hash32) throws(StorageError) -> Height? {
-        heightByHash.bind(1, hash)
-        return try heightByHash.first { (row) throws(StorageError) in row.uint64(0) }
+        try heightByHashRange.bind(1, hash).bind(2, hash).first { $0.uint64(0) }
     }
 
     /// The highest block with a row that is not above `height`.
-    func height(through height: Height) throws(StorageError) -> Height? {
-        heightThrough.bind(1, height)
+    ///
+    /// - Parameter count: The number of such blocks to pass over.
+    func height(through height: Height, skipping count: Int = 0) throws(StorageError) -> Height? {
+        heightThrough.bind(1, height).bind(2, Int64(count))
         return try heightThrough.first { (row) throws(StorageError) in row.uint64(0) }
     }
 
@@ -154,9 +169,15 @@ final class BlockTables {
     func row(at height: Height) throws(StorageError) -> Row? {
         readBlock.bind(1, height)
         let found = try readBlock.first { (row) throws(StorageError) in
-            let found = Row(
+            var found = Row(
                 hash: try row.hash(0), header: row.bytes(1), extension: row.bytes(2),
                 certificate: row.isNull(3) ? nil : row.bytes(3))
+            if Delta.isDelta(found.header) {
+                guard let whole = try compression().decompress(found) else {
+                    throw damaged("block \(height)", expected: "valid deltas", found: "others")
+                }
+                found = whole
+            }
             try check(found.certificate ?? [], against: row.uint64(4), "certificate of block \(height)")
             return found
         }
@@ -208,11 +229,17 @@ final class BlockTables {
     /// The RLP list of the transactions of a block.
     func body(at height: Height) throws(StorageError) -> Bytes? {
         readBody.bind(1, height)
-        return try readBody.first { (row) throws(StorageError) in
+        let body = try readBody.first { (row) throws(StorageError) in
             let bytes = row.bytes(0)
             try check(bytes, against: row.uint64(1), "body of block \(height)")
             return bytes
         }
+        if let body { return body }
+        return try isEmpty(at: height) ? Self.emptyList : nil
+    }
+
+    private func isEmpty(at height: Height) throws(StorageError) -> Bool {
+        try readIsEmpty.bind(1, height).first { $0.int64(0) != 0 } ?? false
     }
 
     func block(_ row: Row, body: Bytes, at height: Height) throws(StorageError) -> Block {
@@ -252,7 +279,7 @@ final class BlockTables {
 
     private func outcome(at height: Height) throws(StorageError) -> Outcome? {
         readReceipts.bind(1, height)
-        return try readReceipts.first { (row) throws(StorageError) in
+        let outcome = try readReceipts.first { (row) throws(StorageError) in
             let outcome = Outcome(receipts: row.bytes(0), senders: row.bytes(1))
             guard outcome.checksum == row.uint64(2) else {
                 throw damaged(
@@ -260,6 +287,8 @@ final class BlockTables {
             }
             return outcome
         }
+        if let outcome { return outcome }
+        return try isEmpty(at: height) ? Outcome(receipts: Self.emptyList, senders: []) : nil
     }
 
     private func check(_ bytes: Bytes, against stored: UInt64, _ what: String) throws(StorageError) {

@@ -9,6 +9,8 @@ final class HistoryTables {
     private let changedAccounts, changedSlots, nextSlot: Statement
     private let accountChangeBelow, slotChangeBelow: Statement
     private let forgetAccounts, forgetSlots: Statement
+    /// For each of the two tables: the height that a number of its oldest rows reach, and the deletion up to a height.
+    private let pruning: [(reach: Statement, delete: Statement)]
 
     init(_ database: Database) {
         path = database.path
@@ -44,6 +46,12 @@ final class HistoryTables {
             "SELECT height FROM storage_history WHERE height <= ?1 ORDER BY height DESC LIMIT 1 OFFSET ?2")
         forgetAccounts = database.prepare("DELETE FROM account_history WHERE height > ?1")
         forgetSlots = database.prepare("DELETE FROM storage_history WHERE height > ?1")
+        pruning = ["account_history", "storage_history"].map { table in
+            (
+                database.prepare("SELECT height FROM \(table) WHERE height <= ?1 ORDER BY height LIMIT 1 OFFSET ?2"),
+                database.prepare("DELETE FROM \(table) WHERE height <= ?1")
+            )
+        }
     }
 
     func write(_ change: StateChanges.AccountChange, at height: Height) throws(StorageError) {
@@ -60,6 +68,18 @@ final class HistoryTables {
     func forget(above height: Height) throws(StorageError) {
         try forgetAccounts.bind(1, height).run()
         try forgetSlots.bind(1, height).run()
+    }
+
+    /// Forgets what the oldest blocks up to `height` have changed: whole blocks, until a table has lost `rowsMax` rows.
+    ///
+    /// - Returns: The last of those blocks. Its state can still be read.
+    func forget(through height: Height, rowsMax: Int) throws(StorageError) -> Height {
+        var last = height
+        for (reach, _) in pruning {
+            last = try reach.bind(1, last).bind(2, Int64(rowsMax)).first { $0.uint64(0) } ?? last
+        }
+        for (_, delete) in pruning { try delete.bind(1, last).run() }
+        return last
     }
 
     /// The account after block `height` if a stored block above it changed it; else nil: it is the latest one.

@@ -15,6 +15,14 @@ final class MetaTable {
         case voteLog = "vote_log"
         /// What whoever follows another network's chain has to remember.
         case note
+        /// See `BlockCompression`.
+        case blockDictionary = "block_dictionary"
+        /// `HistoryWindow.oldest`. Absent if history was never limited.
+        case historyStart = "history_start"
+        /// The lowest height whose state can still be computed. It trails `historyStart`.
+        case prunedHeight = "pruned_height"
+        /// 1 while a fault suspends pruning.
+        case historyHeld = "history_held"
     }
 
     private let read: Statement
@@ -36,6 +44,8 @@ final class MetaTable {
         read.bind(1, key.rawValue)
         return try read.first { (row) throws(StorageError) in row.uint64(0) }
     }
+
+    func bytes(_ key: Key) throws(StorageError) -> Bytes? { try read.bind(1, key.rawValue).first { $0.bytes(0) } }
 
     /// Which version of the tables the file has.
     func version() throws(StorageError) -> Int {
@@ -76,6 +86,10 @@ final class MetaTable {
     private static func historyKey(_ id: Hash32) -> String { "fault_history_\(id.hex)" }
 
     func set(_ key: Key, _ value: String) throws(StorageError) {
+        try write.bind(1, key.rawValue).bind(2, value).run()
+    }
+
+    func set(_ key: Key, _ value: Bytes) throws(StorageError) {
         try write.bind(1, key.rawValue).bind(2, value).run()
     }
 

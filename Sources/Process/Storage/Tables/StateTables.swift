@@ -1,3 +1,4 @@
+internal import Chain
 internal import Crypto
 internal import EVM
 internal import Journals
@@ -174,16 +175,26 @@ struct TrieColumns: Comparable {
     /// The nibbles first and their number last, so that a node lies beside its children: a leaf and the branches
     /// above it are rewritten together, most often on one page.
     let path: Bytes
+    /// The first eight bytes of `path`, which nearly always decide the order.
+    let pathPrefix: UInt64
+
+    /// The storage of block hashes (EIP-2935) changes in every block, so its rows have a short owner.
+    static let blockHashOwner = keccak256(SystemAddress.history)
+    static let abbreviatedOwner: Bytes = [0]
 
     init(_ key: TrieKey) {
-        owner = key.owner?.bytes ?? []
-        let bytes = key.path.bytes
-        path = Bytes(bytes[1...]) + bytes[..<1]
+        owner = key.owner == Self.blockHashOwner ? Self.abbreviatedOwner : key.owner?.bytes ?? []
+        var bytes = key.path.bytes
+        let count = bytes.removeFirst()
+        bytes.append(count)
+        path = bytes
+        pathPrefix = bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) } << (8 * max(0, 8 - bytes.count))
     }
 
     static func < (left: TrieColumns, right: TrieColumns) -> Bool {
-        left.owner == right.owner
-            ? left.path.lexicographicallyPrecedes(right.path) : left.owner.lexicographicallyPrecedes(right.owner)
+        guard left.owner == right.owner else { return left.owner.lexicographicallyPrecedes(right.owner) }
+        guard left.pathPrefix == right.pathPrefix else { return left.pathPrefix < right.pathPrefix }
+        return left.path.lexicographicallyPrecedes(right.path)
     }
 }
 

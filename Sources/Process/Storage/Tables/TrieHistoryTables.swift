@@ -4,6 +4,9 @@ internal import Primitives
 ///
 /// The history of accounts and words gives the tries of every other height, by undoing the few blocks between it and
 /// the next checkpoint.
+///
+/// Rows are grouped into segments of consecutive checkpoints. A flush writes only to the last segment, so its writes do
+/// not scatter over the whole history. A read probes each later segment until it finds a whole node.
 final class TrieHistoryTables {
     struct Checkpoint {
         let height: Height
@@ -13,32 +16,54 @@ final class TrieHistoryTables {
         let moment: Height
     }
 
-    /// The most rows that are read for one node: every so many versions of it one is kept whole.
-    static let versionsMax = 16
+    /// On average, one of this many versions of a node is kept whole. That limits the deltas that a read applies.
+    static let versionsPerWholeNode: UInt64 = 16
+    /// A segment is closed once it has this many rows, about 15 MB.
+    static let segmentRowsMax = 1 << 17
+    /// Has the rows from before version 5, and the checkpoints that are added below them.
+    static let migratedSegment: Int64 = 0
 
-    private let readRun, writeNode, readNodes: Statement
+    private let writeNode, readNodes, extendSegment, addSegment: Statement
+    private let closeSegments, pruneNodes, pruneSegments, pruneCheckpoints: Statement
     private let writeCheckpoint, nextCheckpoint, lastCheckpoint: Statement
     private let forgetNodes, forgetCheckpoints, forgetRollbacks, writeRollback, readLead: Statement
 
     init(_ database: Database) {
-        readRun = database.prepare(
-            "SELECT run FROM trie_history WHERE owner = ?1 AND path = ?2 ORDER BY height DESC LIMIT 1")
         writeNode = database.prepare(
-            """
-            INSERT OR REPLACE INTO trie_history(owner, path, height, head, tail, run, node)
-            VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)
-            """)
+            "INSERT OR REPLACE INTO trie_deltas(segment, owner, path, height, node) VALUES (?1, ?2, ?3, ?4, ?5)")
         readNodes = database.prepare(
             """
-            SELECT head, tail, node FROM trie_history WHERE owner = ?1 AND path = ?2 AND height > ?3 ORDER BY height
+            SELECT node FROM trie_segments CROSS JOIN trie_deltas
+            WHERE last > ?3 AND segment = id AND owner = ?1 AND path = ?2 AND height > ?3 ORDER BY id, height
             """)
+        extendSegment = database.prepare(
+            """
+            UPDATE trie_segments SET last = ?1, room = room - ?2
+            WHERE id = (SELECT max(id) FROM trie_segments) AND room > 0 RETURNING id
+            """)
+        addSegment = database.prepare(
+            "INSERT INTO trie_segments(first, last, room) VALUES (?1, ?1, \(Self.segmentRowsMax) - ?2) RETURNING id")
+        closeSegments = database.prepare("UPDATE trie_segments SET room = 0 WHERE first <= ?1 AND room > 0")
+        pruneNodes = database.prepare(
+            """
+            DELETE FROM trie_deltas WHERE (segment, owner, path, height) IN (
+                SELECT segment, owner, path, height FROM trie_deltas
+                WHERE segment <= (SELECT max(id) FROM trie_segments WHERE last <= ?1) LIMIT ?2)
+            """)
+        pruneSegments = database.prepare(
+            "DELETE FROM trie_segments WHERE last <= ?1 AND NOT EXISTS (SELECT 1 FROM trie_deltas WHERE segment = id)")
+        pruneCheckpoints = database.prepare("DELETE FROM trie_checkpoints WHERE height < ?1")
         writeCheckpoint = database.prepare(
             "INSERT OR REPLACE INTO trie_checkpoints(height, root) VALUES (?1, ?2)")
         nextCheckpoint = database.prepare(
             "SELECT height, root, \(Self.lead) FROM trie_checkpoints WHERE height >= ?1 ORDER BY height LIMIT 1")
         lastCheckpoint = database.prepare(
             "SELECT height, root, \(Self.lead) FROM trie_checkpoints WHERE height <= ?1 ORDER BY height DESC LIMIT 1")
-        forgetNodes = database.prepare("DELETE FROM trie_history WHERE owner = ?1 AND path = ?2 AND height > ?3")
+        forgetNodes = database.prepare(
+            """
+            DELETE FROM trie_deltas WHERE segment IN (SELECT id FROM trie_segments WHERE last > ?3)
+                AND owner = ?1 AND path = ?2 AND height > ?3
+            """)
         forgetCheckpoints = database.prepare("DELETE FROM trie_checkpoints WHERE height > ?1")
         forgetRollbacks = database.prepare("DELETE FROM rewinds WHERE height >= ?1")
         writeRollback = database.prepare("INSERT INTO rewinds(height, lead) VALUES (?1, ?2)")
@@ -51,36 +76,56 @@ final class TrieHistoryTables {
             ORDER BY rewinds.height DESC LIMIT 1), 0)
         """
 
+    /// The segment for about `rowCount` rows at `moment`, which is above all earlier ones.
+    func segment(for moment: Height, rowCount: Int) throws(StorageError) -> Int64 {
+        var id: Int64?
+        for statement in [extendSegment, addSegment] where id == nil {
+            try statement.bind(1, moment).bind(2, Int64(rowCount)).rows { row in
+                id = row.int64(0)
+                return true
+            }
+        }
+        guard let id else { preconditionFailure("an insert returns its row") }
+        return id
+    }
+
     /// Keeps the node at `columns` for the checkpoints below `moment`, at which it is replaced.
     ///
     /// - Parameter later: What takes its place; nil for nothing, or to keep it whole.
     func write(
-        _ node: Bytes, at columns: TrieColumns, below moment: Height, before later: Bytes? = nil
+        _ node: Bytes, at columns: TrieColumns, in segment: Int64, below moment: Height, before later: Bytes? = nil
     ) throws(StorageError) {
-        var earlier = EarlierNode(middle: node)
-        var run = 0
-        if let later {
-            readRun.bind(1, columns.owner).bind(2, columns.path)
-            run = try readRun.first { (row) throws(StorageError) in Int(clamping: row.int64(0)) } ?? 0
-            if run < Self.versionsMax - 1 { earlier = EarlierNode(node, before: later) }
+        var stored = node
+        // A hash chooses the whole versions, because counting the earlier ones would take a read.
+        let mixed = (moment &* 0x9e37_79b9_7f4a_7c15) ^ columns.pathPrefix
+        let draw = ((mixed ^ (mixed >> 32)) &* 0xd6e8_feb8_6659_fd93) >> 40
+        if let later, !draw.isMultiple(of: Self.versionsPerWholeNode) {
+            let delta = DeltaEncoder(reference: later).encode(node)
+            if delta.count < node.count { stored = delta }
         }
-        writeNode.bind(1, columns.owner).bind(2, columns.path).bind(3, moment)
-        writeNode.bind(4, Int64(earlier.head)).bind(5, Int64(earlier.tail))
-        try writeNode.bind(6, Int64(earlier.isWhole ? 0 : run + 1)).bind(7, earlier.middle).run()
+        writeNode.bind(1, segment).bind(2, columns.owner).bind(3, columns.path)
+        try writeNode.bind(4, moment).bind(5, stored).run()
     }
 
-    /// What the node at `key` was from the checkpoint at `moment` on, the earliest first, until it can be told: up to
-    /// a whole one, or else up to the latest node. None where that has not changed since.
-    func nodes(_ columns: TrieColumns, from moment: Height) throws(StorageError) -> [EarlierNode] {
-        var found: [EarlierNode] = []
-        readNodes.bind(1, columns.owner).bind(2, columns.path).bind(3, moment)
-        try readNodes.rows { (row) throws(StorageError) in
-            let earlier = EarlierNode(
-                head: Int(clamping: row.int64(0)), tail: Int(clamping: row.int64(1)), middle: row.bytes(2))
-            found.append(earlier)
-            return !earlier.isWhole
+    /// The versions of the node at `columns` from the checkpoint at `moment` on, the earliest first, up to the first whole
+    /// one. Empty if the node has not changed since.
+    func versions(_ columns: TrieColumns, from moment: Height) throws(StorageError) -> [Bytes] {
+        var found: [Bytes] = []
+        try readNodes.bind(1, columns.owner).bind(2, columns.path).bind(3, moment).rows { row in
+            let version = row.bytes(0)
+            found.append(version)
+            return Delta.isDelta(version)
         }
         return found
+    }
+
+    /// Forgets the checkpoints below `height`, and at most `rowsMax` rows of the segments that only they need.
+    func forget(below height: Height, rowsMax: Int) throws(StorageError) {
+        guard let moment = try checkpoint(from: height)?.moment else { return }
+        try pruneCheckpoints.bind(1, height).run()
+        try closeSegments.bind(1, moment).run()
+        try pruneNodes.bind(1, moment).bind(2, Int64(rowsMax)).run()
+        try pruneSegments.bind(1, moment).run()
     }
 
     func writeCheckpoint(at height: Height, root: Hash32) throws(StorageError) {
@@ -113,9 +158,10 @@ final class TrieHistoryTables {
 
     /// What the node at `columns` was at the checkpoint with this moment.
     func node(at columns: TrieColumns, _ moment: Height, latest: Bytes?) throws(StorageError) -> Bytes? {
-        let versions = try nodes(columns, from: moment)
-        var node = versions.last?.isWhole == true ? [] : latest
-        for earlier in versions.reversed() { node = node.flatMap { earlier.node(before: $0) } }
+        var node = latest
+        for version in try versions(columns, from: moment).reversed() {
+            node = Delta.isDelta(version) ? node.flatMap { Delta.decode(version, reference: $0) } : version
+        }
         return node
     }
 

@@ -74,7 +74,8 @@ actor FollowRun {
         let board = board
         let thread = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
         follower = try Follower(
-            subject.network, from: nodes, keeping: path, options, on: thread.executor
+            subject.network, from: nodes, keeping: path, options, on: thread.executor,
+            migrating: { Console.complain("\($0)\n") }
         ) { event in
             board.take(event)
             sink.yield(event)

@@ -1,0 +1,70 @@
+internal import Chain
+public import Primitives
+internal import Validation
+
+/// Which past states a node serves and can roll back to.
+public struct HistoryWindow: Hashable, Sendable {
+    /// The number of blocks before the head whose state is kept. Nil keeps everything from `oldest` on.
+    public var limit: Height?
+    /// The lowest block whose state is available. A rollback does not lower it.
+    public var oldest: Height = 0
+
+    /// - Throws: `.pruned` below `oldest`.
+    public func check(_ height: Height) throws(StorageError) {
+        guard height >= oldest else { throw .pruned(height, oldest: oldest, limit: limit) }
+    }
+}
+
+// Only state history is pruned. Blocks, receipts, votes and fault proofs stay.
+extension ChainStore {
+    /// State is deleted only this many sealed blocks below the window. Nodes examine suspect proposals up to 64 blocks
+    /// back, and a node that is ahead of the one that plans a rollback must still be able to follow it.
+    public static let pruningMargin = 256
+
+    public var history: HistoryWindow { state.recent.window }
+
+    /// Keeps only the state of the head and of the `blocks` before it, from the next block on.
+    public func limitHistory(to blocks: Height) { state.recent.window.limit = blocks }
+
+    /// Stops pruning until the next rollback, and offers the state of `height` again if it was not deleted yet. The recovery
+    /// from a sealed invalid block needs it, however far the faulty validators continue.
+    public func holdHistory(from height: Height) throws(StorageError) {
+        guard history.limit != nil else { return }
+        let oldest = try database.transaction { () throws(StorageError) in
+            let oldest = max(min(history.oldest, height), try tables.meta.height(.prunedHeight) ?? 0)
+            try tables.meta.set(.historyStart, oldest)
+            try tables.meta.set(.historyHeld, 1)
+            return oldest
+        }
+        (isHistoryHeld, state.recent.window.oldest) = (true, oldest)
+    }
+
+    /// Whether pruning is suspended because a child chain is registered. Relayers and exits read this chain's state at
+    /// checkpoints of any age.
+    public func hasChildChains() throws(StorageError) -> Bool { try ledger.hasStorage(SystemAddress.chainRegistry) }
+
+    /// The start of the window once `block` is the head.
+    func oldestState(after block: Block) throws(StorageError) -> Height {
+        let window = history
+        guard let limit = window.limit, block.lastHeight > limit, !isHistoryHeld, try !hasChildChains() else {
+            return window.oldest
+        }
+        return max(window.oldest, block.lastHeight - limit)
+    }
+}
+
+extension Tables {
+    /// Rows that one flush deletes from each history table: more than it adds, so that a backlog shrinks.
+    private static let prunedRowsMax = 1 << 18
+
+    /// Records the window's start, and deletes a part of the history that lies more than the margin below it.
+    func prune(below oldest: Height) throws(StorageError) {
+        guard oldest > 0 else { return }
+        try meta.set(.historyStart, oldest)
+        guard let wanted = try blocks.height(through: oldest, skipping: ChainStore.pruningMargin) else { return }
+        let deleted = try history.forget(through: wanted, rowsMax: Self.prunedRowsMax)
+        let pruned = max(deleted, try meta.height(.prunedHeight) ?? 0)
+        try meta.set(.prunedHeight, pruned)
+        try trieHistory.forget(below: pruned, rowsMax: Self.prunedRowsMax)
+    }
+}
