@@ -1,8 +1,6 @@
 import Chain
 import ChainClient
-import Configuration
 import Logging
-import Platform
 import Primitives
 import Storage
 import Validation
@@ -18,22 +16,24 @@ struct Replay {
     /// The node's data folder.
     let directory: String
 
+    var progress: ProgressFile { ProgressFile(directory: directory, log: log) }
+
     /// Ending it costs at most the work of so long, or one block.
     private static let flushPeriod = Duration.seconds(3)
     private static let reportPeriod = Duration.milliseconds(250)
 
     /// - Throws: `CancellationError` soon after the task is cancelled, with everything written.
     func run() throws {
-        removeReport()
+        progress.remove()
         guard store.stateHeight < store.head.height else { return }
         log.notice("re-executing blocks \(store.stateHeight + 1) to \(store.head.height) after a crash")
-        defer { removeReport() }
+        defer { progress.remove() }
         let councils = try store.councils(since: chain.genesis)
         var (flushDue, reportDue) = (ContinuousClock.now + Self.flushPeriod, ContinuousClock.now)
         while store.stateHeight < store.head.height {
             let height = store.stateHeight + 1
             if ContinuousClock.now >= reportDue {
-                report("re-executing block \(height) of \(store.head.height)")
+                progress.write("re-executing block \(height) of \(store.head.height)")
                 reportDue = ContinuousClock.now + Self.reportPeriod
             }
             try store.reapply(try execute(height, by: councils.council(at: height)))
@@ -43,21 +43,6 @@ struct Replay {
             }
             try Task.checkCancellation()
         }
-    }
-
-    private var reportPath: String { directory + "/progress" }
-
-    func report(_ line: String) {
-        do {
-            try SettingsFile.write(Bytes("\(line)\n".utf8), to: reportPath)
-        } catch {
-            log.debug("cannot write the progress file: \(error.readableDescription)")
-        }
-    }
-
-    private func removeReport() {
-        // Most often there is none.
-        try? FileManager.default.removeItem(atPath: reportPath)
     }
 
     private func execute(_ height: Height, by council: Council) throws -> ValidatedBlock {

@@ -67,7 +67,7 @@ extension Processes {
             try Data("executing block 7 of 9 again\n".utf8).write(to: URL(filePath: progress))
             let store = try Self.open(chain.genesis, in: folder.path)
             let replay = Self.replay(store, chain.genesis, in: folder.path)
-            replay.report("executing block 1 of 2 again")
+            replay.progress.write("executing block 1 of 2 again")
             #expect(try folder.text("progress") == "executing block 1 of 2 again\n")
             try replay.run()
             #expect(!FileManager.default.fileExists(atPath: progress))
