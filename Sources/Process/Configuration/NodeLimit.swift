@@ -77,7 +77,7 @@ public enum NodeLimit: String, Sendable, CaseIterable {
         case .poolTipMin: "minimum tip, in peb per gas"
         case .callGasMax: "gas cap for eth_call and gas estimation"
         case .callTimeout: "timeout for eth_call and gas estimation, checked on state reads"
-        case .logBlocksMax: "maximum number of blocks that one eth_getLogs request searches"
+        case .logBlocksMax: "maximum number of blocks with logs that one eth_getLogs request searches"
         }
     }
 

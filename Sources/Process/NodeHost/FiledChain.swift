@@ -33,6 +33,21 @@ extension FiledChain {
 
     package func checkState(at height: Height) throws(ChainReadError) {}
 
+    /// As `checkState`, and refuses state that was pruned.
+    func checkRetained(at height: Height) throws(ChainReadError) {
+        try checkState(at: height)
+        // The window moves a moment before the head does.
+        guard height < headHeight else { return }
+        do { try readers.history.check(height) } catch { throw .notRetained(error.description) }
+    }
+
+    package func heightsWithLogs(of addresses: [Address], in range: ClosedRange<Height>, countMax: Int)
+        throws(ChainReadError) -> [Height]
+    {
+        try read { (view) throws(StorageError) in try view.heightsWithLogs(of: addresses, in: range, countMax: countMax)
+        }
+    }
+
     package func read<Answer: Sendable>(
         _ body: @Sendable (StoreView) throws(StorageError) -> Answer
     ) throws(ChainReadError) -> Answer {
@@ -58,7 +73,9 @@ extension FiledChain {
 
     package func hash(ofBlockAt height: Height) throws(ChainReadError) -> Hash32? {
         if let fork, height <= fork.origin.pin.number {
-            return try readOverlay(at: height) { overlay throws(StorageError) in try fork.blockHash(height, in: overlay)
+            // What the origin said of a block is the same in every later state.
+            return try readOverlay(at: max(height, readers.history.oldest)) { overlay throws(StorageError) in
+                try fork.blockHash(height, in: overlay)
             }
         }
         return try read { (view) throws(StorageError) in try view.hash(at: height) }
@@ -130,7 +147,7 @@ extension FiledChain {
         guard fork == nil else {
             throw .notRetained("a fork has no Merkle proofs: its trie holds only what has changed")
         }
-        try checkState(at: height)
+        try checkRetained(at: height)
         let stored = try readFarBack { (view) throws(StorageError) in
             try view.proof(of: address, slots: slots, at: height)
         }
@@ -143,7 +160,7 @@ extension FiledChain {
 // The state as the store has it, without overrides.
 extension FiledChain {
     func sealedAccount(_ address: Address, at height: Height) throws(ChainReadError) -> Account? {
-        try checkState(at: height)
+        try checkRetained(at: height)
         guard let fork else { return try read { (view) throws(StorageError) in try view.account(address, at: height) } }
         return try readOverlay(at: height) { overlay throws(StorageError) in try fork.account(address, in: overlay) }
     }
@@ -154,7 +171,7 @@ extension FiledChain {
     }
 
     func sealedStorage(_ address: Address, _ slot: UInt256, at height: Height) throws(ChainReadError) -> UInt256 {
-        try checkState(at: height)
+        try checkRetained(at: height)
         if let fork {
             return try readOverlay(at: height) { overlay throws(StorageError) in
                 try fork.storage(address, slot, in: overlay)
@@ -164,26 +181,26 @@ extension FiledChain {
     }
 
     func hasSealedStorage(_ address: Address, at height: Height) throws(ChainReadError) -> Bool {
-        try checkState(at: height)
+        try checkRetained(at: height)
         return try readFarBack { (view) throws(StorageError) in try view.hasStorage(address, at: height) }
     }
 
     func sealedSlots(of address: Address, at height: Height, countMax: Int) throws(ChainReadError) -> [UInt256] {
-        try checkState(at: height)
+        try checkRetained(at: height)
         return try readFarBack { (view) throws(StorageError) in
             try view.slots(of: address, at: height, countMax: countMax)
         }
     }
 
     func sealedAddresses(at height: Height, countMax: Int) throws(ChainReadError) -> [Address] {
-        try checkState(at: height)
+        try checkRetained(at: height)
         return try readFarBack { (view) throws(StorageError) in try view.addresses(at: height, countMax: countMax) }
     }
 
     func sealedStateRoot(
         at height: Height, after changes: StateChanges, clearing cleared: Set<Address>
     ) throws(ChainReadError) -> Hash32 {
-        try checkState(at: height)
+        try checkRetained(at: height)
         if let fork {
             let whole: StateChanges = StateChanges(
                 accounts: changes.accounts, storage: changes.storage, destroyed: cleared.sorted())

@@ -28,6 +28,9 @@ package final class StoreReaderPool: Sendable {
         self.readers = readers
     }
 
+    /// The past states that the node offers.
+    var history: HistoryWindow { readers[0].history }
+
     func read<Answer: Sendable>(
         _ body: @Sendable (StoreView) throws(StorageError) -> Answer
     ) throws(StorageError) -> Answer {

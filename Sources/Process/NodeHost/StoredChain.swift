@@ -29,11 +29,14 @@ struct StoredChain: FiledChain {
     var rollbacks: RollbackHistory { board?.rollbacks ?? RollbackHistory() }
     var atHand: [BlockAtHand] { board?.atHand ?? [] }
     var fork: ForkedState? { chain.fork }
-    var oldestState: Height { chain.genesis.height }
+    var oldestState: Height { max(chain.genesis.height, readers.history.oldest) }
+    var oldestReceipts: Height { chain.genesis.height == 0 ? 0 : chain.genesis.height + 1 }
+    var hasLogIndex: Bool { true }
 
     func checkState(at height: Height) throws(ChainReadError) {
-        guard height < oldestState else { return }
-        throw .notRetained("the state of block \(height) is before the fork at block \(oldestState): ask the origin")
+        let first: Height = chain.genesis.height
+        guard height < first else { return }
+        throw .notRetained("the state of block \(height) is before the fork at block \(first): ask the origin")
     }
 
     func block(at height: Height) throws(ChainReadError) -> EthereumBlock? {
@@ -87,6 +90,7 @@ struct StoredChain: FiledChain {
             throw .notRetained("a fork has no execution witnesses: its trie holds only what has changed")
         }
         guard height > 0 else { return nil }
+        try checkRetained(at: height - 1)
         var chain = chain.amended(by: try amendments(above: height - 1))
         chain.eras = try read { [genesis = chain.genesis] (view) throws(StorageError) in
             try view.eras(of: genesis.identity)

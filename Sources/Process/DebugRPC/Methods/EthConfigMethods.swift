@@ -39,9 +39,7 @@ package func ethConfigMethods(_ context: RPCContext) -> [RPCMethod] {
                         writer.name("hash")
                         writer.hex(head.hash)
                     }
-                    let oldest = context.chain.oldestState
-                    // A block's receipts come of executing it on the state before.
-                    let oldestReceipts = oldest == 0 ? 0 : oldest + 1
+                    let (oldest, oldestReceipts) = (context.chain.oldestState, context.chain.oldestReceipts)
                     writer.capability("state", since: oldest)
                     writer.capability("tx", since: 0)
                     writer.capability("logs", since: oldestReceipts)

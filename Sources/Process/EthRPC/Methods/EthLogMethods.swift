@@ -40,14 +40,16 @@ extension RPCContext {
             heights = firstHeight + 1...heights.upperBound
         }
         let first = heights.lowerBound
+        var count = 0
         let rest = try logs(
             of: filter, from: LogPlace(height: first), through: heights.upperBound,
             max: isOneBlock ? .max : limits.logsMax, to: &writer
         ) { _, writer throws(RPCError) in
             try writer.checkSize()
+            count += 1
             return true
         }
-        if let rest, rest.height - first >= limits.logBlocksMax { throw rangeTooWide }
+        if rest != nil, count < limits.logsMax { throw rangeTooWide }
         if let rest {
             // In words that indexers look for to ask again for less.
             let range = "[\(UInt256(first).quantity), \(UInt256(max(first, rest.height - 1)).quantity)]"
@@ -59,7 +61,8 @@ extension RPCContext {
     private var rangeTooWide: RPCError { .invalidParameters("exceed maximum block range: \(limits.logBlocksMax)") }
 
     /// Writes the logs that match, from `start` through the block at `last`, at most `max` of them. It looks
-    /// at no more than `RPCLimits.logBlocksMax` blocks, where a run of derived blocks counts as one.
+    /// at no more than `RPCLimits.logBlocksMax` blocks. A run of derived blocks counts as one, and blocks that the chain's
+    /// log index rules out do not count.
     ///
     /// - Parameter admits: Asked before each log whether the response may take it.
     /// - Returns: The first log for which there was no room; nil where all were written.
@@ -68,7 +71,16 @@ extension RPCContext {
         admits: (PlacedLog, inout JSONWriter) throws(RPCError) -> Bool
     ) throws(RPCError) -> LogPlace? {
         var (room, next, blocksLeft) = (max, start.height, limits.logBlocksMax)
-        while case let height = next, height <= last {
+        var indexed: ArraySlice<Height> = []
+        while next <= last {
+            if chain.hasLogIndex, indexed.isEmpty {
+                let range = next...last
+                indexed = try reading { () throws(ChainReadError) in
+                    try chain.heightsWithLogs(of: filter.addresses, in: range, countMax: Self.indexedHeightsMax)
+                }[...]
+                if indexed.isEmpty { break }
+            }
+            let height = indexed.popFirst() ?? next
             guard blocksLeft > 0 else { return LogPlace(height: height) }
             blocksLeft -= 1
             // Whoever waited for the answer has been told that it does not come.
@@ -86,6 +98,9 @@ extension RPCContext {
         }
         return nil
     }
+
+    /// Heights that are read from the log index at once.
+    private static var indexedHeightsMax: Int { 256 }
 
     /// The first height above `header` that is not in the same run of derived blocks.
     package func heightWorthReading(after header: EthereumHeader) throws(RPCError) -> Height {
@@ -105,7 +120,8 @@ extension RPCContext {
             let (from, to) = (asked(from, head), asked(to, head))
             guard from <= to else { throw .invalidBlockRange }
             guard to <= head else { throw .invalidParameters("block range extends beyond current head block") }
-            guard to - from < limits.logBlocksMax || cheatCodes.overrides != nil || origin != nil else {
+            guard chain.hasLogIndex || to - from < limits.logBlocksMax || cheatCodes.overrides != nil || origin != nil
+            else {
                 throw rangeTooWide
             }
             return from...to

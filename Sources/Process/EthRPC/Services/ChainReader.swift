@@ -48,6 +48,16 @@ public protocol ChainReader: StateHistory {
     /// The first block after which the state is known.
     var oldestState: Height { get }
 
+    /// The first block whose receipts are known.
+    var oldestReceipts: Height { get }
+
+    /// Whether `heightsWithLogs` is available.
+    var hasLogIndex: Bool { get }
+
+    /// The lowest `countMax` heights in `range` with a log of one of `addresses`, or with any log if none is given.
+    func heightsWithLogs(of addresses: [Address], in range: ClosedRange<Height>, countMax: Int) throws(ChainReadError)
+        -> [Height]
+
     /// How often the chain has gone back since this node started. From memory, as `headHeight`.
     var rollbacks: RollbackHistory { get }
 
@@ -135,6 +145,17 @@ extension ChainReader {
 
     /// The state after every block is known.
     public var oldestState: Height { 0 }
+
+    /// A block's receipts come from executing it on the state before.
+    public var oldestReceipts: Height { oldestState == 0 ? 0 : oldestState + 1 }
+
+    public var hasLogIndex: Bool { false }
+
+    public func heightsWithLogs(of addresses: [Address], in range: ClosedRange<Height>, countMax: Int)
+        throws(ChainReadError) -> [Height]
+    {
+        throw .notRetained("this chain has no log index")
+    }
 
     /// What a reader says that knows slots only by their numbers.
     public func slots(of address: Address, at height: Height, countMax: Int) throws(ChainReadError) -> [UInt256] {

@@ -20,6 +20,9 @@ struct FollowedChain: FiledChain {
     /// While no state is known, the head stands for the one that will be.
     var oldestState: Height { min(board.firstState ?? .max, headHeight) }
 
+    /// Blocks that were not executed have no logs in the index, and a query for them must fail.
+    var hasLogIndex: Bool { board.firstState == 0 }
+
     func checkState(at height: Height) throws(ChainReadError) {
         guard height < board.firstState ?? .max else { return }
         throw .stateBefore(board.firstState, at: height)
