@@ -34,6 +34,8 @@ extension Processes {
                 Release(commit: "7dafa8b", storeVersion: 4, isFixture: false, hasSampleFeature: true),
                 // Its genesis has the entries `shanghai` and `sendersWithCode`.
                 Release(commit: "8403adb", storeVersion: 4, isFixture: false),
+                // The first with store version 5. It has a rollback, and recorded logs and proofs.
+                Release(commit: "schema5", storeVersion: nil, isFixture: false),
             ]
 
             /// Those of `Tests/Stores` run without the fixtures too.
@@ -61,7 +63,9 @@ extension Processes {
                     .end(within: NodeProgram.runDeadline)
                 try #require(up.succeeded, "\(up.testDescription)")
                 let network = TestNetwork(network: try LocalNetwork(place), executable: program)
-                try await Self.compare(network, try Self.expected(release))
+                let expected = try Self.expected(release)
+                try await Self.compare(network, expected)
+                if expected["answers"] != nil { try await Self.replay(expected, against: network) }
                 try await network.advance(2, network.record.nodes)
                 try await network.nobodyIsPenalised()
                 for node in network.record.nodes {
