@@ -8,6 +8,7 @@ struct BenchmarksCommand: ParsableCommand {
         abstract: "Measures parts of a node on this machine. Build it in release.",
         subcommands: [
             EVMCommand.self, CurvesCommand.self, ProofsCommand.self, PoolCommand.self, PastCommand.self,
+            ExtendCommand.self,
             ChainCommand.self, TransfersCommand.self,
         ])
 }
