@@ -64,6 +64,7 @@ FEATURES = {
     "scenarios": ["ProcessTests.Processes/FeatureScenarioTests"],
     "simulator": ["SimulatorTests"],
     "storage": [
+        "history",
         "StorageTests", "ProcessTests.Processes/`A stored network`", "ProcessTests.Processes/`A node and its disk`",
         "ProcessTests.Processes/`A node that starts again`",
     ],

@@ -212,6 +212,7 @@ class Plan:
             client("upkeep", *with_program("Tests/Clients/upkeep.py")),
             client("custom-faults", *with_program("Tests/Clients/custom_faults.py")),
             client("random-faults", *with_program("Tests/Clients/random_faults.py")),
+            client("history", *with_program("Tests/Clients/history.py")),
             client("overrides", *with_program("Tests/Clients/overrides.py")),
             client("brownie", *with_program(frameworks, "brownie")),
             client("ape", *with_program(frameworks, "ape")),

@@ -71,6 +71,8 @@ public struct NodeConfiguration: Hashable, Sendable {
     public var deciders: [NodePublicKey] = []
     /// Whether a node with a decision key goes on from the last good block by itself, once a bad one is sealed.
     public var recoverByItself = false
+    /// The number of blocks before the head whose state is kept. Nil keeps all history.
+    public var pruneHistory: UInt64?
     /// The secret of the account by which this node has a part in its chain's economy: a ranger's, or the one that is paid
     /// for a member's blocks; nil where somebody else takes care of that.
     public var account: Hash32?
@@ -120,7 +122,7 @@ public struct NodeConfiguration: Hashable, Sendable {
         "rpcOrigins", "peers",
         "blockTime", "idlePeriod", "logLevel", "allowFaultInjection", "allowUnprotected",
         "developmentAccounts", "limits", "rulesChange", "decisionKey", "deciders", "recoverByItself",
-        "account", "parentNode", "relayKey", "rangersChallenge", "otherRpc", "ipc", "clockOffset",
+        "account", "parentNode", "relayKey", "rangersChallenge", "otherRpc", "ipc", "clockOffset", "pruneHistory",
     ]
     /// So many deciders are followed.
     public static let decidersMax = 64
@@ -129,7 +131,7 @@ public struct NodeConfiguration: Hashable, Sendable {
     ///
     /// Optional keys: announce (where it listens), webSocket, rpcHostNames, rpcOrigins, peers (none), blockTime ("1s"), idlePeriod ("1s"),
     /// logLevel ("info"), allowFaultInjection (false), allowUnprotected (false), developmentAccounts (none),
-    /// limits (none), rulesChange (none), decisionKey (none), deciders (none),
+    /// limits (none), rulesChange (none), decisionKey (none), deciders (none), pruneHistory (none),
     /// recoverByItself (false), account (none), parentNode (none), relayKey (none), rangersChallenge (false).
     public init(file: String) throws(ConfigurationError) {
         self = try JSONTree.reading(file) { (document) throws(ConfigurationError) in
@@ -178,6 +180,7 @@ public struct NodeConfiguration: Hashable, Sendable {
         decisionKey = try root["decisionKey"].present?.secret("a P-256 private key") { (try? NodeKey($0)) != nil }
         account = try root["account"].present?.secret("a secp256k1 private key") { (try? AccountKey($0)) != nil }
         recoverByItself = try root["recoverByItself"].present?.bool() ?? false
+        pruneHistory = try root["pruneHistory"].present?.unsigned(HistoryLimit.range)
         rangersChallenge = try root["rangersChallenge"].present?.challengePolicy() ?? .never
         parentNode = try root["parentNode"].present?.string()
         relayKey = try root["relayKey"].present?.secret("a secp256k1 private key") { (try? AccountKey($0)) != nil }
@@ -214,6 +217,7 @@ public struct NodeConfiguration: Hashable, Sendable {
         if let rulesChange { members["rulesChange"] = rulesChange.json }
         if let decisionKey { members["decisionKey"] = .string(decisionKey.hex) }
         if let account { members["account"] = .string(account.hex) }
+        if let pruneHistory { members["pruneHistory"] = .integer(Int64(clamping: pruneHistory)) }
         if recoverByItself { members["recoverByItself"] = true }
         if rangersChallenge != .never { members["rangersChallenge"] = rangersChallenge.json }
         if let parentNode { members["parentNode"] = .string(parentNode) }

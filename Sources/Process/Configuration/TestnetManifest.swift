@@ -64,6 +64,8 @@ public struct TestnetManifest: Hashable, Sendable {
     public var allowUnprotected = true
     /// Whether nodes go on by themselves from the last good block after a bad sealed one, without those who signed it.
     public var recoverByItself = false
+    /// The number of blocks before the head whose state is kept. Nil keeps all history.
+    public var pruneHistory: UInt64?
     /// Limits of every node that differ from what is usual; a time in milliseconds.
     public var limits: [NodeLimit: UInt64] = [:]
     /// What members have at stake, and who is paid beside them; nil: nobody has anything to lose.
@@ -120,7 +122,7 @@ public struct TestnetManifest: Hashable, Sendable {
         "logLevel", "allowFaultInjection", "limits", "rpcHost", "rpcHostNames", "rpcOrigins", "unlockAccounts",
         "allowUnprotected", "recoverByItself", "rulesChange", "hosts", "development", "codeBytesMax",
         "economy", "children", "parent", "parentNode", "klaytnTransactions", "court", "rangersChallenge", "features",
-        "shards", "validators", "hardfork", "timestamp", "fork",
+        "shards", "validators", "hardfork", "timestamp", "fork", "pruneHistory",
     ]
 
     /// Reads `file` over the defaults.
@@ -177,6 +179,7 @@ public struct TestnetManifest: Hashable, Sendable {
         codeBytesMax = try root["codeBytesMax"].present?.codeBytes()
         allowUnprotected = try root["allowUnprotected"].present?.bool() ?? allowUnprotected
         recoverByItself = try root["recoverByItself"].present?.bool() ?? recoverByItself
+        pruneHistory = try root["pruneHistory"].present?.unsigned(HistoryLimit.range)
         limits = try root["limits"].present?.nodeLimits() ?? [:]
         features = try root["features"].present?.installedFeatures() ?? []
         rulesChange = try root["rulesChange"].present?.rulesChange()

@@ -168,6 +168,10 @@ actor LedgerWorker {
         enqueue { worker in
             let reason = worker.attempt {
                 _ = try worker.store.store(StoredFault(record), proof: record.proof, history: record.fault.history)
+                let fault: ProvenFault = record.fault
+                if fault.isSealed, fault.recovery == worker.board.chain.eras.recovery(at: fault.height) {
+                    try worker.store.holdHistory(from: max(fault.height, 1) - 1)
+                }
             }
             if let reason { fail(reason) }
         }

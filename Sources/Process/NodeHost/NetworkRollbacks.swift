@@ -51,6 +51,7 @@ struct NetworkRollbacks: RollbackService {
     }
 
     private func plan(_ request: RollbackRequest, isRecovery: Bool) async throws(RPCError) -> RollbackPlan {
+        do { try readers.history.check(request.height) } catch { throw .server("cannot roll back: \(error)") }
         try requireEndOfRun(at: request.height)
         let proposal: ProposedRollback = ProposedRollback(
             height: request.height, keepsTransactions: request.keepsTransactions,

@@ -37,8 +37,14 @@ package struct NodeDisk {
         _ settings: NodeConfiguration, chain: ChainSpec, key: NodeKey, log: Logger
     ) throws -> NodeDisk {
         let patience = DiskPatiences(log)
+        let progress = ProgressFile(directory: settings.dataDirectory, log: log)
         let store = try ChainStore.open(
-            path: settings.dataDirectory + "/chain.sqlite", genesis: chain.genesis, patience: patience.chain)
+            path: settings.dataDirectory + "/chain.sqlite", genesis: chain.genesis, patience: patience.chain
+        ) { line in
+            log.notice("\(line)")
+            progress.write(line)
+        }
+        if let blocks = settings.pruneHistory { try limitHistory(of: store, to: blocks, under: chain.rules, log) }
         if let conversion = store.conversion {
             log.notice(
                 """
@@ -83,6 +89,20 @@ package struct NodeDisk {
             _ = try file.replace(withOverrides: pending.map { .init(era: era, head: store.head.height, entry: $0) })
         }
         try voteLog?.begin(era: eras.identity.genesis)
+    }
+
+    private static func limitHistory(of store: ChainStore, to blocks: Height, under rules: ChainRules, _ log: Logger)
+        throws
+    {
+        if let reason = HistoryLimit.obstacle(hasEconomy: rules.economy != nil, isChild: rules.parent != nil) {
+            throw StartError.needsHistory(reason: reason)
+        }
+        store.limitHistory(to: blocks)
+        if try store.hasChildChains() {
+            log.warning("pruneHistory is suspended: this chain has child chains, which read its old state")
+        } else {
+            log.notice("keeping the state of the last \(blocks.grouped) blocks, until a child chain is registered")
+        }
     }
 
     /// The node goes without a journal rather than not at all.

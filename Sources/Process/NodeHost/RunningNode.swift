@@ -29,6 +29,7 @@ enum StartError: Error, CustomStringConvertible {
     case inCouncil(name: String, address: Address)
     case badRecord(path: String, reason: String)
     case replay(height: Height, reason: String)
+    case needsHistory(reason: String)
 
     var description: String {
         switch self {
@@ -38,6 +39,7 @@ enum StartError: Error, CustomStringConvertible {
             "\(name) is configured as a ranger, but its key (\(address)) is in the genesis council"
         case .badRecord(let path, let reason):
             "the vote log \(path) contains a record that this version cannot read: \(reason)"
+        case .needsHistory(let reason): "remove pruneHistory from the configuration: \(reason)"
         case .replay(let height, let reason): "stored block \(height) cannot be re-executed: \(reason)"
         }
     }

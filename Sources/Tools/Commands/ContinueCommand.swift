@@ -88,6 +88,7 @@ struct ContinueCommand: ResultCommand {
                 "--from: this node has no block \(height), or it is inside a run of derived blocks;"
                     + " its head is block \(disk.store.head.height)")
         }
+        try disk.store.history.check(height)
         let council = disk.memory.councils?.council(at: height + 1) ?? disk.chain.genesis.council
         let staying = council.members.filter { !leaving.contains($0.address) }
         guard let next = try? Council(staying, committeeSize: council.committeeSize) else {

@@ -58,6 +58,10 @@ struct UpCommand: ResultCommand {
             valueName: "tool"))
     var like: String?
     @Option(
+        defaultAsFlag: HistoryLimit.usual,
+        help: ArgumentHelp("Keep the state of only this many recent blocks. Off unless given.", valueName: "blocks"))
+    var pruneHistory: UInt64? = nil
+    @Option(
         help: ArgumentHelp(
             "Create a child chain of the chain whose JSON-RPC endpoint is at this URL.", valueName: "url"))
     var parent: String?
@@ -84,6 +88,7 @@ struct UpCommand: ResultCommand {
         try checkOption(council, 1...TestnetManifest.councilMax, "validators")
         try checkOption(rangers, 0...TestnetManifest.rangersMax, "rangers")
         try checkShardCount(shards)
+        try checkOption(pruneHistory, HistoryLimit.range, "prune-history")
         if basePort != 0 { try checkOption(basePort, 1024...TestnetManifest.basePortMax, "base-port") }
     }
 
@@ -97,7 +102,7 @@ struct UpCommand: ResultCommand {
         wishes.genesis.chainID = wishes.genesis.chainID ?? fork.chainID
         (wishes.rangers, wishes.shards) = (rangers, shards.map(UInt8.init))
         wishes.blockTime = blockTime?.duration
-        wishes.basePort = basePort
+        (wishes.basePort, wishes.pruneHistory) = (basePort, pruneHistory)
         (wishes.locksAccounts, wishes.tool) = (isLocked, like.flatMap { EmulatedTool(rawValue: $0) })
         (wishes.hasEconomy, wishes.canHaveChildren) = (hasEconomy, canHaveChildren)
         let isNew = try !options.folder.holdsNetwork()

@@ -63,6 +63,9 @@ extension LocalNetwork {
             if genesis.baseFeePerGas.isZero { before.baseFeePerGas = 0 }
             (before.court, before.parent) = (genesis.rules.hasCourt, genesis.rules.parent)
             let (after, keys) = demand.applied(to: before)
+            var pruned = after
+            pruned.economy = genesis.rules.economy
+            try Provision.checkPruning(of: pruned)
             let changes = Provision(before, in: folder).configuration(of: old, among: self.record.nodes).json
                 .changes(to: Provision(after, in: folder).configuration(of: new, among: record.nodes).json)
             changedKeys.formUnion(keys)
@@ -141,6 +144,7 @@ struct Demand {
         if wishes.hosts != nil { options.insert("hosts") }
         if wishes.rpcHost != nil { options.insert("rpcHost") }
         if wishes.parentNode != nil { options.insert("parentNode") }
+        if wishes.pruneHistory != nil { options.insert("pruneHistory") }
         if wishes.tool != nil { options.insert("like") }
         var (keys, newKeys) = (options, options)
         if let given = wishes.manifest?.document {
@@ -294,6 +298,7 @@ struct Demand {
             }
         ),
         ("parentNode", { $1.parentNode = $0.parentNode }),
+        ("pruneHistory", { $1.pruneHistory = $0.pruneHistory }),
         ("limits", { $1.limits = $0.limits }),
         ("rulesChange", { $1.rulesChange = $0.rulesChange }),
         ("like", { $1.emulation.tool = $0.emulation.tool }),
@@ -335,6 +340,7 @@ extension TestnetManifest {
         allowFaultInjection = configuration.allowFaultInjection
         allowUnprotected = configuration.allowUnprotected
         recoverByItself = configuration.recoverByItself
+        pruneHistory = configuration.pruneHistory
         rangersChallenge = configuration.rangersChallenge
         parentNode = configuration.parentNode
         rulesChange = configuration.rulesChange

@@ -49,6 +49,7 @@ public struct Provision: Sendable {
         try Self.checkEmulation(of: manifest)
         try Self.checkFees(of: manifest)
         try Self.checkShards(of: manifest)
+        try Self.checkPruning(of: manifest)
         var checked = manifest
         checked.mnemonic = mnemonic
         let start: UInt64 = manifest.startMilliseconds ?? timestampMilliseconds
@@ -202,6 +203,7 @@ public struct Provision: Sendable {
         (configuration.rpcHostNames, configuration.rpcOrigins) = (manifest.rpcHostNames, manifest.rpcOrigins)
         configuration.allowUnprotected = manifest.allowUnprotected
         configuration.recoverByItself = manifest.recoverByItself
+        configuration.pruneHistory = manifest.pruneHistory
         configuration.rangersChallenge = manifest.effectiveRangersChallenge
         configuration.rulesChange = manifest.rulesChange
         configuration.emulation = manifest.emulation
@@ -210,6 +212,12 @@ public struct Provision: Sendable {
         configuration.parentNode = manifest.parentNode
         configuration.relayKey = relayKeys[node.name]
         return configuration
+    }
+
+    static func checkPruning(of manifest: TestnetManifest) throws(TestnetError) {
+        let obstacle: String? = HistoryLimit.obstacle(
+            hasEconomy: manifest.economy != nil, isChild: manifest.parent != nil, hasShards: manifest.shards != nil)
+        if manifest.pruneHistory != nil, let obstacle { throw .operation("cannot prune the history", reason: obstacle) }
     }
 
     /// Where there are no fees, a node that insists on a tip would be the only one to take any.

@@ -48,6 +48,8 @@ public struct Up: Sendable {
         public var rpcHost: String?
         /// It replaces the manifest's.
         public var fork: ForkSettings?
+        /// The number of blocks whose state is kept.
+        public var pruneHistory: UInt64?
 
         public init() {}
 
@@ -62,6 +64,7 @@ public struct Up: Sendable {
             if hasEconomy { merged.economy = merged.economy ?? EconomyRules() }
             if canHaveChildren { (merged.children, merged.optionKeys) = (true, merged.optionKeys.union(["children"])) }
             merged.fork = fork ?? merged.fork
+            merged.pruneHistory = pruneHistory ?? merged.pruneHistory
             merged.shards = shards ?? merged.shards
             if let parent { merged.stand(below: parent) }
             genesis.apply(to: &merged)
@@ -148,6 +151,7 @@ public struct Up: Sendable {
             try Provision.checkFees(of: wishes.merged)
             try Provision.checkEmulation(of: wishes.merged)
             try Provision.checkShards(of: wishes.merged)
+            try Provision.checkPruning(of: wishes.merged)
             try await makeRoom(for: wishes.merged, report)
         }
         try folder.make()

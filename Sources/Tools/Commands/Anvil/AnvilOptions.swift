@@ -90,7 +90,11 @@ struct AnvilOptions: ParsableArguments {
     var stepsTracing: Bool = false
     @Option(help: "No effect, as in anvil since EIP-1559.")
     var gasPrice: UInt64?
-    @Option(defaultAsFlag: 0, help: ArgumentHelp("No effect: history is kept on disk.", valueName: "states"))
+    @Option(
+        defaultAsFlag: HistoryLimit.usual,
+        help: ArgumentHelp(
+            "Keep the state of only this many recent blocks. Off unless given, and at least \(HistoryLimit.range.lowerBound).",
+            valueName: "states"))
     var pruneHistory: UInt64? = nil
     @Option(help: ArgumentHelp("No effect: history is kept on disk.", valueName: "blocks"))
     var transactionBlockKeeper: UInt64?
@@ -217,6 +221,9 @@ struct AnvilOptions: ParsableArguments {
         if let blockTime {
             let interval: Duration = .milliseconds(Int64((blockTime * 1_000).rounded()))
             if mixedMining { manifest.idlePeriod = interval } else { manifest.blockTime = interval }
+        }
+        manifest.pruneHistory = pruneHistory.map {
+            min(max($0, HistoryLimit.range.lowerBound), HistoryLimit.range.upperBound)
         }
         if noMining { manifest.emulation.automine = false }
         if disableMinPriorityFee { manifest.emulation.suggestedTip = 0 }

@@ -1,0 +1,126 @@
+#!/usr/bin/env python3
+"""Tests the log index and limited history on real networks.
+
+    history.py --program PATH [TEST ...]
+"""
+
+import json
+import unittest
+
+import anvil
+from anvil import DEV0, STRANGER, Client, start_anvil
+from network import Network, main
+
+EMITTER, OTHER = "0x" + "e1" * 20, "0x" + "e2" * 20
+TOPIC = "0x" + "00" * 31 + "07"
+# LOG1 with TOPIC.
+CODE = "0x60075f5fa1"
+
+
+def mine(node: Client, count: int) -> None:
+    """Seals each block: `hardhat_mine` would derive them."""
+    for _ in range(count):
+        node("evm_mine")
+
+
+def emit(node: Client, contract: str = EMITTER) -> str:
+    node("anvil_setCode", contract, CODE)
+    return str(node("eth_sendTransaction", {"from": DEV0, "to": contract}))
+
+
+class Logs(unittest.TestCase):
+    def test_only_blocks_with_logs_count_against_the_range_limit(self) -> None:
+        network = self.enterContext(Network(council=1, rangers=0, limits={"logBlocksMax": 3}))
+        [node] = network.clients
+        poll = node("eth_newFilter", {"address": EMITTER})
+        first = emit(node)
+        mine(node, 70)
+        other, second = emit(node, OTHER), emit(node)
+
+        def senders(**query: object) -> list[str]:
+            return [log["transactionHash"] for log in node("eth_getLogs", {"fromBlock": "0x0"} | query)]
+
+        self.assertEqual(senders(address=EMITTER), [first, second])
+        self.assertEqual(senders(topics=[TOPIC]), [first, other, second])
+        self.assertEqual([log["transactionHash"] for log in node("eth_getFilterChanges", poll)], [first, second])
+        emit(node, OTHER)
+        self.assertEqual(node.answer("eth_getLogs", {"fromBlock": "0x0"})["error"]["code"], -32602)
+        self.assertEqual(senders(address=EMITTER), [first, second])
+
+
+class Pruning(unittest.TestCase):
+    def expect_pruned(self, node: Client, limit: int, method: str, *parameters: object) -> None:
+        error = node.answer(method, *parameters)["error"]
+        self.assertEqual(error["code"], -32000, method)
+        self.assertRegex(error["message"], rf"\b{limit}\b.*\b{node.head('number') - limit}\b", method)
+
+    def test_old_state_is_refused_and_the_network_continues(self) -> None:
+        network = self.enterContext(Network(pruneHistory=16))
+        node = network.clients[0]
+        sent = emit(node)
+        snapshot = node("evm_snapshot")
+        mine(node, 20)
+        oldest = node.head("number") - 16
+        for method, *parameters in [
+            ("eth_getBalance", DEV0, hex(oldest - 1)), ("eth_call", {"to": EMITTER}, "0x1"),
+            ("eth_getProof", DEV0, [], "0x1"), ("debug_traceTransaction", sent), ("debug_executionWitness", "0x1"),
+            ("evm_revert", snapshot),
+        ]:
+            self.expect_pruned(node, 16, method, *parameters)
+        self.assertEqual(network.exit_code("rewind", 1), 1)
+        self.assertEqual(node("eth_getProof", DEV0, [], hex(oldest))["balance"], node("eth_getBalance", DEV0, "latest"))
+        self.assertEqual(node("eth_getTransactionReceipt", sent)["logs"], node("eth_getLogs", {"fromBlock": "0x0"}))
+        capabilities = node("eth_capabilities")
+        self.assertEqual([capabilities[kind]["oldestBlock"] for kind in ("state", "logs")], [hex(oldest), "0x0"])
+        recent = node("evm_snapshot")
+        mine(node, 16)
+        self.assertIs(node("evm_revert", recent), True)
+        node("eth_sendTransaction", {"from": DEV0, "to": STRANGER, "value": "0x5"})
+        self.assertEqual(network.wait(), {})
+        self.assertEqual(network.everywhere("eth_getBalance", STRANGER, "latest"), {'"0x5"'})
+
+    def test_a_fault_is_proven_recovered_from_and_kept(self) -> None:
+        network = self.enterContext(Network(rangers=1, pruneHistory=16))
+        node, *_, ranger = network.clients
+        mine(node, 20)
+        network.run("inject", "wrong-state-root", "--wait", "60s", "--require", "ranger")
+        network.run("recover", "--keep-validators")
+        faults = {fault["id"] for fault in ranger("ranger_getFaults")}
+        mine(node, 20)
+        self.assertEqual(network.wait(), {})
+        self.expect_pruned(ranger, 16, "eth_getBalance", DEV0, "0x1")
+        self.assertTrue(faults)
+        self.assertLessEqual(faults, {fault["id"] for fault in ranger("ranger_getFaults")})
+
+    def test_an_existing_network_is_pruned_until_it_has_a_child_chain(self) -> None:
+        network = self.enterContext(Network(council=1, rangers=0))
+        [node] = network.clients
+        mine(node, 20)
+        self.assertIn("result", node.answer("eth_getBalance", DEV0, "0x1"))
+        network.run("down")
+        network.run("up", "--prune-history", 16)
+        mine(node, 1)
+        self.expect_pruned(node, 16, "eth_getBalance", DEV0, "0x1")
+        network.run("up", "--child", "shop", "--validators", 1, "--rangers", 0)
+        registered = node.head("number")
+        mine(node, 20)
+        self.assertIn("result", node.answer("eth_getBalance", DEV0, hex(registered)))
+
+    def test_chains_that_need_their_history_are_refused(self) -> None:
+        network = self.enterContext(Network(council=1, rangers=0, economy={}))
+        network.run("down")
+        self.assertEqual(network.exit_code("up", "--prune-history"), 1)
+        self.assertNotIn("pruneHistory", json.loads((network.folder / "cn1/config.json").read_text("utf-8")))
+        for options in (["--prune-history", "--economy"], ["--prune-history", "--shards", "2"], ["--prune-history", "15"]):
+            self.assertNotEqual(network.exit_code("up", "--dir", "other", "--base-port", 0, *options), 0)
+            self.assertFalse((network.directory / "other").exists())
+
+    def test_anvil_raises_a_small_limit_to_the_minimum(self) -> None:
+        anvil.PROGRAM = Network.program
+        _, node, _ = start_anvil(self.addCleanup, "--port", "0", "--validators", "1", "--rangers", "0", "--prune-history", "1")
+        node("anvil_mine", hex(100))
+        self.expect_pruned(node, 16, "eth_getBalance", DEV0, "0x1")
+
+
+if __name__ == "__main__":
+    main(__doc__)
