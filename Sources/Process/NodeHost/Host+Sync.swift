@@ -11,7 +11,8 @@ extension Host {
     static let rememberedSignatures: Int = 24 * Message.blocksMax
 
     func receive(_ frame: Bytes, from number: PeerNumber) {
-        if !isLookingAhead, node.awaitsBlocks(from: number), Message.holdsBlocks(frame) {
+        // The frame is checked first, because the call on the node copies its whole state.
+        if !isLookingAhead, Message.holdsBlocks(frame), node.awaitsBlocks(from: number) {
             return lookAhead(at: frame, from: number)
         }
         if let last = lastRecoveryMessage, last.frame == frame { return handle(.heard(last.message, from: number)) }

@@ -16,9 +16,9 @@ package struct ServiceKind: Sendable {
 
     /// In the order of their names.
     package func folders(in network: String) throws -> [ServiceFolder] {
-        try FileManager.default.contentsOfDirectory(atPath: network).sorted().compactMap {
-            ServiceFolder(self, configPath: "\(network)/\($0)/config.json")
-        }.filter { $0.has("config.json") }
+        try FileManager.default.contentsOfDirectory(atPath: network).filter { $0.hasPrefix("\(name)-") }.sorted()
+            .map { ServiceFolder(self, String($0.dropFirst(name.count + 1)), in: network) }
+            .filter { $0.has("config.json") }
     }
 }
 
