@@ -69,7 +69,7 @@ class Anvil:
         for _ in range(times):
             snapshot = self.call("evm_snapshot")
             self.cost(self.send)
-            samples.append(self.cost(lambda: self.call("evm_revert", snapshot)))  # noqa: B023
+            samples.append(self.cost(lambda: self.call("evm_revert", snapshot)))
         return statistics.median(samples)
 
     def test(self) -> None:

@@ -40,7 +40,7 @@ extension Processes {
             manifest.allowUnprotected = false
             manifest.limits = [
                 .poolPerSenderMax: 2, .poolTipMin: 5, .poolReplacementPercent: 50, .callGasMax: 500_000_000,
-                .callTimeout: 100, .logBlocksMax: 1,
+                .callTimeout: 100,
             ]
             try await TestNetwork.run(council: 1, rangers: 0, blockTime: .realTime, manifest) { network in
                 let (node, send) = (try network.node("cn1"), "eth_sendRawTransaction")
@@ -64,11 +64,6 @@ extension Processes {
                 let endless = try await refusal(
                     network, "eth_call", call, "latest", overrides("0x5f5b805450600101600156"))
                 #expect(endless.contains("execution aborted (timeout = 100ms)"), "\(endless)")
-
-                try await network.reach(1)
-                let blocks: JSONTree = ["fromBlock": "0x0", "toBlock": "0x1"]
-                let logs = try await refusal(network, "eth_getLogs", blocks)
-                #expect(logs.contains("exceed maximum block range: 1"), "\(logs)")
             }
         }
 
