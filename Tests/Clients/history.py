@@ -106,6 +106,19 @@ class Pruning(unittest.TestCase):
         mine(node, 20)
         self.assertIn("result", node.answer("eth_getBalance", DEV0, hex(registered)))
 
+    def test_a_rollback_is_refused_if_another_node_has_pruned_its_state(self) -> None:
+        network = self.enterContext(Network(council=1, rangers=1, pruneHistory=16))
+        node, ranger = network.clients
+        mine(node, 20)
+        network.run("down")
+        network.run("up", "--prune-history", 1000)
+        network.run("resync", "cn1")
+        network.wait()
+        self.assertIn("result", node.answer("eth_getBalance", DEV0, "0x1"))
+        self.assertEqual(node.answer("anvil_rollback", 19)["error"]["data"], "refused")
+        mine(node, 1)
+        self.assertEqual((network.wait(), ranger.head("number")), ({}, 21))
+
     def test_chains_that_need_their_history_are_refused(self) -> None:
         network = self.enterContext(Network(council=1, rangers=0, economy={}))
         network.run("down")

@@ -274,6 +274,11 @@ package struct NetworkOperation: Sendable {
             return finish(.refused("\(Self.conflict): try again"))
         }
         guard isRecovery || hasQuorum(attendance.reachable, for: plan) else { return finish(.refused(lackOfQuorum)) }
+        // Such a node would halt. A recovery is the only way to continue, so it does not wait for one.
+        for entry in attendance.entries where !isRecovery {
+            guard let oldest = entry.report?.node?.oldestState, oldest > plan.target.height else { continue }
+            return finish(.refused("\(entry.participant.name) has pruned the state before block \(oldest)"))
+        }
         (self.plan, targets) = (plan, [plan.target])
         beginNextPhase(at: now)
     }

@@ -90,6 +90,8 @@ package struct NodeFacts: Hashable, Sendable {
     /// Whether it has voted to commit the next block, which another node may therefore have sealed.
     package var hasCommittedNext: Bool = false
     package var hasPendingTransactions: Bool = false
+    /// It has pruned the state of earlier blocks, so it cannot roll back to them.
+    package var oldestState: Height = 0
     package var peers: [Address] = []
     /// The nodes that it has banned, or that an injected fault separates from it.
     package var cut: [Address] = []

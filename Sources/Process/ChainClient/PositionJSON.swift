@@ -88,6 +88,7 @@ extension NodeFacts {
         (peers, cut) = try (addresses("peers"), addresses("cut"))
         (hasProvenFault, hasCommittedNext) = (json["hasProvenFault"] == true, json["hasCommittedNext"] == true)
         hasPendingTransactions = json["hasPendingTransactions"] == true
+        if let oldest = json["oldestState"] { oldestState = try oldest.uint64() }
     }
 
     fileprivate var json: JSONTree {
@@ -96,7 +97,7 @@ extension NodeFacts {
             "address": .string(address.hex), "hash": .string(headHash.hex), "council": list(council.members),
             "quorum": .quantity(UInt64(council.quorum)), "peers": list(peers), "cut": list(cut),
             "hasProvenFault": .bool(hasProvenFault), "hasCommittedNext": .bool(hasCommittedNext),
-            "hasPendingTransactions": .bool(hasPendingTransactions),
+            "hasPendingTransactions": .bool(hasPendingTransactions), "oldestState": .quantity(oldestState),
         ]
     }
 }

@@ -11,7 +11,7 @@ package final class Crew: Sendable {
     package static let threadCount = 2
 
     private let pool: NIOThreadPool
-    private let reader: StoreReaderPool
+    let reader: StoreReaderPool
 
     init(reader: StoreReaderPool) {
         pool = NIOThreadPool(numberOfThreads: Self.threadCount)

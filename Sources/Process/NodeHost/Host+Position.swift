@@ -2,6 +2,7 @@ import Chain
 import Coordination
 import Node
 import Primitives
+import Storage
 import Waiting
 
 // The running node as a participant of barriers.
@@ -20,9 +21,15 @@ extension Host {
             if case .behind = node.progress(towards: request) { hasStopped } else { true }
         }
         if !hasEnded { handle(.foundBehind) }
-        var report: PositionReport = node.report(on: request, cut: cutLinks)
+        var report: PositionReport = currentReport(on: request)
         if board.head < node.tail.height, !hasStopped { await writeSealed() }
         if let trouble = patience.trouble { report.progress = .blocked(trouble) }
+        return report
+    }
+
+    func currentReport(on request: PositionRequest) -> PositionReport {
+        var report: PositionReport = node.report(on: request, cut: cutLinks)
+        report.node?.oldestState = crew.reader.history.oldest
         return report
     }
 

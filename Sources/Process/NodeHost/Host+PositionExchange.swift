@@ -78,7 +78,7 @@ extension Host {
                 positionExchange.held.append(entry)
                 continue
             }
-            let response: JSONTree = ["id": entry.id, "report": node.report(on: entry.request, cut: cutLinks).json]
+            let response: JSONTree = ["id": entry.id, "report": currentReport(on: entry.request).json]
             let respond: @Sendable (isolated Host) -> Void = { [peer = entry.peer] in
                 $0.send(response, as: PositionExchange.responseTag, to: peer)
             }

@@ -51,7 +51,7 @@ struct NetworkRollbacks: RollbackService {
     }
 
     private func plan(_ request: RollbackRequest, isRecovery: Bool) async throws(RPCError) -> RollbackPlan {
-        do { try readers.history.check(request.height) } catch { throw .server("cannot roll back: \(error)") }
+        do { try readers.history.check(request.height) } catch { throw .server(error.description) }
         try requireEndOfRun(at: request.height)
         let proposal: ProposedRollback = ProposedRollback(
             height: request.height, keepsTransactions: request.keepsTransactions,
