@@ -134,6 +134,21 @@ class Pruning(unittest.TestCase):
         node("anvil_mine", hex(100))
         self.expect_pruned(node, 16, "eth_getBalance", DEV0, "0x1")
 
+    def test_a_reset_starts_a_pruned_chain_again(self) -> None:
+        anvil.PROGRAM = Network.program
+        small = ("--port", "0", "--validators", "1", "--rangers", "1")
+        _, origin, _ = start_anvil(self.addCleanup, *small)
+        mine(origin, 3)
+        fork = {"forking": {"jsonRpcUrl": origin.url, "blockNumber": 3}}
+        for options, first, parameters in (((), 0, ()), (("--fork-url", origin.url), 3, (fork,))):
+            _, node, _ = start_anvil(self.addCleanup, *small, "--prune-history", "16", *options)
+            for _ in range(2):
+                node("eth_sendTransaction", {"from": DEV0, "to": STRANGER, "value": "0x5"})
+                mine(node, 20)
+                self.assertIn("error", node.answer("eth_getBalance", DEV0, hex(first + 1)))
+                node("anvil_reset", *parameters)
+                self.assertEqual((node.head("number"), node("eth_getBalance", STRANGER, "latest")), (first, "0x0"))
+
 
 if __name__ == "__main__":
     main(__doc__)

@@ -8,6 +8,7 @@ package import Logging
 import Node
 package import Primitives
 package import RPCServer
+import Storage
 package import Validation
 package import Waiting
 
@@ -82,7 +83,8 @@ package struct NodeContext: Sendable {
         try stored.slots(of: contract, at: stored.headHeight, countMax: countMax)
     }
 
-    package var headHeight: Height { stored.headHeight }
+    /// Zero unless the node has pruned the state of earlier blocks.
+    package var oldestState: Height { stored.readers.history.oldest }
 
     /// Signals every new block, cheat code, rollback and proven fault.
     package var changes: ChangeSignal { host.board.events.heads }

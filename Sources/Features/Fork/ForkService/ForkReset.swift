@@ -15,7 +15,8 @@ extension ForkSettings {
     package static let requestName: String = "next-origin.json"
 }
 
-/// `anvil_reset` and `hardhat_reset`. To the same block they are rollbacks. Another block needs another genesis.
+/// `anvil_reset` and `hardhat_reset`. To the same block they are rollbacks. Another block, or a pruned one, needs
+/// another genesis.
 struct ForkReset: Sendable {
     let node: NodeContext
     let origin: NodeOrigin?
@@ -70,18 +71,19 @@ struct ForkReset: Sendable {
     private func replaceGenesis(ifOtherThan wanted: ForkSettings?) async throws -> Bool {
         let directory: String = node.settings.networkDirectory
         let request: String = "\(directory)/\(node.settings.name)/\(ForkSettings.requestName)"
+        let isPruned: Bool = node.oldestState > origin?.pinned.pin.number ?? 0
         guard var wanted else {
-            if origin != nil { try await replaceGenesis(by: nil, through: request) }
-            return origin != nil
+            if origin != nil || isPruned { try await replaceGenesis(by: nil, through: request) }
+            return origin != nil || isPruned
         }
-        let current: ForkSettings? = origin == nil ? nil : try ForkSettings(network: directory)
+        let current: ForkSettings? = origin == nil || isPruned ? nil : try ForkSettings(network: directory)
         // Test suites reset before each test, and that should not cost a request.
         if let current, wanted.url == current.url, wanted.blockNumber == origin.map({ Int64($0.pinned.pin.number) }) {
             return false
         }
         let block: PinnedBlock = try await PinnedBlock.find(wanted, network: directory).block
         wanted.blockNumber = Int64(block.pin.number)
-        guard block.pin != origin?.pinned.pin else {
+        guard block.pin != origin?.pinned.pin || isPruned else {
             try wanted.write(to: "\(directory)/\(ForkSettings.fileName)")
             return false
         }
