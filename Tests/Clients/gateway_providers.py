@@ -121,6 +121,32 @@ class Providers(unittest.TestCase):
         wait_until("the log has come", lambda: logs.extend(front("eth_getFilterChanges", identifier)) or logs)
         self.assertEqual([log["transactionHash"] for log in logs], [sent])
 
+    def test_an_internal_error_causes_a_failover_or_ends_readiness(self):
+        def failing(_, request, response):
+            error = {"code": -32603, "message": "internal error"}
+            return {"jsonrpc": "2.0", "id": response["id"], "error": error} if "eth_getLogs" in str(request) else response
+
+        broken = self.proxy(failing)
+        self.assertEqual(self.gateway(broken, self.node)("eth_getLogs", {}), self.node("eth_getLogs", {}))
+        alone = self.gateway(broken)
+        alone("eth_newFilter", {})
+        self.node.pay()
+        wait_until("it is not ready", lambda: requests.get(f"{alone.url}/ready", timeout=DEADLINE).status_code == 503)
+
+    def test_the_height_of_another_chain_does_not_rule_out_the_other_upstreams(self):
+        other, is_swapped = {"eth_chainId": "0x999", "eth_blockNumber": "0xffffff"}, threading.Event()
+
+        def swapped(_, request, response):
+            if isinstance(request, list):
+                return [swapped(_, *pair) for pair in zip(request, response)]
+            return response | {"result": other[request["method"]]} if is_swapped.is_set() and request["method"] in other else response
+
+        front = self.gateway(self.proxy(swapped), self.node)
+        is_swapped.set()
+        front("eth_blockNumber")
+        wait_until("it is recognized", lambda: front("gateway_status")["upstreams"][0]["isOtherChain"])
+        self.assertEqual(front("eth_blockNumber"), self.node("eth_blockNumber"))
+
     def test_a_header_goes_only_where_it_should(self):
         seen = [set(), set()]
         proxies = [self.proxy(lambda headers, _, response, own=own: own.add((headers["a"], headers["b"])) or response) for own in seen]

@@ -182,7 +182,7 @@ package final class NodeSelector: Sendable {
                     let chainID: UInt64 = state.chainID ?? found.chainID
                     state.chainID = chainID
                     guard found.chainID == chainID else {
-                        state.choice.record(nil, of: index, before: before)
+                        state.choice.reject(index)
                         return (index, "it has chain id \(found.chainID), not \(chainID)", true)
                     }
                     state.choice.record(found.health, genesis: found.genesis, of: index, before: before)

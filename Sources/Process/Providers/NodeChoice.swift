@@ -60,6 +60,12 @@ package struct NodeChoice: Sendable {
         if isRollback || seen.map(health.isAhead) ?? true { seen = health }
     }
 
+    /// The member's address leads to another chain now, whose heights its latest responses may have shown.
+    package mutating func reject(_ index: Int) {
+        if index == current, let probed = members[index].health, seen?.isAhead(of: probed) == true { seen = probed }
+        members[index].health = nil
+    }
+
     /// A response of this member has shown a block to a client.
     package mutating func observe(_ height: Height, at index: Int) {
         observations += 1

@@ -85,7 +85,10 @@ package actor Gateway {
         return "http://\(Endpoint(host: settings.listen.host, port: server.port))"
     }
 
-    private func readiness() async -> (head: UInt64, reasons: [String]) { await upstreams.readiness() }
+    private func readiness() async -> (head: UInt64, reasons: [String]) {
+        let (head, reasons): (UInt64, [String]) = await upstreams.readiness()
+        return (head, reasons + feed.problems)
+    }
 
     /// Follows the nodes and the chain until the task is cancelled, and then closes all connections.
     package func run() async {

@@ -126,13 +126,22 @@ struct GatewayReply: Sendable {
     private static let errorBytesMax: Int = 16 << 10
 
     /// Some providers throttle with HTTP status 200.
-    var isThrottled: Bool {
-        guard status != 429, body.count <= Self.errorBytesMax, body.contains(Array("\"error\"".utf8)) else {
-            return status == 429
-        }
-        return responses.contains {
-            $0.error.map { ProviderTrouble(code: Int64($0.code), message: $0.message) } == .throttled
-        }
+    var isThrottled: Bool { status == 429 || errors.contains(where: Self.isThrottling) }
+
+    /// Whether another node may do better. Hardhat also gives reverts the code of internal errors, but with data.
+    var isNodesFailure: Bool {
+        status == 429 || status >= 500
+            || errors.contains {
+                Self.isThrottling($0) || ($0.code == RPCError.internalError("").code && $0.data == nil)
+            }
+    }
+
+    private var errors: [RPCError] {
+        body.count <= Self.errorBytesMax && body.contains(Array("\"error\"".utf8)) ? responses.compactMap(\.error) : []
+    }
+
+    private static func isThrottling(_ error: RPCError) -> Bool {
+        ProviderTrouble(code: Int64(error.code), message: error.message) == .throttled
     }
 
     func answer(overWebSocket: Bool) -> HTTPAnswer {

@@ -21,6 +21,8 @@ final class GatewayFeed {
     /// Both are set once the gateway listens.
     var sink: NotificationSink?
     var notify: (Subscription<Subject>, JSONValue) -> Void = { _, _ in }
+    /// Since when listeners have been waiting for blocks or logs, and why.
+    private var delay: (since: ContinuousClock.Instant, reason: String)?
     private let upstreams: UpstreamPool
     private let loop: any EventLoop
     private var tracker: Tracker = Tracker()
@@ -38,9 +40,15 @@ final class GatewayFeed {
     ]
     /// Within the batch limit of free plans.
     private static let ancestorBatchMax: Int = 8
+    private static let delayMax: Duration = .seconds(5)
     private static let bodyFields: Set<String> = ["transactions", "uncles", "withdrawals", "size", "totalDifficulty"]
 
     init(_ upstreams: UpstreamPool, on loop: any EventLoop) { (self.upstreams, self.loop) = (upstreams, loop) }
+
+    var problems: [String] {
+        delay.map { .now - $0.since < Self.delayMax ? [] : ["filters and subscriptions are stalled: \($0.reason)"] }
+            ?? []
+    }
 
     static func serves(_ call: GatewayCall, in request: GatewayRequest) -> Bool {
         methods.contains(call.name)
@@ -84,13 +92,15 @@ final class GatewayFeed {
             relays.removeValue(forKey: id)?.stream.close()
         }
         let listened: [Topic] = filters.topics + subscriptions.all.compactMap(\.topic.topic)
-        if listened.isEmpty { (tracker, ancestorBatch) = (Tracker(), Self.ancestorBatchMax) }
+        if listened.isEmpty { (tracker, ancestorBatch, delay) = (Tracker(), Self.ancestorBatchMax, nil) }
         guard joining != nil || (!listened.isEmpty && upstreams.restTime == .zero) else { return }
         do throws(RPCError) {
             let wantsPending: Bool = (listened + [joining]).contains { if case .pending = $0 { true } else { false } }
             if wantsPending { publish(.pending(try await pendingHashes())) } else { pendingFilter = nil }
             try await followChain(wantsLogs: listened.contains { if case .logs = $0 { true } else { false } })
+            delay = nil
         } catch {
+            delay = (delay?.since ?? .now, error.message)
             guard joining == nil, error.code == RPCError.busy.code else { throw error }
         }
     }

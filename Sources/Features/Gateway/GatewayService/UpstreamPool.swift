@@ -175,7 +175,7 @@ final class UpstreamPool {
 
     /// Nil if the node has failed, or if another should be tried.
     func reply(of attempt: Attempt) -> GatewayReply? {
-        guard let reply = attempt.reply, !hasSeveral || (reply.status < 500 && !reply.isThrottled) else { return nil }
+        guard let reply = attempt.reply, !hasSeveral || !reply.isNodesFailure else { return nil }
         return reply
     }
 
