@@ -101,7 +101,7 @@ class Providers(unittest.TestCase):
 
     def test_the_start_waits_for_a_provider_that_throttles(self):
         provider = self.provider()
-        provider("gateway_setFaults", "rate-limit delay=0 at=1,2,3")
+        provider("gateway_setFaults", "rate-limit delay=0 at=1,2,3 methods=eth_blockNumber")
         self.assertEqual(self.gateway(provider)("eth_chainId"), self.node("eth_chainId"))
 
     def test_a_filter_gets_every_log_within_a_free_plan(self):

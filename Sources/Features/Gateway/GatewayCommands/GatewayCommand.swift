@@ -31,7 +31,7 @@ struct GatewayRunCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp(
             "An HTTP header for all upstreams, such as 'Authorization: Bearer TOKEN'. With 2= before it, for the second only. Repeatable.",
-            valueName: "line"))
+            valueName: "header"))
     var header: [String] = []
     @Option(help: "The port for HTTP and WebSocket. 0 takes a free one.")
     var port: Int = 8540
