@@ -610,7 +610,7 @@ let featuresTests: [Target] = [
             "Primitives", "Crypto", "ABI", "Chain", "ChainAccess", "OffChain", "PlasmaAgents", "Configuration",
             "Simulator", "PlasmaSimulator",
         ]),
-    tests("GatewayTests", uses: ["Primitives", "Chain", "GatewayAgents", "Providers", "Fixtures"]),
+    tests("GatewayTests", uses: ["Primitives", "Chain", "GatewayAgents", "Providers"]),
     tests(
         "ShardTests",
         uses: [
