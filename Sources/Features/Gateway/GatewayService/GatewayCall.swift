@@ -124,6 +124,7 @@ struct GatewayReply: Sendable {
 
     /// Errors are short, so longer responses are not searched for one.
     private static let errorBytesMax: Int = 16 << 10
+    private static let errorKey: Bytes = Bytes("\"error\"".utf8)
 
     /// Some providers throttle with HTTP status 200.
     var isThrottled: Bool { status == 429 || errors.contains(where: Self.isThrottling) }
@@ -137,7 +138,11 @@ struct GatewayReply: Sendable {
     }
 
     private var errors: [RPCError] {
-        body.count <= Self.errorBytesMax && body.contains(Array("\"error\"".utf8)) ? responses.compactMap(\.error) : []
+        // The library's search for a subsequence would take a third of the gateway's time.
+        let mayHaveError: Bool =
+            body.count <= Self.errorBytesMax
+            && body.indices.contains { body[$0] == UInt8(ascii: "\"") && body[$0...].starts(with: Self.errorKey) }
+        return mayHaveError ? responses.compactMap(\.error) : []
     }
 
     private static func isThrottling(_ error: RPCError) -> Bool {
