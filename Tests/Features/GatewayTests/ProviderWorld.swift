@@ -78,6 +78,8 @@ struct ProviderWorld {
     /// One poll interval. Without trouble, the upstreams recover and catch up.
     mutating func step(hasTrouble: Bool) {
         now += .milliseconds(250)
+        // After a failover to an upstream on an older branch, that upstream's rollback is still part of the reorganization.
+        shown.reorgs = min(shown.reorgs, history[upstreams[choice.current].version].reorgs)
         let (chain, reorgs) = history[history.count - 1]
         if hasTrouble, chance(8), case let depth = Int(random.pick(1...4)), chain.count - depth > Self.startHeight - 4 {
             // Only a development chain gets shorter.
