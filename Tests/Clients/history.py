@@ -1,14 +1,17 @@
 #!/usr/bin/env python3
-"""Tests the log index and limited history on real networks.
+"""Tests the log index, limited history and a stored audit on real networks.
 
     history.py --program PATH [TEST ...]
 """
 
 import json
+import subprocess
+import sys
 import unittest
+from pathlib import Path
 
 import anvil
-from anvil import DEV0, STRANGER, Client, start_anvil
+from anvil import DEV0, STRANGER, Client, start_anvil, wait_until
 from network import Network, main
 
 EMITTER, OTHER = "0x" + "e1" * 20, "0x" + "e2" * 20
@@ -46,6 +49,32 @@ class Logs(unittest.TestCase):
         emit(node, OTHER)
         self.assertEqual(node.answer("eth_getLogs", {"fromBlock": "0x0"})["error"]["code"], -32602)
         self.assertEqual(senders(address=EMITTER), [first, second])
+
+
+class StoredAudit(unittest.TestCase):
+    def test_an_audit_with_store_version_4_resumes_and_serves_its_past(self) -> None:
+        """575a88c made the network and audited its 12 blocks. Each odd block calls EMITTER, which also stores the height."""
+        network = self.enterContext(Network(council=1, rangers=0))
+        network.run("reset")
+        archive = Path(__file__).resolve().parents[1] / "Stores/575a88c-audit/network.tar.xz"
+        subprocess.run([sys.executable, "-m", "tarfile", "-e", archive, network.folder], check=True)
+        network.run("up", "--base-port", network.url.rpartition(":")[2])
+        [node] = network.clients
+        follow = ["follow", node.url, "--genesis", network.folder / "genesis.json", "--dir", network.folder / "audit"]
+        process = network.start(*follow, "--listen", "127.0.0.1:0", "--compare", "all")
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.terminate)
+        audit = Client(next(line for line in process.stderr if "serving JSON-RPC" in line).split()[-1])
+        self.assertEqual(audit.head("number"), 12)
+        node("eth_sendTransaction", {"from": DEV0, "to": EMITTER})
+        wait_until("the audit has block 13", lambda: audit.head("number") == 13)
+        logs = audit("eth_getLogs", {"fromBlock": "0x0", "address": EMITTER})
+        self.assertEqual([int(log["blockNumber"], 16) for log in logs], list(range(1, 14, 2)))
+        for block in map(hex, range(14)):
+            block_hash = node("eth_getBlockByNumber", block, False)["hash"]
+            self.assertEqual(audit("eth_getBlockByHash", block_hash, False)["number"], block)
+            for call in (("eth_getBlockReceipts", block), ("eth_getProof", EMITTER, ["0x0"], block)):
+                self.assertEqual(audit(*call), node(*call), call)
 
 
 class Pruning(unittest.TestCase):
