@@ -10,8 +10,12 @@ import sys
 import unittest
 from pathlib import Path
 
+from eth_abi import encode
+from eth_utils import keccak
+
 import anvil
 from anvil import DEV0, STRANGER, Client, start_anvil, wait_until
+from bridge import MAILBOX
 from network import Network, main
 
 EMITTER, OTHER = "0x" + "e1" * 20, "0x" + "e2" * 20
@@ -134,6 +138,26 @@ class Pruning(unittest.TestCase):
         registered = node.head("number")
         mine(node, 20)
         self.assertIn("result", node.answer("eth_getBalance", DEV0, hex(registered)))
+
+    def test_messages_reach_a_child_that_is_younger_than_the_pruned_history(self) -> None:
+        network = self.enterContext(Network(council=1, rangers=0, pruneHistory=16))
+        [node] = network.clients
+        node("hardhat_mine", hex(1000))
+        mine(node, 20)
+        network.run("up", "--child", "shop", "--validators", 1, "--rangers", 1, "--base-port", 0)
+        record = json.loads((network.folder / "children/shop/network.json").read_text("utf-8"))
+        network.run("down", "--child", "shop")
+        # Its first deposit is a round amount, and `reset` can withdraw its funds.
+        owner = node("eth_accounts")[-1]
+        arguments = encode(["uint64", "address", "uint64", "bytes"], [record["chainId"], owner, 0, b""])
+        data = keccak(b"send(uint64,address,uint64,bytes)")[:4] + arguments
+        node("eth_sendTransaction", {"from": DEV0, "to": MAILBOX, "value": "0x5", "data": "0x" + data.hex()})
+        network.run("add", "validator")
+        mine(node, 20)
+        network.run("up")
+        child = Client(record["nodes"][0]["rpcUrl"])
+        wait_until("the deposit arrives", lambda: int(child("eth_getBalance", owner, "latest"), 16) % 1000 == 5)
+        network.run("reset", "--child", "shop")
 
     def test_a_rollback_is_refused_if_another_node_has_pruned_its_state(self) -> None:
         network = self.enterContext(Network(council=1, rangers=1, pruneHistory=16))

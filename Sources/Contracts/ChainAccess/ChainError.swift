@@ -52,6 +52,8 @@ public struct NodeRejection: Error, Hashable, Sendable, CustomStringConvertible 
         /// The sender lives on another shard, or is moving.
         case otherShard
         case aboveBlockGasLimit
+        /// The node no longer has the state of that block.
+        case pruned
         case other
     }
 
@@ -96,6 +98,7 @@ extension NodeRejection.Kind {
         ("account limit exceeded", .poolFull),
         ("sender is not on this shard", .otherShard), ("exceeds block gas limit", .aboveBlockGasLimit),
         ("in-flight transaction limit", .poolFull), ("nonce too high", .poolFull), ("try again", .poolFull),
+        ("was pruned", .pruned),
     ]
 }
 

@@ -16,7 +16,8 @@ enum LoadRefusal: Sendable {
         case .alreadyKnown, .nonceTooLow: self = .none
         case .stopped, .syncing: self = .byNode
         case .poolFull: self = .forNow
-        case .nonceTaken, .insufficientFunds, .reverted, .unknownMethod, .other, .otherShard, .aboveBlockGasLimit:
+        case .nonceTaken, .insufficientFunds, .reverted, .unknownMethod, .other, .otherShard, .aboveBlockGasLimit,
+            .pruned:
             self = .forGood
         }
     }

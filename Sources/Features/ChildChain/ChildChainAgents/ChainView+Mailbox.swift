@@ -55,13 +55,21 @@ extension ChainView {
     }
 
     /// The first block after which `condition` is true, or `height` if no earlier one is. It must stay true from there.
+    ///
+    /// It counts as false for pruned blocks. They are older than every child chain, because registering one stops pruning.
     package func firstBlock(
         through height: Height, where condition: (BlockID) async throws(ChainError) -> Bool
     ) async throws(ChainError) -> Height {
+        func isTrue(at height: Height) async throws(ChainError) -> Bool {
+            do { return try await condition(.height(height)) } catch {
+                guard error.rejection == .pruned else { throw error }
+                return false
+            }
+        }
         var (low, high) = (Height(0), height)
         // The block is usually a recent one.
         for distance: Height in [1, 2, 4, 16] where distance < height {
-            guard try await condition(.height(height - distance)) else {
+            guard try await isTrue(at: height - distance) else {
                 low = height - distance + 1
                 break
             }
@@ -69,7 +77,7 @@ extension ChainView {
         }
         while low < high {
             let middle = low + (high - low) / 2
-            if try await condition(.height(middle)) { high = middle } else { low = middle + 1 }
+            if try await isTrue(at: middle) { high = middle } else { low = middle + 1 }
         }
         return low
     }
