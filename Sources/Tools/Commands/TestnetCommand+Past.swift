@@ -41,7 +41,8 @@ struct RecoverCommand: ResultCommand {
                 reason: "run \(network.command("recover --keep-validators")) to keep all validators")
         }
         let guilty = keep ? [] : fault.signers
-        say("rolling back to block \(fault.lastGood)\(guilty.isEmpty ? "" : " and removing \(names) from the council")")
+        let (rollBack, remove): (String, String) = dryRun ? ("would roll back", "remove") : ("rolling back", "removing")
+        say("\(rollBack) to block \(fault.lastGood)\(guilty.isEmpty ? "" : " and \(remove) \(names) from the council")")
         for (name, child) in network.folder.descendants where try !LocalNetwork(child).genesis().rules.hasTreeRules {
             Console.complain(
                 "warning: the child chain \(name) has the rules of an older version, and will receive no more "
