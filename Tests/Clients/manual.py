@@ -38,8 +38,8 @@ FOREIGN = {
     "coordination.md": {"gateway_position"},
     "gateway.md": {"gateway_feeSpike", "gateway_log", "gateway_reorg", "gateway_setFaults"},
 }
-# It also names absent methods. anvil.py checks its table.
-COMPARISON = "anvil.md"
+# It also names absent methods. anvil_compatibility.py checks its tables.
+COMPARISON = "compatibility.md"
 
 
 def blocks(page, language):
