@@ -17,6 +17,8 @@ import unittest
 import urllib.parse
 from pathlib import Path
 
+import requests
+
 from anvil import DEADLINE, wait_until
 from gateways import gateway
 from network import REAL_TIME, Network, main
@@ -151,6 +153,30 @@ class EveryPort(unittest.TestCase):
             self.assertEqual([failure for found in pool.map(failures, ports) for failure in found], [])
         network.run("kill", "cn1")
         self.assertEqual([ports[name].get("/ready") for name in ("gateway", "channel", "plasma")], [503] * 3)
+
+
+class Readiness(unittest.TestCase):
+    def expect(self, status, urls):
+        for url in urls:
+            wait_until(f"{url} responds with {status}", lambda url=url: requests.get(f"{url}/ready", timeout=DEADLINE).status_code == status)
+
+    def check(self, network, urls):
+        self.expect(200, urls)
+        network.run("inject", "wrong-state-root", "--wait", "60s", "--require", "ranger")
+        self.expect(503, urls)
+        network.run("recover", "--keep-validators")
+        self.expect(200, urls)
+
+    def test_services_are_not_ready_while_their_chain_has_a_proven_fault(self):
+        network = self.enterContext(Network(rangers=1, **REAL_TIME))
+        for line in ("channel up --empty", "channel add alice", "plasma up"):
+            network.run(*line.split())
+        self.check(network, [one["url"] for feature in ("channel", "plasma") for one in network.json(feature, "status")])
+
+    def test_the_router_and_its_gateway_are_not_ready_while_the_root_has_a_proven_fault(self):
+        network = self.enterContext(Network(shards=2, council=1, rangers=1, **REAL_TIME))
+        front = self.enterContext(gateway(network.program, "--router", directory=network.directory))
+        self.check(network, [network.json("shards")["url"], front.url])
 
 
 if __name__ == "__main__":

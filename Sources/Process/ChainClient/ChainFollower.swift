@@ -53,6 +53,7 @@ package final class ChainFollower: Sendable {
     /// A coordinator's requests have a longer timeout.
     package static let answerTimeout: Duration = .seconds(6)
     private static let subscriptionHold: Duration = .seconds(10)
+    private static let faultProbeTimeout: Duration = .seconds(1)
 
     /// - Parameter spacing: The shortest time between two steps, unless a barrier asks for one.
     package init(spacing: Duration = .milliseconds(50)) { self.spacing = spacing }
@@ -125,6 +126,25 @@ package final class ChainFollower: Sendable {
             guard await subscription.next() else { continue }
             state.withLock { _ = $0.changes.insert(change) }
             inputs.notify()
+        }
+    }
+
+    /// For `/ready`: a service is as ready as the node that it reads. That may be one which has signed an invalid block and
+    /// continues, so all nodes are asked for a proven fault.
+    package func readiness() async -> (head: UInt64, reasons: [String]) {
+        let report: PositionReport = await report(on: PositionRequest())
+        switch report.progress {
+        case .behind(let reason), .blocked(let reason): return (0, [reason])
+        case .reached: break
+        }
+        guard let head = report.position?.height, let chain = state.withLock({ $0.chains.last }) else {
+            return (0, ["it has not read its chain yet"])
+        }
+        guard await !ChainClient.hasHalted(at: chain.addresses, within: Self.faultProbeTimeout) else {
+            return (0, ["its chain has a proven fault"])
+        }
+        do { return (head, try await chain.nodes.prober(of: chain.nodes.current).hindrances()) } catch {
+            return (head, [error.description])
         }
     }
 

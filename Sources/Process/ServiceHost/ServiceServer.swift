@@ -29,11 +29,14 @@ extension ClientResponder {
 extension RPCServer {
     private static let serviceConnectionsMax: Int = 1_024
 
-    /// Serves the API of a service on loopback. It is ready while it can read its chain.
+    /// Serves the API of a service on loopback.
     ///
-    /// - Parameter serve: Is called on `loop`.
+    /// - Parameters:
+    ///   - isReady: For what the service needs besides a usable chain.
+    ///   - serve: Is called on `loop`.
     package static func serving(
         on port: Int, loop: any EventLoop, bodyBytesMax: Int, follower: ChainFollower,
+        isReady: @escaping @Sendable () -> Bool = { true },
         serve: @escaping @Sendable (ServiceRequest, ServiceResponder) -> Void
     ) async throws -> (RPCServer, Endpoint) {
         let handler: RequestHandler = RequestHandler(on: loop, isREST: true) { client, responder in
@@ -48,11 +51,8 @@ extension RPCServer {
             } catch { responder.respond(.badRequest, .refusal("invalidRequest", error.readableDescription)) }
         }
         let status: HandlerStatus = HandlerStatus(page: "The API is below /v1.\n") {
-            let report: PositionReport = await follower.report(on: PositionRequest())
-            switch report.progress {
-            case .reached: return report.position.map { ($0.height, []) } ?? (0, ["it has not read its chain yet"])
-            case .behind(let reason), .blocked(let reason): return (0, [reason])
-            }
+            let (head, reasons): (UInt64, [String]) = await follower.readiness()
+            return (head, reasons.isEmpty && !isReady() ? ["see the findings in /v1/status"] : reasons)
         }
         var limits: RPCLimits = RPCLimits()
         (limits.connectionsMax, limits.requestsWaitingMax) = (serviceConnectionsMax, 4 * serviceConnectionsMax)

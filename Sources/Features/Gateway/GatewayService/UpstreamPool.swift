@@ -298,7 +298,13 @@ final class UpstreamPool {
         else {
             return (0, [noUpstream] + problems.map { "\(upstreams[$0.index].name): \($0.problem)" })
         }
-        return (health.height, health.hasProvenFault ? ["the chain has stopped at a proven fault"] : [])
+        guard !health.hasProvenFault else { return (health.height, ["the chain has stopped at a proven fault"]) }
+        guard !trial.members[trial.current].isHosted else { return (health.height, []) }
+        do { return (health.height, try await nodes[trial.current].client.hindrances()) } catch {
+            // Only Firetower's servers have `/ready`, and others refuse it in many ways.
+            if case .timedOut = error { return (health.height, [error.description]) }
+            return (health.height, [])
+        }
     }
 
     private var noUpstream: String {

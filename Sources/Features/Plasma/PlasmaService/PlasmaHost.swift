@@ -87,7 +87,8 @@ package final class PlasmaHost: Sendable {
         let (server, api) = try await listening(on: try folder.endpoints()?.api.port) {
             try await RPCServer.serving(
                 on: $0, loop: MultiThreadedEventLoopGroup.singleton.next(), bodyBytesMax: bodyBytesMax,
-                follower: host.follower, serve: host.accept)
+                follower: host.follower, isReady: { host.state.withLock { $0.status["ready"] == true } },
+                serve: host.accept)
         }
         try folder.publish(ServiceFolder.Endpoints(api: api))
         log("\(configuration.role) \(key.address), API at http://\(api)")

@@ -127,9 +127,10 @@ extension ShardRouter: ServerStatus {
 
     package func health() -> UInt64 { peek { $0.head } ?? 0 }
 
-    package func readiness() -> (head: UInt64, reasons: [String]) {
+    package func readiness() async -> (head: UInt64, reasons: [String]) {
         let behind = status["findings"]?.items?.filter { $0["code"]?.text == HealthFinding.Code.routerBehind.name }
-        return (health(), behind?.compactMap { $0["message"]?.text } ?? [])
+        let ofRoot: [String] = await follower.readiness().reasons
+        return (health(), ofRoot + (behind?.compactMap { $0["message"]?.text } ?? []))
     }
 
     package func writeMetrics(to text: inout MetricsText) {
