@@ -9,6 +9,9 @@ import signal
 import unittest
 import urllib.request
 
+import requests
+from eth_account import Account
+
 from anvil import DEADLINE, DEV0, DEV1, STRANGER
 from network import Network, main
 
@@ -122,6 +125,35 @@ class Nodes(Case):
         self.assertEqual(self.network.exit_code("wait", "--timeout", "200ms"), 1)
         self.network.run("down")
         self.assertEqual([self.network.exit_code(name) for name in ("recover", "wait", "heal")], [1, 1, 1])
+
+
+class Order(unittest.TestCase):
+    def test_a_small_batch_of_gossip_does_not_overtake_a_large_one(self):
+        """Paused validators receive both batches at once. Each validator proposes one block."""
+        network = self.enterContext(Network(rangers=0, transactionOrder="fifo"))
+        node, others = network.clients[0], ("cn2", "cn3", "cn4")
+        node("evm_setAutomine", False)
+
+        def transfers(count):
+            sender = Account.create()
+            node("anvil_setBalance", sender.address, hex(10**20))
+            fields = {"to": sender.address, "gas": 21_000, "gasPrice": 10**12, "chainId": int(node("eth_chainId"), 16)}
+            return [sender.sign_transaction(fields | {"nonce": nonce}) for nonce in range(count)]
+
+        for _ in range(4):
+            batches = [transfers(50), transfers(1)]
+            for name in others:
+                network.run("pause", name)
+            for batch in batches:
+                call = {"jsonrpc": "2.0", "id": 1, "method": "eth_sendRawTransaction"}
+                calls = [call | {"params": [signed.raw_transaction.to_0x_hex()]} for signed in batch]
+                requests.post(node.url, json=calls, timeout=DEADLINE).raise_for_status()
+                network.wait()
+            for name in others:
+                network.run("resume", name)
+            node("evm_mine")
+            sealed = node("eth_getBlockByNumber", "latest", False)["transactions"]
+            self.assertEqual(sealed, [signed.hash.to_0x_hex() for batch in batches for signed in batch])
 
 
 class Services(Case):

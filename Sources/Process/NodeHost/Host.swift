@@ -62,6 +62,8 @@ actor Host {
     /// Batches of transactions from peers that are being decoded and have not reached the pool yet.
     private(set) var admissionsOpen = 0
     private(set) var admissionsEnded: Int = 0
+    /// The open admissions that wait only for an earlier one, by serial number.
+    private var decodedAdmissions: [Int: (event: Event, era: Hash32)] = [:]
     private let stopFlag: Atomic<Bool> = Atomic(false)
     nonisolated var hasStopped: Bool { stopFlag.load(ordering: .relaxed) }
     /// Told of whatever people may watch, in the order of events.
@@ -320,21 +322,24 @@ actor Host {
 
     // MARK: Transactions
 
+    /// Batches are decoded in parallel, but enter the pool in their order of arrival. Barriers and `--order fifo` rely on it.
     private func admit(_ envelopes: [Bytes], from number: PeerNumber) {
-        let era = node.eras.identity
+        let (era, serial): (Hash32, Int) = (node.eras.identity.genesis, admissionsEnded + admissionsOpen)
         admissionsOpen += 1
         crew.read { reader in
-            let entries = reader.entries(for: envelopes)
-            self.loop.execute {
-                self.assumeIsolated { host in
-                    host.admissionsOpen -= 1
-                    host.admissionsEnded += 1
-                    defer { host.changes.notify() }
-                    // What came before the chain went back is forgotten with all that waited then.
-                    if host.node.eras.identity == era { host.handle(.admitted(entries, from: .peer(number))) }
-                }
-            }
+            let event: Event = .admitted(reader.entries(for: envelopes), from: .peer(number))
+            self.loop.execute { self.assumeIsolated { $0.endAdmission(serial, with: event, of: era) } }
         }
+    }
+
+    private func endAdmission(_ serial: Int, with event: Event, of era: Hash32) {
+        decodedAdmissions[serial] = (event, era)
+        while let next = decodedAdmissions.removeValue(forKey: admissionsEnded) {
+            (admissionsOpen, admissionsEnded) = (admissionsOpen - 1, admissionsEnded + 1)
+            // A batch from before a rollback is dropped, like everything that was pending then.
+            if node.eras.identity.genesis == next.era { handle(next.event) }
+        }
+        changes.notify()
     }
 
     /// Gives a client's transactions to the pool, in order, and tells what became of each once the journal has those that
