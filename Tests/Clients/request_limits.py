@@ -160,10 +160,11 @@ class Readiness(unittest.TestCase):
         for url in urls:
             wait_until(f"{url} responds with {status}", lambda url=url: requests.get(f"{url}/ready", timeout=DEADLINE).status_code == status)
 
-    def check(self, network, urls):
+    def check(self, network, urls, meanwhile=lambda: None):
         self.expect(200, urls)
         network.run("inject", "wrong-state-root", "--wait", "60s", "--require", "ranger")
         self.expect(503, urls)
+        meanwhile()
         network.run("recover", "--keep-validators")
         self.expect(200, urls)
 
@@ -176,7 +177,7 @@ class Readiness(unittest.TestCase):
     def test_the_router_and_its_gateway_are_not_ready_while_the_root_has_a_proven_fault(self):
         network = self.enterContext(Network(shards=2, council=1, rangers=1, **REAL_TIME))
         front = self.enterContext(gateway(network.program, "--router", directory=network.directory))
-        self.check(network, [network.json("shards")["url"], front.url])
+        self.check(network, [network.json("shards")["url"], front.url], meanwhile=lambda: network.run("up"))
 
 
 if __name__ == "__main__":

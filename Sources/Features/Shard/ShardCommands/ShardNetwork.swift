@@ -71,7 +71,9 @@ struct ShardNetwork: Sendable {
         try await wait(for: "the router to register shard \(number)") {
             let id: UInt64 = rules.chainID(ofShard: number)
             guard try await chain.registration(of: id) != nil else { return false }
-            return (try? await RPCClient(routerEndpoint).hindrances())?.isEmpty == true
+            // Not `/ready`, which also fails while the root has halted.
+            let status: JSONTree? = try? await RPCClient(routerEndpoint).call(.shardStatus)
+            return status?["findings"]?.items?.allSatisfy { $0["code"]?.text != "shard.routerBehind" } == true
         }
     }
 
