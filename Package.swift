@@ -603,7 +603,10 @@ let featuresTests: [Target] = [
         ]),
     tests(
         "ChannelTests",
-        uses: ["Primitives", "Crypto", "OffChain", "ChannelAgents", "Configuration", "Simulator", "ChannelSimulator"]),
+        uses: [
+            "Primitives", "Crypto", "Chain", "ChainAccess", "OffChain", "ChannelAgents", "Configuration", "Simulator",
+            "ChannelSimulator",
+        ]),
     tests(
         "PlasmaTests",
         uses: [
@@ -672,9 +675,9 @@ let toolsTests: [Target] = [
     tests(
         "SimulatorTests",
         uses: [
-            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "SystemContracts", "Consensus",
-            "Ranger", "Node", "Misconduct", "Configuration", "Lab", "Simulator", "ShardSimulator",
-            "ChildChainSimulator",
+            "Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess", "EconomyAgents",
+            "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Consensus", "Ranger", "Node", "Misconduct",
+            "Configuration", "Lab", "Simulator", "ChannelSimulator", "ShardSimulator", "ChildChainSimulator",
         ]),
     tests(
         "LauncherTests",

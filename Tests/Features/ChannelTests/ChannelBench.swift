@@ -1,3 +1,4 @@
+import ChainAccess
 import Configuration
 import Primitives
 import Testing
@@ -14,10 +15,15 @@ struct ChannelBench {
     static func contracts() throws -> ChannelContracts { try ChannelParties.contracts(ShippedFile.compiled) }
 
     /// - Parameter channels: The first of each pair deposits 1,000 peb.
-    init(channels: [(Int, Int)]) async throws {
+    init(channels: [(Int, Int)], hasCheatCodes: Bool = false) async throws {
         var scenario = SimulatedScenario(seed: Seed(1))
         (scenario.council, scenario.rangers, scenario.transfers, scenario.blockTime) = (1, 0, 0, .seconds(1))
         world = Simulation.channelWorld(scenario, contracts: try Self.contracts())
+        if hasCheatCodes {
+            let accounts = try Self.contracts().proxy.genesisAccounts + ChannelParties.genesisAccounts
+            let genesis = SimulatedNetwork.rootGenesis(council: 1, features: [.cheatCodes], extra: accounts)
+            world = World(scenario, on: SimulatedNetwork.Origin(genesis, hasElectedCouncil: true))
+        }
         network = SimulatedChannelNetwork(
             ChannelParties.members(try Self.contracts()), generator: SeededGenerator(seed: 1))
         await run(seconds: 1)

@@ -240,8 +240,8 @@ private let (alice, bob, hub1, hub2, hub3, tower) = (0, 1, 2, 3, 4, 5)
         #expect(try bench.network.isAtRest && bench.net(of: alice, with: hub1) == 0)
     }
 
-    /// Each of these has found a bug.
-    @Test(arguments: [150, 298, 1290, 2544, 7595] as [UInt64])
+    /// Samples of random runs. `ChannelRegressionTests` has the situations of known bugs.
+    @Test(arguments: [150, 298] as [UInt64])
     func `a simulation ends with every channel paid out`(seed: UInt64) async throws {
         let report = await Simulation.runChannels(seed: Seed(seed), contracts: try ChannelBench.contracts())
         #expect(report.violation == nil, "replay with: firetower simulate --channels --seed \(seed) --trace")

@@ -27,6 +27,22 @@ struct CombinedPlan: Sendable {
 
     func has(_ feature: SimulatedFeature) -> Bool { features.contains(feature) }
 
+    /// A plan that is written out, with a reliable network and a block every second.
+    ///
+    /// - Parameter councils: The number of validators of each chain, from the root down.
+    init(
+        features: [SimulatedFeature], councils: [Int], busyPhase: Duration, hasCarelessRelayer: Bool, seed: Seed
+    ) {
+        (self.seed, self.features) = (seed, features)
+        (self.busyPhase, self.hasCarelessRelayer) = (busyPhase, hasCarelessRelayer)
+        chains = councils.map { council in
+            var chain = SimulatedScenario(seed: seed)
+            (chain.council, chain.blockTime) = (council, .seconds(1))
+            (chain.transfers, chain.safetyPhase) = (0, busyPhase)
+            return chain
+        }
+    }
+
     /// Any combination of features and operations.
     init(seed: Seed) {
         self.seed = seed

@@ -86,10 +86,7 @@ extension CombinedSimulation {
         followStartedOperations()
         repair()
         guard isBusy else { return }
-        if operations.snapshot == nil, let time = plan.snapshotTime, now >= time {
-            worlds[0].record("operator: snapshot save")
-            operations.snapshot = (worlds, offences, shards)
-        }
+        if operations.snapshot == nil, let time = plan.snapshotTime, now >= time { saveSnapshot() }
         // At most one in a step, so that each sees what the one before has done.
         for (index, (kind, time)) in operations.planned.enumerated() where time <= now {
             guard await start(kind) else { continue }
@@ -170,7 +167,12 @@ extension CombinedSimulation {
         return true
     }
 
-    private mutating func restoreSnapshot() async -> Bool {
+    mutating func saveSnapshot() {
+        worlds[0].record("operator: snapshot save")
+        operations.snapshot = (worlds, offences, shards)
+    }
+
+    mutating func restoreSnapshot() async -> Bool {
         guard let snapshot = operations.snapshot else { return false }
         for level in worlds.indices { worlds[level].restore(snapshot.worlds[level], at: now) }
         offences = snapshot.offences
@@ -215,7 +217,10 @@ extension CombinedSimulation {
         return world.council(at: world.sight().height + 1, of: machine)
     }
 
-    mutating func injectFault(_ kind: SimulatedOperation, on level: Int, mayFreeze: Bool = false) -> Bool {
+    /// - Parameter chosen: Nil to draw the fault.
+    mutating func injectFault(
+        _ kind: SimulatedOperation, _ chosen: Injection.Fault? = nil, on level: Int, mayFreeze: Bool = false
+    ) -> Bool {
         // A child whose whole council is guilty is frozen.
         guard let council = steadyCouncil(on: level), kind == .sealedFault || mayFreeze || council.members.count >= 4
         else {
@@ -226,9 +231,10 @@ extension CombinedSimulation {
             $0.levels.contains(.sealed) && ($0 != .wrongReward || level == 0)
                 && (!$0.takesFeePayer || rules.hasKlaytnTransactions)
         }
-        let fault = generator.oneOf(
-            kind == .validatorFault
-                ? [.doubleCommit, .equivocatingProposer, .wrongStateRoot, .wrongTransactionsRoot] : sealable)
+        let unsealed: [Injection.Fault] = [
+            .doubleCommit, .equivocatingProposer, .wrongStateRoot, .wrongTransactionsRoot,
+        ]
+        let fault = chosen ?? generator.oneOf(kind == .validatorFault ? unsealed : sealable)
         let height = worlds[level].sight().height + 2
         let injection = Injection(
             fault: fault, level: kind == .validatorFault ? fault.levels[fault.levels.count - 1] : .sealed,

@@ -38,13 +38,13 @@ struct CombinedSimulation: Sendable {
     private var lastAudit: TreeAudit?
     private var undelivered: Oracle.Violation?
     /// By wallet: the contracts that it has asked a factory to create on the last chain.
-    private(set) var vaults: [[Address]] = Array(repeating: [], count: SimulatedNetwork.walletCount)
+    var vaults: [[Address]] = Array(repeating: [], count: SimulatedNetwork.walletCount)
     private(set) var situations: Set<String> = []
     private var probe: HealthProbe?
     /// When the last probe was started, and whether it has arrived.
     private var probed: (at: Duration, hasArrived: Bool) = (.zero, false)
 
-    private static let interval = Duration.milliseconds(250)
+    static let interval = Duration.milliseconds(250)
     /// After the busy phase.
     private static let timeout = Duration.seconds(300)
     /// Health checks sample once a second, so they say nothing about an operation for this long.
@@ -52,7 +52,7 @@ struct CombinedSimulation: Sendable {
     /// A chain without a new block for this long is reported as stalled.
     private static let stallTime = Duration.seconds(3)
 
-    private init(_ plan: CombinedPlan, _ contracts: SimulatedContracts?, keepsTrace: Bool) async {
+    init(_ plan: CombinedPlan, _ contracts: SimulatedContracts?, keepsTrace: Bool) async {
         (self.plan, operations) = (plan, OperationState(plan))
         generator = SeededGenerator(seed: plan.seed.value ^ 0x0b5)
         var extra: [GenesisAccount] = []
@@ -110,13 +110,18 @@ struct CombinedSimulation: Sendable {
         _ plan: CombinedPlan, contracts: SimulatedContracts? = nil, keepsTrace: Bool = false
     ) async -> CombinedSimulation {
         var run = await CombinedSimulation(plan, contracts, keepsTrace: keepsTrace)
-        while run.violation == nil {
-            await run.step()
-            guard !run.isBusy else { continue }
-            guard let unfinished = run.unfinished else { break }
-            if run.now >= plan.busyPhase + timeout { run.report(unfinished) }
-        }
+        await run.finish()
         return run
+    }
+
+    /// Runs until nothing is left to wait for, or an invariant is violated.
+    mutating func finish() async {
+        while violation == nil {
+            await step()
+            guard !isBusy else { continue }
+            guard let unfinished else { break }
+            if now >= plan.busyPhase + Self.timeout { report(unfinished) }
+        }
     }
 
     var violation: Oracle.Violation? { worlds.lazy.compactMap(\.oracle.violation).first ?? shards?.violation }
@@ -135,7 +140,7 @@ struct CombinedSimulation: Sendable {
         if let violation { worlds[0].oracle.report(violation) }
     }
 
-    private mutating func step() async {
+    mutating func step() async {
         now += Self.interval
         for level in worlds.indices {
             _ = worlds[level].run(until: now)
@@ -189,7 +194,14 @@ struct CombinedSimulation: Sendable {
                 : .transfer(value, to: key.address, on: target)
             worlds[level].record("wallet \(wallet) sends \(value.formattedKLAY) to chain \(target)")
         }
-        let content = SimulatedNetwork.content(of: call, nonce: account.nonce, gas: 600_000, under: sight.rules)
+        send(call, from: wallet, on: level, isSponsored: isSponsored)
+    }
+
+    /// Sends a user's transaction, whose fee the audit then expects.
+    mutating func send(_ call: ContractCall, from wallet: Int, on level: Int, isSponsored: Bool = false) {
+        let (sight, key): (Sight, AccountKey) = (worlds[level].sight(), SimulatedNetwork.wallet(wallet))
+        let nonce: UInt64 = sight.account(key.address).nonce
+        let content = SimulatedNetwork.content(of: call, nonce: nonce, gas: 600_000, under: sight.rules)
         let transaction = isSponsored ? SimulatedNetwork.sponsored(content, by: key) : .signed(content, by: key)
         cache.users[transaction.hash] = TreeAudit.user(of: wallet)
         worlds[level].offerToSome(transaction)

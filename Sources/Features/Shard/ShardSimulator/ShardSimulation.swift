@@ -39,7 +39,7 @@ package struct ShardSimulation: Sendable, CustomStringConvertible {
     /// The root, then the shards.
     package var worlds: [World] = []
     private(set) var audit: ShardAudit
-    let attack: Attack
+    var attack: Attack
     let hasLyingRanger: Bool
     let hasFullBlocks: Bool
     let ownsRoot: Bool
