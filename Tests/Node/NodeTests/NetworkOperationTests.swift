@@ -14,6 +14,8 @@ private struct OperationBench {
     var heights: [Height] = [5, 5, 5, 5, 5]
     var committed: Set<Int> = []
     var objection: String?
+    /// The heights that the service reads when it is asked to catch up, before it reads the target.
+    var outdatedReads: [Height] = []
     private(set) var isApplied = false
     private(set) var gate = StepGate()
     private(set) var wasPausedForPlan = false
@@ -58,6 +60,10 @@ private struct OperationBench {
             .reached, at: request.targets.first ?? Position(chainID: 1, era: 0, eraID: .zero, height: heights[index]))
         guard index < 4 else {
             gate.updatePause(by: request, at: now)
+            if !request.targets.isEmpty, !outdatedReads.isEmpty {
+                let height = outdatedReads.removeFirst()
+                return PositionReport(.reached, at: Position(chainID: 1, era: 0, eraID: .zero, height: height))
+            }
             return report
         }
         report.node = NodeFacts(council.members[index].address, headHash: .zero, council: VotingSet(council))
@@ -100,6 +106,13 @@ extension OperationResult {
         bench.objection = objection
         #expect(bench.run(.rollback).isRefused == (objection != nil))
         #expect(bench.wasPausedForPlan && bench.gate.endOfPause(at: bench.now) == nil)
+    }
+
+    @Test func `a barrier asks a service again that has changed to a lagging node`() throws {
+        var bench = try OperationBench()
+        bench.outdatedReads = [3, 4]
+        #expect(bench.run(.barrier).confirmation?.position.height == 5)
+        #expect(bench.outdatedReads.isEmpty)
     }
 
     @Test func `a snapshot includes a block that only a stopped node may have sealed`() throws {

@@ -3,8 +3,9 @@ import Consensus
 import Fixtures
 import Node
 import Primitives
-import Simulator
 import Testing
+
+@testable import Simulator
 
 /// A validator whose record of votes is gone must neither contradict itself nor stop the chain (consensus.md 13).
 @Suite struct RecollectionTests {
@@ -50,11 +51,23 @@ import Testing
                 ]))
     }
 
-    /// It learns at the beginning of the chain that it may begin at height 3. It loses power, takes a seat at 5, where a
-    /// liar keeps silent as well, and would begin at 6 if it had to ask again.
-    @Test func `whoever knows already from where on it may vote does not forget it with the power`() {
-        let report = Simulation.run(SimulatedScenario.drawn(from: Seed(5173)))
-        #expect(report.violation == nil)
+    /// It joins the council at height 5, where the quorum needs it. If it asked again after the power cut, it would have
+    /// to stay silent at that height.
+    @Test func `a future validator remembers through a power cut from which height it may vote`() throws {
+        var scenario = SimulatedScenario(seed: Seed(1))
+        (scenario.council, scenario.transfers, scenario.isHandmade) = (4, 0, true)
+        scenario.handovers = [Handover(first: 5, seats: [0, 1, 2, 4])]
+        var world = World(scenario)
+        _ = world.run(until: .seconds(5)) { $0.machines[4].disk.silentThrough != nil }
+        let silentThrough = try #require(world.machines[4].disk.silentThrough)
+        try #require(silentThrough < 5)
+        world.befall(.powerCut(machine: 4, lasting: .seconds(5)))
+        _ = world.run(until: .seconds(5)) { $0.machines[0].chain.count == 4 }
+        world.befall(.powerCut(machine: 0, lasting: .seconds(600)))
+        _ = world.run(until: .seconds(10)) { $0.machines[4].isOn }
+        try #require(world.oracle.sealedBlocks.count == 4 && world.machines[4].disk.lacksVotes)
+        _ = world.run(until: .seconds(90)) { $0.machines[4].chain.count >= 8 }
+        #expect(world.oracle.violation == nil && world.machines[4].chain.count >= 8)
     }
 
     /// What it has signed is known to the others: it says the same, or goes on in a later round.
