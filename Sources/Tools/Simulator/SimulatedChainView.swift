@@ -230,7 +230,7 @@ extension World {
         func progress(_ index: Int) -> (UInt64, Int) {
             (machines[index].disk.eras.latest?.era ?? 0, machines[index].disk.blocks.count)
         }
-        return indices.filter { machines[$0].node != nil }.max { progress($0) < progress($1) }.flatMap(view(of:))
+        return indices.filter { machines[$0].isOn }.max { progress($0) < progress($1) }.flatMap(view(of:))
     }
 
     /// Passes the transactions that were submitted to `view` on to its machine. Call it once per view.

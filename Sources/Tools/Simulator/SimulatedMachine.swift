@@ -56,12 +56,41 @@ public struct SimulatedMachine: Sendable {
         }
     }
 
+    /// Copied on write. Unoptimized code copies a whole machine to read one field of `machines[i]`, and these fields
+    /// have hundreds of references.
+    private final class LargeParts: @unchecked Sendable {
+        let settings: NodeSettings
+        var disk: Disk
+        var byzantine: ByzantineNode<SimulatedScheme>?
+        var stakingAgent: StakingAgent?
+
+        init(settings: NodeSettings, disk: Disk) { (self.settings, self.disk) = (settings, disk) }
+
+        init(copying other: LargeParts) {
+            (settings, disk) = (other.settings, other.disk)
+            (byzantine, stakingAgent) = (other.byzantine, other.stakingAgent)
+        }
+    }
+
+    private var parts: LargeParts
     public let index: Int
     public let publicKey: NodePublicKey
-    package let settings: NodeSettings
-    package var disk: Disk
+    package var settings: NodeSettings { parts.settings }
+    package var disk: Disk {
+        _read { yield parts.disk }
+        _modify {
+            unshareParts()
+            yield &parts.disk
+        }
+    }
     /// nil while it is off.
-    package var byzantine: ByzantineNode<SimulatedScheme>?
+    package var byzantine: ByzantineNode<SimulatedScheme>? {
+        _read { yield parts.byzantine }
+        _modify {
+            unshareParts()
+            yield &parts.byzantine
+        }
+    }
     /// How often it was started: what was meant for an earlier life does not arrive.
     package var life = 0
     var timers: [NodeTimer: Int] = [:]
@@ -74,7 +103,13 @@ public struct SimulatedMachine: Sendable {
     var ledgerFree = Duration.zero
     var voteLogFree = Duration.zero
     /// Takes care of a ranger's account, where there is an economy.
-    package var stakingAgent: StakingAgent?
+    package var stakingAgent: StakingAgent? {
+        _read { yield parts.stakingAgent }
+        _modify {
+            unshareParts()
+            yield &parts.stakingAgent
+        }
+    }
     /// Pays the fees of the transactions that its injected faults need.
     var sponsor = SimulatedNetwork.wallet(0)
     /// Milliseconds by which its clock was set wrong.
@@ -83,11 +118,14 @@ public struct SimulatedMachine: Sendable {
     package init(index: Int, publicKey: NodePublicKey, settings: NodeSettings, disk: Disk) {
         self.index = index
         self.publicKey = publicKey
-        self.settings = settings
-        self.disk = disk
+        parts = LargeParts(settings: settings, disk: disk)
     }
 
-    public var name: String { settings.name }
+    private mutating func unshareParts() {
+        if !isKnownUniquelyReferenced(&parts) { parts = LargeParts(copying: parts) }
+    }
+
+    public var name: String { parts.settings.name }
     /// The state after the last block on its disk.
     public var ledger: MemoryLedger { disk.store.ledger }
     public var address: Address { publicKey.address }

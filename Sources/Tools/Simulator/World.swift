@@ -82,7 +82,7 @@ public struct World: Sendable {
     enum Happening: Sendable {
         indirect case event(Event, machine: Int, life: Int)
         /// An order to misbehave arrives.
-        case order(Injection, machine: Int, life: Int)
+        indirect case order(Injection, machine: Int, life: Int)
         case timer(NodeTimer, generation: Int, machine: Int, life: Int)
         /// Transactions are offered, with their senders as they stood in that era.
         indirect case offer([OfferedTransaction?], from: TransactionSource, era: Hash32, machine: Int, life: Int)
