@@ -5,10 +5,7 @@
 """
 
 import json
-import subprocess
-import sys
 import unittest
-from pathlib import Path
 
 from eth_abi import encode
 from eth_utils import keccak
@@ -59,10 +56,7 @@ class StoredAudit(unittest.TestCase):
     def test_an_audit_with_store_version_4_resumes_and_serves_its_past(self) -> None:
         """575a88c made the network and audited its 12 blocks. Each odd block calls EMITTER, which also stores the height."""
         network = self.enterContext(Network(council=1, rangers=0))
-        network.run("reset")
-        archive = Path(__file__).resolve().parents[1] / "Stores/575a88c-audit/network.tar.xz"
-        subprocess.run([sys.executable, "-m", "tarfile", "-e", archive, network.folder], check=True)
-        network.run("up", "--base-port", network.url.rpartition(":")[2])
+        network.replace_with_stored("575a88c-audit")
         [node] = network.clients
         follow = ["follow", node.url, "--genesis", network.folder / "genesis.json", "--dir", network.folder / "audit"]
         process = network.start(*follow, "--listen", "127.0.0.1:0", "--compare", "all")

@@ -15,6 +15,7 @@ from nodes import Node, expect
 
 # For tests that need blocks to come by the clock.
 REAL_TIME = {"blockTime": "500ms"}
+STORES = Path(__file__).resolve().parents[1] / "Stores"
 
 
 def verdict(report):
@@ -52,6 +53,14 @@ class Network:
     def __exit__(self, *_):
         self.exit_code("reset", "--force")
         self.scratch.cleanup()
+
+    def replace_with_stored(self, name):
+        """Resumes a network of Tests/Stores on this one's ports, because an existing network gets no free ports by itself."""
+        self.run("reset")
+        unpacked = self.directory / "unpacked"
+        subprocess.run([sys.executable, "-m", "tarfile", "-e", STORES / name / "network.tar.xz", unpacked], check=True)
+        (unpacked / "sample" if (unpacked / "sample").exists() else unpacked).rename(self.folder)
+        self.run("up", "--base-port", self.url.rpartition(":")[2])
 
     def start(self, *words, stdout=subprocess.PIPE):
         command = [Path(self.program).resolve(), *map(str, words)]

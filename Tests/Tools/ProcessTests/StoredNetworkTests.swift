@@ -19,40 +19,30 @@ extension Processes {
             let commit: String
             /// Nil if the test does not check the migration.
             let storeVersion: Int?
-            let isFixture: Bool
             /// Rules version 11 needs a feature beyond the built-in ones.
             var hasSampleFeature = false
 
             static let all = [
-                Release(commit: "35309f5", storeVersion: 2, isFixture: true),
-                Release(commit: "7a15f71", storeVersion: 3, isFixture: false),
-                Release(commit: "1ac9b16", storeVersion: 4, isFixture: false),
-                Release(commit: "2fe3f50", storeVersion: 4, isFixture: false),
-                Release(commit: "87dd4ef", storeVersion: 4, isFixture: false),
-                Release(commit: "d302d58", storeVersion: 4, isFixture: false),
-                Release(commit: "1ee8d18", storeVersion: 4, isFixture: false),
-                Release(commit: "7dafa8b", storeVersion: 4, isFixture: false, hasSampleFeature: true),
+                Release(commit: "35309f5", storeVersion: 2),
+                Release(commit: "7a15f71", storeVersion: 3),
+                Release(commit: "1ac9b16", storeVersion: 4),
+                Release(commit: "2fe3f50", storeVersion: 4),
+                Release(commit: "87dd4ef", storeVersion: 4),
+                Release(commit: "d302d58", storeVersion: 4),
+                Release(commit: "1ee8d18", storeVersion: 4),
+                Release(commit: "7dafa8b", storeVersion: 4, hasSampleFeature: true),
                 // Its genesis has the entries `shanghai` and `sendersWithCode`.
-                Release(commit: "8403adb", storeVersion: 4, isFixture: false),
+                Release(commit: "8403adb", storeVersion: 4),
                 // The first with store version 5. It has a rollback, and recorded logs and proofs.
-                Release(commit: "schema5", storeVersion: nil, isFixture: false),
+                Release(commit: "schema5", storeVersion: nil),
             ]
-
-            /// Those of `Tests/Stores` run without the fixtures too.
-            var isAvailable: Bool { !isFixture || Fixtures.arePresent }
 
             var testDescription: String { commit }
 
-            func file(_ name: String) throws -> URL {
-                guard isFixture else {
-                    return Fixtures.checkout.appending(path: "Tests/Stores/\(commit)/\(name)")
-                }
-                let fixtures = try #require(Fixtures.folder, "fixtures are absent and CI=true: set FIRETOWER_FIXTURES")
-                return fixtures.appending(path: "stores/\(commit)/\(name)")
-            }
+            func file(_ name: String) -> URL { Fixtures.checkout.appending(path: "Tests/Stores/\(commit)/\(name)") }
         }
 
-        @Test(arguments: Release.all.filter(\.isAvailable))
+        @Test(arguments: Release.all)
         func `opens whole, and goes on`(release: Release) async throws {
             let folder = try TemporaryFolder()
             let place = NetworkFolder("\(folder.path)/net")
@@ -87,9 +77,9 @@ extension Processes {
         /// JSON-RPC port of the ranger that gave them.
         @Test(
             arguments: [
-                (Release(commit: "1259834", storeVersion: nil, isFixture: true), ["28204", "28302"]),
-                (Release(commit: "a156e17", storeVersion: nil, isFixture: false), ["28401", "28421"]),
-            ].filter(\.0.isAvailable))
+                (Release(commit: "1259834", storeVersion: nil), ["28204", "28302"]),
+                (Release(commit: "a156e17", storeVersion: nil), ["28401", "28421"]),
+            ])
         func `returns the recorded answers and resumes, with its child chain`(release: Release, ports: [String])
             async throws
         {
@@ -157,11 +147,10 @@ extension Processes {
         }
 
         /// It has the amendments of rules 11, a fault proof, payment channels and Plasma coins.
-        @Test(.enabled(if: Fixtures.arePresent))
-        func `keeps its blocks, its fault, its channels and its coins together`() async throws {
-            let file = try Release(commit: "575a88c", storeVersion: nil, isFixture: true).file("off-chain.json")
+        @Test func `keeps its blocks, its fault, its channels and its coins together`() async throws {
+            let file = Release(commit: "575a88c", storeVersion: nil).file("off-chain.json")
             let offChain = try JSONDecoder().decode([String: Set<[String?]>].self, from: Data(contentsOf: file))
-            try await Self.resume("575a88c", isFixture: true) { expected, place, run in
+            try await Self.resume("575a88c") { expected, place, run in
                 let network = TestNetwork(network: try LocalNetwork(place), executable: try NodeProgram.path())
                 // The answers are those of cn1, which signed the invalid block. The ranger also has the proof of that.
                 let sealed = "0xb56ce1f45394daa792d42fd0b304bad96eaae1ae0463fe7140099c7051784068"
@@ -184,10 +173,10 @@ extension Processes {
 
         /// Starts a stored network. The body gets its expected values, and runs commands for their JSON.
         private static func resume(
-            _ commit: String, isFixture: Bool = false,
+            _ commit: String,
             _ body: (JSONTree, NetworkFolder, _ run: ([String]) async throws -> JSONTree) async throws -> Void
         ) async throws {
-            let release = Release(commit: commit, storeVersion: nil, isFixture: isFixture)
+            let release = Release(commit: commit, storeVersion: nil)
             let folder = try TemporaryFolder()
             let place = NetworkFolder("\(folder.path)/net")
             func run(_ words: [String]) async throws -> NodeProgram.Run {
@@ -232,7 +221,7 @@ extension Processes {
         }
 
         private static func expected(_ release: Release) throws -> JSONTree {
-            let file = try release.file("expected.json.gz")
+            let file = release.file("expected.json.gz")
             return try JSONTree(parsing: gunzipped(Bytes(Data(contentsOf: file)), limit: 64 << 20), file: file.path)
         }
 
@@ -289,7 +278,7 @@ extension Processes {
         // MARK: Making room for it
 
         private static func unpack(_ release: Release, to folder: TemporaryFolder, _ place: NetworkFolder) throws {
-            let archive = try release.file("network.tar.xz").path(percentEncoded: false)
+            let archive = release.file("network.tar.xz").path(percentEncoded: false)
             // Python knows xz everywhere; tar needs another program for it.
             let python = try Process.run(
                 URL(filePath: "/usr/bin/env"), arguments: ["python3", "-m", "tarfile", "-e", archive, folder.path])
