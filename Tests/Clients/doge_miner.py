@@ -4,14 +4,13 @@ import gzip
 import hashlib
 import itertools
 import json
-import os
 import pathlib
 import struct
 
+from fixtures import FIXTURES, is_available
 from nodes import expect
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
-FIXTURES = pathlib.Path(os.environ.get("FIRETOWER_FIXTURES", REPOSITORY / "../shared/fixtures")) / "dogecoin"
 # By their numbers, in the fixture's words where it has one.
 VERDICTS = ("holds", "malformed", "missing", "chain", "coinbase", "commitment", "index", "target", "pow")
 PLAIN, MERGED = 0x620004, 0x620104
@@ -31,11 +30,8 @@ def records(path):
 
 def fixture(name):
     """Its records; none, and a loud word, where it is absent."""
-    if (FIXTURES / name).exists():
-        return records(FIXTURES / name)
-    expect(os.environ.get("CI") != "true", f"there is no {FIXTURES / name}")
-    print(f"*** NOT TRIED: there is no {FIXTURES / name}. ***")
-    return []
+    path = FIXTURES / "dogecoin" / name
+    return records(path) if is_available(path) else []
 
 
 def input_of(record):

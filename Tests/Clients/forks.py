@@ -21,11 +21,12 @@ import unittest
 from unittest import mock
 
 import anvil
+import fixtures
 from anvil import CONTRACT, DEADLINE, DEV0, DEV1, STRANGER, Client, start_anvil, temporary_folder, wait_until
 from ports import free_port
 
 ONE_NODE = ["--port", "0", "--validators", "1", "--rangers", "0"]
-CASES = pathlib.Path(os.environ.get("FIRETOWER_FIXTURES", "../shared/fixtures")).resolve().parent / "cases/fork"
+CASES = fixtures.CASES / "fork"
 # Stores its second word in the slot that the first names, and logs that word.
 STORE = "0x6020355f35556020355f5fa1"
 SECRET = "k3y0fthe0r1g1n"
@@ -390,7 +391,7 @@ class Stored(WithCache):
         self.assertEqual([slot_of(nodes["rn1"], 2, block) for block in ("0x2", "0x4", "0x6")], [12, 12, 5])
 
 
-@unittest.skipUnless(CASES.exists() or os.environ.get("CI") == "true", "the recordings are missing; set FIRETOWER_FIXTURES")
+@fixtures.skip_unless_available(CASES)
 class Mainnet(WithCache):
     USDC = "0xa0b86991c6218b36c1d19d4a2e9eb0ce3606eb48"
     WETH = "0xc02aaa39b223fe8d0a0e5c4f27ead9083c756cc2"

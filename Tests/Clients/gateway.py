@@ -10,7 +10,6 @@ import contextlib
 import http.client
 import itertools
 import json
-import os
 import socket
 import subprocess
 import sys
@@ -26,12 +25,12 @@ from web3.exceptions import BlockNotFound, TransactionNotFound, Web3RPCError
 from websockets.exceptions import ConnectionClosed
 
 from dashboard import PICTURES, Dashboard
+from fixtures import FIXTURES, skip_unless_available
 from gateways import gateway
 from network import Network
 from vyper_contracts import REPOSITORY, compiled, deploy
 
 TOKEN = (REPOSITORY / "samples/token/Token.vy").read_text(encoding="utf-8")
-FIXTURES = Path(os.environ.get("FIRETOWER_FIXTURES", REPOSITORY.parent / "shared/fixtures"))
 PROGRAM = None
 
 
@@ -450,7 +449,7 @@ class GoodProvider(unittest.TestCase):
                 self.assertRaises(Web3RPCError, client.web3.manager.request_blocking, "gateway_reorg", [1])
                 self.assertTrue(ranger.ask("ranger_status")["stopped"])
 
-    @unittest.skipUnless((FIXTURES / "rpc").exists() or os.environ.get("CI"), "the fixtures are absent")
+    @skip_unless_available(FIXTURES / "rpc")
     def test_recorded_conversations_pass_unchanged(self):
         count = 0
         for chain in (FIXTURES / "rpc").glob("*/chain.rlp"):

@@ -3,7 +3,6 @@
 
 import gzip
 import json
-import os
 import pathlib
 import subprocess
 import sys
@@ -14,12 +13,14 @@ from dataclasses import replace
 from eth_keys.datatypes import PrivateKey
 from eth_utils import decode_hex, encode_hex
 
+from fixtures import FIXTURES, skip_unless_available
+
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "packaging/python"))
 from firetower import klaytn
 from firetower.fee_delegation import sign_as_fee_payer, sign_as_sender
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
-FIXTURE = pathlib.Path(os.environ.get("FIRETOWER_FIXTURES", REPOSITORY / "../shared/fixtures")) / "klaytn/tx_types.json.gz"
+FIXTURE = FIXTURES / "klaytn/tx_types.json.gz"
 KEY, ADDRESS = "0x" + "11" * 32, "0x" + "22" * 20
 # The published signing hashes of the types with a shared fee, as in Tests/Blocks/ChainTests/KlaytnVectorTests.swift.
 SHARED_HASHES = {
@@ -38,7 +39,7 @@ def chain(code=b""):
     return types.SimpleNamespace(eth=types.SimpleNamespace(chain_id=1, gas_price=1, get_code=lambda _: code))
 
 
-@unittest.skipUnless(FIXTURE.exists() or os.environ.get("CI") == "true", f"there is no {FIXTURE}")
+@skip_unless_available(FIXTURE)
 class PublishedExamples(unittest.TestCase):
     @classmethod
     def setUpClass(cls):

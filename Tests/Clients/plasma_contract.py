@@ -1,16 +1,14 @@
 #!/usr/bin/env python3
 """Plays the exit game of contracts/PlasmaCash.vy through web3.py, with a Merkle tree of its own, and measures its gas.
 
-    plasma_contract.py --program .build/release/node
+    plasma_contract.py --program .build/scripts/release/node
 """
 
 import argparse
 import gzip
 import json
-import os
 import random
 import runpy
-from pathlib import Path
 
 from eth_abi import encode
 from eth_account import Account
@@ -18,11 +16,11 @@ from eth_utils import keccak
 from web3.exceptions import ContractLogicError
 from web3.logs import DISCARD
 
+from fixtures import FIXTURES, is_available
 from network import Network
 from nodes import expect
 from vyper_contracts import REPOSITORY, deploy, shipped
 
-FIXTURES = Path(os.environ.get("FIRETOWER_FIXTURES", REPOSITORY.parent / "shared/fixtures"))
 PERIOD, BOND, AMOUNT = 30, 1_000, 10**18
 NOBODY = "0x" + "00" * 20
 EMPTY = [keccak(bytes(32))]
@@ -110,8 +108,7 @@ class Game:
 
 def reference_proofs_are_judged(game):
     file = FIXTURES / "plasma/smt.json.gz"
-    if not file.exists() and os.environ.get("CI") != "true":
-        print(f"*** THE REFERENCE PROOFS WERE NOT CHECKED: {file} is missing. ***")
+    if not is_available(file):
         return
     cases = json.loads(gzip.decompress(file.read_bytes()))
     for case in cases:

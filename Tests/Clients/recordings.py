@@ -14,10 +14,10 @@ import sys
 import tempfile
 import unittest
 
-REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
-SHARED = pathlib.Path(os.environ.get("FIRETOWER_FIXTURES", REPOSITORY.parent / "shared/fixtures")).parent
-REPLAY = SHARED / "cases/follow.py"
-NETWORKS = SHARED / "clients/networks"
+from fixtures import CASES, exit_unless_available
+
+REPLAY = CASES / "follow.py"
+NETWORKS = CASES.parent / "clients/networks"
 
 
 class RecordingTests(unittest.TestCase):
@@ -139,8 +139,6 @@ if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--program", required=True)
     arguments, rest = parser.parse_known_args()
-    if not REPLAY.exists():
-        print(f"*** THE RECORDED NETWORKS WERE NOT AUDITED: {REPLAY} is missing. Set FIRETOWER_FIXTURES. ***", file=sys.stderr)
-        sys.exit(os.environ.get("CI") == "true")
+    exit_unless_available(REPLAY)
     RecordingTests.program = arguments.program
     unittest.main(argv=[sys.argv[0], *rest])

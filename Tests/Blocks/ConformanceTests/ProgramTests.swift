@@ -73,12 +73,13 @@ struct ProgramTests {
         #expect(run.errors.contains("state/x") && run.errors.contains("state/y"))
     }
 
-    @Test func `an absent folder is said, and fails where it was asked for or under CI`() throws {
+    @Test func `an absent folder is reported as skipped, and fails if it was named or is required`() throws {
+        let variable = "FIRETOWER_REQUIRE_FIXTURES"
         let nowhere = ["FIRETOWER_FIXTURES": "/nowhere/at/all"]
-        let alone = try SampleFixtures.run([], nowhere.merging(["CI": "false"]) { $1 })
-        #expect(alone.status == 0)
+        let alone = try SampleFixtures.run([], nowhere.merging(["CI": "true", variable: ""]) { $1 })
+        #expect(alone.status == 77)
         #expect(alone.errors.contains("conformance did NOT run"))
-        #expect(try SampleFixtures.run([], nowhere.merging(["CI": "true"]) { $1 }).status == 1)
+        #expect(try SampleFixtures.run([], nowhere.merging([variable: "1"]) { $1 }).status == 1)
         #expect(try SampleFixtures.run(["--fixtures", "/nowhere/at/all"]).status != 0)
     }
 

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Fixtures
 import Foundation
 
 /// Runs other people's tests: state tests, blocks, precompiled contracts, transactions.
@@ -13,7 +14,7 @@ struct ConformanceCommand: ParsableCommand {
             Ends with a line for each suite, and with exit code 1 if a case failed.
 
             Without --fixtures the folder is $FIRETOWER_FIXTURES, else ../shared/fixtures beside the checkout. Where \
-            it is absent nothing runs and it says so; under CI=true that is a failure.
+            it is absent nothing runs, and the exit code is 77, or 1 with FIRETOWER_REQUIRE_FIXTURES=1.
             """)
 
     @Option(help: ArgumentHelp("The folder with the tests.", valueName: "dir"))
@@ -53,7 +54,7 @@ struct ConformanceCommand: ParsableCommand {
         guard let folder = FixtureFolder(named: fixtures) else {
             if let fixtures { throw ValidationError("there is no folder \(fixtures)") }
             note("*** FIXTURES ABSENT: conformance did NOT run. Set FIRETOWER_FIXTURES to their folder. ***")
-            throw ExitCode(ProcessInfo.processInfo.environment["CI"] == "true" ? 1 : 0)
+            throw ExitCode(Fixtures.exitCodeIfAbsent)
         }
         guard !worker else { return serveFiles(of: folder) }
         let files = try selected(from: folder.files())

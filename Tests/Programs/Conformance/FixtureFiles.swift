@@ -37,11 +37,7 @@ struct FixtureFolder {
 
     /// The folder that is named, that the environment names, or that lies beside this checkout; nil if it is not there.
     init?(named name: String?) {
-        let checkout = Fixtures.checkout
-        let path =
-            name ?? ProcessInfo.processInfo.environment["FIRETOWER_FIXTURES"]
-            ?? checkout.deletingLastPathComponent().appending(path: "shared/fixtures").path(percentEncoded: false)
-        let resolved = URL(filePath: path, directoryHint: .isDirectory).resolvingSymlinksInPath()
+        let resolved = URL(filePath: name ?? Fixtures.path, directoryHint: .isDirectory).resolvingSymlinksInPath()
         let attributes = try? FileManager.default.attributesOfItem(atPath: resolved.path(percentEncoded: false))
         guard attributes?[.type] as? FileAttributeType == .typeDirectory else { return nil }
         url = resolved

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Fixtures
 import Foundation
 import JSON
 
@@ -16,14 +17,14 @@ struct ConversationsCommand: AsyncParsableCommand {
             if a difference has no known reason.
 
             Without --fixtures the folder is $FIRETOWER_FIXTURES, else ../shared/fixtures beside the checkout. Where \
-            it is absent nothing runs and it says so; under CI=true that is a failure.
+            it is absent nothing runs, and the exit code is 77, or 1 with FIRETOWER_REQUIRE_FIXTURES=1.
             """)
 
     @Option(help: ArgumentHelp("The folder with the tests.", valueName: "dir"))
     var fixtures: String?
 
     @Option(help: ArgumentHelp("The program that serves.", valueName: "file"))
-    var node = ".build/debug/node"
+    var node = ".build/scripts/debug/node"
 
     @Option(
         help: ArgumentHelp("Only conversations whose name starts so: eth_call, or eth_call/call-c.", valueName: "name"))
@@ -39,7 +40,7 @@ struct ConversationsCommand: AsyncParsableCommand {
         guard let folder = fixturesFolder() else {
             if let fixtures { throw ValidationError("there is no folder \(fixtures)/rpc") }
             note("*** FIXTURES ABSENT: conversations did NOT run. Set FIRETOWER_FIXTURES to their folder. ***")
-            throw ExitCode(ProcessInfo.processInfo.environment["CI"] == "true" ? 1 : 0)
+            throw ExitCode(Fixtures.exitCodeIfAbsent)
         }
         let schema = try Schema(document: folder.appending(path: "openrpc.json.gz"))
         var isGood = true
@@ -54,8 +55,7 @@ struct ConversationsCommand: AsyncParsableCommand {
     }
 
     private func fixturesFolder() -> URL? {
-        let named = fixtures ?? ProcessInfo.processInfo.environment["FIRETOWER_FIXTURES"] ?? "../shared/fixtures"
-        let folder = URL(filePath: named).appending(path: "rpc")
+        let folder = URL(filePath: fixtures ?? Fixtures.path).appending(path: "rpc")
         return FileManager.default.fileExists(atPath: folder.path) ? folder : nil
     }
 

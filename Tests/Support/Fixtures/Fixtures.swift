@@ -10,7 +10,7 @@ public struct FixtureFailure: Error, CustomStringConvertible {
 /// Third-party test data, read in place: `$FIRETOWER_FIXTURES`, else `../shared/fixtures` beside this checkout.
 ///
 /// Nothing of it is copied into the repository. Where the folder is absent the suites that need it
-/// say so in one line and do not run; under `CI=true` its absence is a failure.
+/// say so in one line and do not run; with `FIRETOWER_REQUIRE_FIXTURES=1` its absence is a failure.
 ///
 /// No test library is used here: programs with Swift's runtime inside, such as the conformance runner, have none.
 public enum Fixtures {
@@ -18,18 +18,23 @@ public enum Fixtures {
     public static let checkout: URL = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
         .deletingLastPathComponent().deletingLastPathComponent()
 
+    /// Where the folder is expected.
+    public static let path: String =
+        ProcessInfo.processInfo.environment["FIRETOWER_FIXTURES"]
+        ?? checkout.deletingLastPathComponent().appending(path: "shared/fixtures").path(percentEncoded: false)
+
     /// The folder, or nil where this checkout stands alone.
-    public static let folder: URL? = {
-        let path =
-            ProcessInfo.processInfo.environment["FIRETOWER_FIXTURES"]
-            ?? checkout.deletingLastPathComponent().appending(path: "shared/fixtures").path(percentEncoded: false)
-        return FileManager.default.fileExists(atPath: path + "/MANIFEST.md") ? URL(filePath: path) : nil
-    }()
+    public static let folder: URL? =
+        FileManager.default.fileExists(atPath: path + "/MANIFEST.md") ? URL(filePath: path) : nil
+
+    private static let areRequired: Bool = ProcessInfo.processInfo.environment["FIRETOWER_REQUIRE_FIXTURES"] == "1"
+
+    /// The exit code of a test program that ran nothing for lack of the folder. `scripts/test` reports 77 as skipped.
+    public static var exitCodeIfAbsent: Int32 { areRequired ? 1 : 77 }
 
     /// The condition of every suite that reads fixtures: false, with a loud line, where they are absent.
     public static let arePresent: Bool = {
-        if folder != nil { return true }
-        if ProcessInfo.processInfo.environment["CI"] == "true" { return true }
+        if folder != nil || areRequired { return true }
         FileHandle.standardError.write(
             Data(
                 """
@@ -55,7 +60,7 @@ public enum Fixtures {
     /// The bytes at `path` below the folder, unpacked if its name ends in `.gz`.
     public static func data(_ path: String) throws -> Data {
         guard let folder else {
-            throw FixtureFailure(description: "fixtures are absent and CI=true: set FIRETOWER_FIXTURES")
+            throw FixtureFailure(description: "the fixtures are absent: set FIRETOWER_FIXTURES")
         }
         let file = folder.appending(path: path)
         let content = try Data(contentsOf: file)
