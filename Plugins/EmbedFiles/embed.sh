@@ -1,5 +1,5 @@
 #!/bin/sh
-# Writes the files that the program embeds as one Swift source, which keeps its date if nothing has changed.
+# Writes the files that the program embeds, and its commit, as one Swift source. That keeps its date if nothing has changed.
 #   embed.sh REPOSITORY OUTPUT_DIRECTORY
 # scripts/build.sh and .dockerignore list the top-level directories too.
 set -eu
@@ -11,7 +11,9 @@ draft=$2/.draft-$$
 trap 'rm -f "$draft"' EXIT
 
 files=$(find configs contracts samples Sources -name '.*' -prune -o -type f -print)
+commit=$(sh Plugins/EmbedFiles/commit.sh)
 {
+    echo "let repositoryCommit: String = \"$commit\""
     echo 'let repositoryFiles: [(path: String, text: String)] = ['
     printf '%s\n' "$files" | LC_ALL=C sort | while IFS= read -r file; do
         case $file in

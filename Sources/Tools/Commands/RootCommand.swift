@@ -1,5 +1,6 @@
 package import ArgumentParser
 import ChainClient
+import EmbeddedFiles
 import Launcher
 import NodeHost
 
@@ -18,8 +19,11 @@ package struct RootCommand: AsyncParsableCommand {
               \(Invocation.testnet("reset"))
                 Stop the network and delete its data.
             """,
-        version: RunningNode.version,
+        version: fullVersion,
         groupedSubcommands: coreGroups + featureGroups + [otherGroup])
+
+    /// The commit is SemVer build metadata, so that the whole still parses as a version: `0.2.0+5d1ee48c`.
+    static let fullVersion: String = RunningNode.version + (embeddedCommit().map { "+\($0)" } ?? "")
 
     private static var coreGroups: [CommandGroup] {
         [

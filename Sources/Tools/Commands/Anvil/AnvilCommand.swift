@@ -18,7 +18,7 @@ struct AnvilCommand: AsyncParsableCommand {
             The nodes are stopped and their directory is deleted when this process ends, even if it is killed. \
             A link to this program with the name anvil runs this command, so test frameworks start it in anvil's place.
             """,
-        version: "anvil (Firetower \(RunningNode.version))")
+        version: "anvil (Firetower \(RootCommand.fullVersion))")
 
     @OptionGroup var options: AnvilOptions
     @Flag(name: [.customShort("q"), .long, .customLong("silent")], help: "Print nothing but errors and warnings.")
