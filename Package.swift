@@ -721,14 +721,29 @@ let package = Package(
     swiftLanguageModes: [.v6]
 )
 
-// The scripts generate this module themselves, because SwiftPM can crash when it runs a plugin (scripts/build.sh).
-for module in package.targets where module.name == "EmbeddedFiles" {
-    if let generated = Context.environment["FIRETOWER_EMBEDDED_FILES"] {
-        module.path = generated
-    } else {
-        module.plugins = ["EmbedFiles"]
-        package.targets.append(.plugin(name: "EmbedFiles", capability: .buildTool()))
+if let generated = Context.environment["FIRETOWER_EMBEDDED_FILES"] {
+    // The scripts generate this module themselves, because SwiftPM can crash when it runs a plugin (scripts/build.sh).
+    package.targets.first { $0.name == "EmbeddedFiles" }?.path = generated
+    package.targets += folder("Tests/Support/EntryPoint", [tests("EntryPointAnchor", uses: [])])
+    // SwiftPM links all test modules into one program, so a filter alone would save no compilation.
+    let selected: [String] = Context.environment["FIRETOWER_TEST_TARGETS"]?.split(separator: " ").map(String.init) ?? []
+    if !selected.isEmpty {
+        package.targets = targets(neededBy: selected + ["NodeCommand", "EntryPointAnchor"], among: package.targets)
     }
+} else {
+    package.targets.first { $0.name == "EmbeddedFiles" }?.plugins = ["EmbedFiles"]
+    package.targets.append(.plugin(name: "EmbedFiles", capability: .buildTool()))
+    for module in package.targets where module.isTest { module.dependencies.append("CTestDefaults") }
+    package.targets += folder("Tests/Support", [.target(name: "CTestDefaults")])
+}
+
+/// The named modules and their dependencies. A module uses only modules above it, so one pass upwards finds all.
+func targets(neededBy names: [String], among modules: [Target]) -> [Target] {
+    var needed = Set(names)
+    for module in modules.reversed() where needed.contains(module.name) {
+        for case .byNameItem(let name, _) in module.dependencies { needed.insert(name) }
+    }
+    return modules.filter { needed.contains($0.name) }
 }
 
 extension Target.Dependency {
@@ -770,7 +785,7 @@ func program(
 
 /// Tests with their vectors: `Fixtures` comes by itself.
 func tests(_ name: String, uses dependencies: [Target.Dependency]) -> Target {
-    .testTarget(name: name, dependencies: dependencies + ["Fixtures"], swiftSettings: .strict)
+    .testTarget(name: name, dependencies: dependencies + ["Fixtures"], swiftSettings: .strict + .wholeModule)
 }
 
 /// Modules that stand in one folder, each in a folder of its own name.
@@ -802,8 +817,6 @@ extension [SwiftSetting] {
             "Wasm", "HTTPHeads",
         ]
         if hot.contains(module) { debug += ["-O", "-assert-config", "Debug"] }
-        // Its interpreter is generic, and file by file nothing is specialized.
-        if module == "Wasm" { debug += ["-whole-module-optimization", "-num-threads", "1", "-disable-batch-mode"] }
         // These two passes over the interpreter would be half of the module's build.
         if module == "Wasm" {
             debug += ["-Xllvm", "-sil-disable-pass=early-redundant-load-elimination,redundant-load-elimination"]
@@ -828,7 +841,16 @@ extension [SwiftSetting] {
         return [
             .unsafeFlags(always + debug, .when(configuration: .debug)),
             .unsafeFlags(always + release, .when(configuration: .release)),
+        ] + wholeModule
+    }
+
+    /// Compiling a module as a whole takes half as long as compiling it file by file, and lets generics be specialized.
+    /// Emitting its interface in a separate job would check its declarations twice.
+    static var wholeModule: Self {
+        let flags: [String] = [
+            "-whole-module-optimization", "-disable-batch-mode", "-num-threads", "2", "-no-emit-module-separately-wmo",
         ]
+        return [.unsafeFlags(flags, .when(configuration: .debug))]
     }
 
     static var strict: Self {

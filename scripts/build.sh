@@ -2,8 +2,10 @@
 # Sourced by lib.sh, not run. Paths are relative to the repository.
 # shellcheck shell=bash
 
-quick_program=.build/debug/node
-node_program=.build/release/node
+# A plain `swift build` has other options, so in the same directory each would make the other compile everything again.
+scratch_path=.build/scripts
+quick_program=$scratch_path/debug/node
+node_program=$scratch_path/release/node
 build_log=.build/build.log
 embedded_files=.build/embedded
 program_sources=(Package.swift Plugins Sources configs contracts samples scripts/build.sh scripts/quick-swiftc)
@@ -14,19 +16,19 @@ build_quick() { is_current "$quick_program" || record_build "$quick_program" bui
 # Builds the optimized program, unless it is current.
 build_release() { is_current "$node_program" || record_build "$node_program" build_product node; }
 
-# Builds the quick program, the Swift tests and the test tools.
-build_tests() { record_build "$quick_program" build_debug tests; }
+# build_tests [TARGET...]: builds the quick program with these test modules and test tools, or with all of them.
+build_tests() { FIRETOWER_TEST_TARGETS="$*" record_build "$quick_program" build_debug tests; }
 
 # Runs `swift test` on the output of build_tests.
 run_built_tests() {
-    FIRETOWER_EMBEDDED_FILES=$embedded_files swift test --skip-build --enable-swift-testing --disable-xctest "$@"
+    FIRETOWER_EMBEDDED_FILES=$embedded_files \
+        swift test --scratch-path "$scratch_path" --skip-build --enable-swift-testing --disable-xctest "$@"
 }
 
 # build_debug PRODUCT|tests. All calls share their options, because other options would compile everything again.
 build_debug() {
-    # Compiling a module as a whole takes half as long as compiling it file by file. Emitting its interface in a
-    # separate job would check its declarations twice.
     local flag options=(--disable-index-store)
+    # `wholeModule` of Package.swift, for the libraries too.
     local flags=(-whole-module-optimization -disable-batch-mode -num-threads 2 -no-emit-module-separately-wmo)
     # Unoptimized, these two take over a third of a node's CPU time. `tuning` in Package.swift lists our own modules.
     # On macOS, SwiftPM finds parts of the toolchain by the compiler's path, so the compiler stays as it is there.
@@ -52,9 +54,12 @@ find_sources() {
     find "${program_sources[@]}" \( -name '.*' -o -name __pycache__ \) -prune -o -type f "$@" -print | LC_ALL=C sort
 }
 
+# The commit counts as a source, because `--version` reports it.
+list_sources() { sh Plugins/EmbedFiles/commit.sh && find_sources; }
+
 # is_current PROGRAM: no source was added, removed or changed since its last successful build began.
 is_current() {
-    [ -x "$1" ] && [ -f "$1.sources" ] && [ "$(find_sources)" = "$(<"$1.sources")" ] &&
+    [ -x "$1" ] && [ -f "$1.sources" ] && [ "$(list_sources)" = "$(<"$1.sources")" ] &&
         [ -z "$(find_sources -newer "$1.sources")" ]
 }
 
@@ -62,7 +67,7 @@ is_current() {
 record_build() {
     local sources=.build/sources.$$
     mkdir -p .build
-    find_sources >"$sources"
+    list_sources >"$sources"
     "${@:2}"
     mv "$sources" "$1.sources"
 }
@@ -79,7 +84,7 @@ swift_build() {
     mkdir -p .build
     : >"$log"
     if [ -t 2 ]; then
-        show_progress "$title" ".build/$configuration.yaml" "${product/#tests/firetowerPackageTests}" "$log" >&2 &
+        show_progress "$title" "$scratch_path/$configuration.yaml" "${product/#tests/firetowerPackageTests}" "$log" >&2 &
         ticker=$!
     else
         say "$title: started (the first one takes several minutes)"
@@ -108,7 +113,7 @@ run_swiftpm() {
     local heap=glibc.malloc.tcache_count=4096:glibc.malloc.top_pad=67108864
     heap+=:glibc.malloc.trim_threshold=268435456:glibc.malloc.hugetlb=1
     # The tests turn backtraces off, but a crash of the toolchain needs one.
-    env -u SWIFT_BACKTRACE GLIBC_TUNABLES="${GLIBC_TUNABLES:-$heap}" swift build "$@"
+    env -u SWIFT_BACKTRACE GLIBC_TUNABLES="${GLIBC_TUNABLES:-$heap}" swift build --scratch-path "$scratch_path" "$@"
 }
 
 minutes_and_seconds() { printf '%d:%02d' $(($1 / 60)) $(($1 % 60)); }

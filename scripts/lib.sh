@@ -121,7 +121,8 @@ prepare_python() {
     cp "$wanted" "$installed"
 }
 
-# Installs the missing ones among these programs: chromium, eslint, tsc, ip, postgres, ensurepip (for venv), or a package's name.
+# Installs the missing ones among these programs: chromium, eslint, tsc, ip, postgres, wasm-ld, ensurepip (for venv),
+# or a package's name.
 install_programs() {
     local name missing=()
     for name; do
@@ -131,6 +132,7 @@ install_programs() {
         ip) has_command ip || missing+=(iproute2) ;;
         postgres) has_command postgres || compgen -G '/usr/lib/postgresql/*/bin/postgres' >/dev/null || missing+=(postgresql) ;;
         tsc) has_command tsc || missing+=(node-typescript) ;;
+        wasm-ld) has_command wasm-ld || missing+=(lld) ;;
         *) has_command "$name" || missing+=("$name") ;;
         esac
     done

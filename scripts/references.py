@@ -167,7 +167,7 @@ def method_reference(program: pathlib.Path) -> Iterator[str]:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument(
-        "--program", type=pathlib.Path, default=os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/debug/node"),
+        "--program", type=pathlib.Path, default=os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/scripts/debug/node"),
         help="the executable (default: $FIRETOWER_NODE, or the quick build)")
     parser.add_argument("--check", action="store_true", help="write nothing, and fail if a page is out of date")
     options = parser.parse_args()

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Tests `firetower bridge` on networks of its own: transfers, refunds, bad input, restarts, rollbacks and a frozen child.
 
-    bridge_command.py --program .build/debug/node [TEST ...]
+    bridge_command.py --program .build/scripts/debug/node [TEST ...]
 """
 
 import argparse

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Makes the same calls on our channel contracts and on Raiden's, and compares outcomes, events, balances and gas.
 
-    channel_contracts.py --program .build/release/node [--seeds N]
+    channel_contracts.py --program .build/scripts/release/node [--seeds N]
 
 The calls are drawn from a seed, and about a third of them are invalid. It also checks what only our contracts do.
 """

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Uses payment channels on real processes, together with crashes, rollbacks, snapshots and the dashboard.
 
-    channels.py --program .build/release/node [--kills N]
+    channels.py --program .build/scripts/release/node [--kills N]
 """
 
 import argparse

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Clicks the dashboard's controls and uses its explorer, on networks of its own.
 
-    controls.py --program .build/release/node
+    controls.py --program .build/scripts/release/node
 """
 
 import argparse

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures the dashboard: first paint, size, memory under load, and its effect on the network's throughput.
 
-    dashboard_costs.py --program .build/release/node [--minutes 10] [--pairs 6]
+    dashboard_costs.py --program .build/scripts/release/node [--minutes 10] [--pairs 6]
 
 It prints the figures and judges nothing. Run it on an idle machine.
 """

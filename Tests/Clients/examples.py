@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks that `firetower example` gives the repository's files unchanged, and never overwrites a file. Needs no network.
 
-    examples.py --program .build/debug/node
+    examples.py --program .build/scripts/debug/node
 """
 
 import argparse

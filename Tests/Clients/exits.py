@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Tests forced exits of tokens and of contracts' funds from a frozen chain and from its child.
 
-    exits.py --program .build/debug/node [TEST ...]
+    exits.py --program .build/scripts/debug/node [TEST ...]
 """
 
 import json

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks that the dashboard's first screen names each kind of incident and agrees with `firetower status`.
 
-    incidents.py --program .build/release/node [faults] [features] [large]
+    incidents.py --program .build/scripts/release/node [faults] [features] [large]
 
 Screenshots go to .build/page. The default is `faults features`; `large` needs 32 nodes. It prints the time from when
 a node reports an incident until the headline names it. With --strict, which needs an idle machine, it fails if one

@@ -22,7 +22,7 @@ from ports import free_port
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 # $FIRETOWER_NODE names another build of the program.
-PROGRAM = os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/debug/node")
+PROGRAM = os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/scripts/debug/node")
 HOSTILE = "<img src=x onerror=\"window.owned=1\"><script>window.owned=1</script>"
 MALICIOUS = """
 event Transfer:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Steps through the dashboard's demos by clicking, each on a network of its own.
 
-    page_demos.py --program .build/release/node
+    page_demos.py --program .build/scripts/release/node
 """
 
 import argparse

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Uses Plasma Cash on real processes, together with crashes, rollbacks, snapshots, child chains and the dashboard.
 
-    plasma.py --program .build/release/node [--kills N]
+    plasma.py --program .build/scripts/release/node [--kills N]
 """
 
 import argparse

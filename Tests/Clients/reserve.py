@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks contracts/Reserve.vy with random operations and odd tokens, and uses the `reserve` commands and demo.
 
-    reserve.py --program .build/release/node [--operations N]
+    reserve.py --program .build/scripts/release/node [--operations N]
 """
 
 import argparse

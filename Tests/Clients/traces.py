@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Tests console.log, `firetower trace` and web3.py's `tracing` module on a network of its own.
 
-    traces.py --program .build/debug/node [TEST ...]
+    traces.py --program .build/scripts/debug/node [TEST ...]
 """
 
 import json

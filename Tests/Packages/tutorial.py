@@ -2,7 +2,7 @@
 """Runs docs/start/tutorial-bapp.md from the page itself, in an empty directory, with a wheel in a fresh virtual environment.
 
     tutorial.py --wheel dist/firetower-*.whl
-    tutorial.py --program .build/debug/node        makes a wheel of that executable first
+    tutorial.py --program .build/scripts/debug/node        makes a wheel of that executable first
 
 Every `sh` block runs in one shell. Every `python` block is saved under the name that the text before it gives, and must be
 run by a later command. A `text` block is how the output of the preceding commands must end; "…" stands for any text.

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tests which program scripts/testnet builds and runs, and what it prints, with SwiftPM on a package of one C file."""
 
+import json
 import os
 import pathlib
 import shutil
@@ -64,6 +65,30 @@ class BuildTests(unittest.TestCase):
         (self.root / "configs/one.json").unlink()
         self.expect("up", "quick up", builds=True)
 
+    def test_a_plain_build_leaves_the_scripts_build_alone(self):
+        self.expect("up", "quick up", builds=True)
+        subprocess.run(["swift", "build"], cwd=self.root, capture_output=True, check=True)
+        (self.root / "configs/one.json").touch()
+        self.expect("up", "quick up", builds=True)
+        self.assertNotIn("Compiling", (self.root / ".build/build.log").read_text())
+
+    def test_the_embedded_commit_follows_the_checkout(self):
+        def git(*words):
+            options = ["-c", "user.name=test", "-c", "user.email=test@localhost", "-c", "commit.gpgsign=false"]
+            return subprocess.check_output(["git", *options, *words], cwd=self.root, text=True).strip()
+
+        def embedded():
+            self.expect("up", "quick up", builds=True)
+            return (self.root / ".build/embedded/RepositoryFiles.swift").read_text().split('"')[1]
+
+        self.assertEqual(embedded(), "")
+        git("init", "--quiet")
+        git("add", "Package.swift", "Plugins", "Sources")
+        git("commit", "--message", "Start")
+        self.assertEqual(embedded(), git("rev-parse", "--short=8", "HEAD"))
+        self.source.write_text(f"{PROGRAM}\n")
+        self.assertEqual(embedded(), git("rev-parse", "--short=8", "HEAD") + ".dirty")
+
     def test_a_warning_is_counted_and_an_error_is_shown_and_runs_nothing(self):
         self.source.write_text(f"#warning harmless\n{PROGRAM}")
         output = self.expect("status", "quick status", builds=True)
@@ -87,7 +112,7 @@ class BuildTests(unittest.TestCase):
     def test_a_filter_runs_the_selected_swift_test(self):
         (self.root / "Package.swift").write_text(MANIFEST.replace('"node")', '"node"), .testTarget(name: "SampleTests")'))
         (self.root / "Tests/SampleTests").mkdir(parents=True)
-        shutil.copy(REPOSITORY / "Tests/XCTMain.swift", self.root / "Tests")
+        shutil.copy(REPOSITORY / "Tests/Support/EntryPoint/XCTMain.swift", self.root / "Tests")
         (self.root / "Tests/SampleTests/Sample.swift").write_text("import Testing\n@Test func planted() { #expect(1 + 1 == 3) }\n")
         run = subprocess.run([self.root / "scripts/test", "--filter", "planted"], capture_output=True, text=True, check=False)
         self.assertEqual(run.returncode, 1)
@@ -96,6 +121,14 @@ class BuildTests(unittest.TestCase):
     def manifest(self, **variables):
         shutil.copy(REPOSITORY / "Package.swift", self.root)
         return subprocess.check_output(["swift", "package", "dump-package"], cwd=self.root, env=os.environ | variables, text=True)
+
+    def test_only_the_scripts_select_test_modules_and_replace_the_entry_point(self):
+        def test_modules(**variables):
+            targets = json.loads(self.manifest(FIRETOWER_TEST_TARGETS="TrieTests", **variables))["targets"]
+            return {target["name"] for target in targets if target["type"] == "test"}
+
+        self.assertEqual(test_modules(FIRETOWER_EMBEDDED_FILES=".build/embedded"), {"TrieTests", "EntryPointAnchor"})
+        self.assertEqual(test_modules() & {"ProcessTests", "EntryPointAnchor"}, {"ProcessTests"})
 
     def test_warnings_are_errors_only_on_request(self):
         self.assertNotIn("treatAllWarnings", self.manifest(CI="true", FIRETOWER_WARNINGS_AS_ERRORS=""))

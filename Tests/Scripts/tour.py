@@ -15,7 +15,7 @@ import unittest
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 # $FIRETOWER_NODE selects another build of the program.
-PROGRAM = pathlib.Path(os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/debug/node")).resolve()
+PROGRAM = pathlib.Path(os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/scripts/debug/node")).resolve()
 DEFAULT_URL = "http://127.0.0.1:8545"
 VALIDATORS = {"cn1", "cn2", "cn3", "cn4"}
 STEP_SECONDS_MAX = 120

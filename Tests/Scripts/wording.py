@@ -18,7 +18,7 @@ README = REPOSITORY / "README.md"
 INDEX = REPOSITORY / "docs/README.md"
 PAGES = [README, *sorted((REPOSITORY / "docs").rglob("*.md")), *sorted(REPOSITORY.glob("packaging/*/README.md"))]
 # $FIRETOWER_NODE selects another build of the program.
-PROGRAM = pathlib.Path(os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/debug/node"))
+PROGRAM = pathlib.Path(os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/scripts/debug/node"))
 
 # Each rejected phrase, as a regular expression, and what to write instead.
 REJECTED = {

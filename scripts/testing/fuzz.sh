@@ -36,7 +36,7 @@ run_fuzz() {
     say "fuzzing in two processes for $minutes min, starting at seed $seed"
     local name status=0
     for name in left right; do
-        .build/release/fuzz --kind "$fuzz_kind" --seed "$seed" --minutes "$minutes" \
+        .build/scripts/release/fuzz --kind "$fuzz_kind" --seed "$seed" --minutes "$minutes" \
             >"$fuzz_directory/$name" 2>"$fuzz_directory/$name.errors" &
         fuzz_processes+=("$!")
     done
@@ -52,7 +52,7 @@ run_fuzz() {
         local first
         first=$(paste -d ' ' "$fuzz_directory/left" "$fuzz_directory/right" | awk '$2 != $4 { print $1; exit }')
         die "the two processes differ at seed $first;" \
-            "to reproduce, run this twice: .build/release/fuzz --kind $fuzz_kind --seed $first --count 1"
+            "to reproduce, run this twice: .build/scripts/release/fuzz --kind $fuzz_kind --seed $first --count 1"
     fi
     grep -h 'memory' "$fuzz_directory"/*.errors >&2 || true
     say "$(counted "$shared" case) from seed $seed: no crash, no hang, no fault, both processes agree"
@@ -64,7 +64,7 @@ fuzz_failed() {
     cat "$fuzz_directory/$1.errors" >&2
     last=$(tail -n 1 "$fuzz_directory/$1" | cut -d ' ' -f 1)
     say "the fuzzer exited with code $2 at seed $((${last:-$(($3 - 1))} + 1)); to reproduce:" \
-        ".build/release/fuzz --kind $fuzz_kind --seed $((${last:-$(($3 - 1))} + 1)) --count 1"
+        ".build/scripts/release/fuzz --kind $fuzz_kind --seed $((${last:-$(($3 - 1))} + 1)) --count 1"
 }
 
 # The same cases on somebody else's EVM: revm has Cancun, the executable specification what we have.
@@ -73,7 +73,7 @@ compare_fuzz() {
     reason=$(prepare_python Tests/Programs/Fuzz/requirements.txt) || die "cannot install the reference implementation: $reason"
     local rules=(--fork Cancun)
     [ "$1" = revm ] || rules=(--fork Osaka --gas-max 100000)
-    .build/release/fuzz --seed "$2" --emit "$3" "${rules[@]}" >"$fuzz_directory/cases"
+    .build/scripts/release/fuzz --seed "$2" --emit "$3" "${rules[@]}" >"$fuzz_directory/cases"
     say "comparing $(counted "$3" case) from seed $2 with $1"
     .venv/bin/python Tests/Programs/Fuzz/compare.py "$fuzz_directory/cases" --with "$1"
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """How soon blocks come again after a member has died, and after two halves of the council have been apart.
 
-    healing.py --node .build/release/node [--times 5] [--apart 60]
+    healing.py --node .build/scripts/release/node [--times 5] [--apart 60]
 
 Starts a council of four and two rangers with blocks of a second. Each time a validator is killed for twelve blocks, so
 that it was to propose some of them, and started again; then two validators and a ranger are cut off from the others for

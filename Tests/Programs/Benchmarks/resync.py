@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Deletes the data of one validator after another while transfers run: nobody may be accused, and each votes again.
 
-    resync.py --node .build/release/node [--times 50] [--seed N]
+    resync.py --node .build/scripts/release/node [--times 50] [--seed N]
 
 Starts a council of four and a ranger with blocks of half a second. Each time a random validator is stopped, its data is
 deleted, and it is started again; then one of its seals must stand in a new block. Exits with 1 at the first fault that

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures JSON-RPC of a node with wrk over kept connections, and whether a flood of calls delays blocks.
 
-    rpc.py --node .build/release/node [--seconds 10] [--connections 32] [--block-time 1s] [--json]
+    rpc.py --node .build/scripts/release/node [--seconds 10] [--connections 32] [--block-time 1s] [--json]
 
 Starts a council of four and two rangers of its own, asks one council node, and ends them all. Requests per
 CPU-second divide by the processor time of the whole node: what it would do with one core to itself.

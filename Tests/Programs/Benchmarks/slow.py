@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures how long a council pauses under transactions that are legal and as slow as gas allows.
 
-    slow.py --node .build/release/node --fixtures ../shared/fixtures [--council 4] [--rangers 0] [--transactions 20]
+    slow.py --node .build/scripts/release/node --fixtures ../shared/fixtures [--council 4] [--rangers 0] [--transactions 20]
 
 Each transaction has 2^24 gas, the most that one may have, and spends it in a loop over point evaluation (EIP-4844),
 the slowest thing for its gas. Starts a network of its own, sends them all at once through several nodes, watches every

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures a round trip from a parent chain to its child and back, and evm_revert of that parent.
 
-    tree.py --node .build/release/node [--times 5]
+    tree.py --node .build/scripts/release/node [--times 5]
 
 Each chain has four validators, a ranger and 1 s blocks. A round trip counts the parent's blocks from the one with the
 deposit to the one that pays the withdrawal. Each revert discards a deposit that the child has received.

@@ -152,7 +152,7 @@ def simulate(bug, witness, options):
 
 def test(bug, witness):
     """The first test that fails with `bug`, or None."""
-    command = ["swift", "test", "--skip-build", "--enable-swift-testing", "--disable-xctest"]
+    command = ["swift", "test", "--skip-build"]
     output, code = run([*command, "--package-path", COPY, "--filter", "^" + re.escape(witness)], bug)
     if code == 0:
         return None

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs a network under load and injected failures, then checks its invariants.
 
-    soak.py --node .build/release/node --minutes 60 [--seed N] [--only kill,halves] [--kills-only N] [--json]
+    soak.py --node .build/scripts/release/node --minutes 60 [--seed N] [--only kill,halves] [--kills-only N] [--json]
 
 Exit code: 0 if every check passes, 1 if one fails, 2 for invalid usage, 130 after Ctrl-C.
 """

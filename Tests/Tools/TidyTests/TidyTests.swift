@@ -101,8 +101,8 @@ struct `The repository` {
     func `each module declares exactly what it imports`() throws {
         let files = try Self.files(in: "Sources") + Self.files(in: "Tests")
         let package = try Self.package()
-        #expect(
-            files.filter { file in !package.modules.contains { $0.owns(file) } }.map(\.path) == ["Tests/XCTMain.swift"])
+        let outsideModules = files.filter { file in !package.modules.contains { $0.owns(file) } }
+        #expect(outsideModules.map(\.path) == ["Tests/Support/EntryPoint/XCTMain.swift"])
         expectNone(ModuleRules.declaredImports(files, in: package))
     }
 
