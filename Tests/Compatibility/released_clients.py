@@ -1,0 +1,106 @@
+#!/usr/bin/env python3
+"""Runs a client script of the latest release, unchanged from git, against today's program and Python package.
+
+    scripts/test released-clients      all of them
+    scripts/test released-anvil        one
+
+A script that fails here shows that users' scripts would fail too. The only acceptable cause is that the release gave a
+wrong result, which the script relied on. List such a failure in EXPECTED_DIFFERENCES.
+"""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+from typing import NamedTuple
+
+REPOSITORY = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(REPOSITORY / "Tests/Clients"))
+
+import fixtures  # noqa: E402
+
+RELEASE = "5d1ee48c"
+PRINT_COMMAND = """
+import json, pathlib, sys, plan
+[part] = [part for part in plan.Plan(pathlib.Path(sys.argv[1])).selection([sys.argv[2]]) if part.name == sys.argv[2]]
+print(json.dumps(part.command))
+"""
+
+
+class Difference(NamedTuple):
+    part: str
+    # A regular expression for the report of one failed test: its name, and the assertion that fails.
+    failure: str
+    # What the release answered, and why that was wrong.
+    wrong_result: str
+
+
+EXPECTED_DIFFERENCES = []
+
+
+def failures(code, output):
+    """The report of each failed test. A script without unittest ends at its first failure, so it has at most one."""
+    if code == 0:
+        return []
+    reports = re.split(r"^={70}\n(?=FAIL: |ERROR: )", output, flags=re.MULTILINE)[1:]
+    return reports or [f"exit code {code}\n{output}"]
+
+
+def problems(reports, expected):
+    """Failures that are not listed, and listed ones that no longer occur."""
+    def matches(difference, report):
+        return re.search(difference.failure, report, re.DOTALL)
+
+    unlisted = [report for report in reports if not any(matches(one, report) for one in expected)]
+    stale = [one for one in expected if not any(matches(one, report) for report in reports)]
+    return [
+        *(f"error: a script of {RELEASE} no longer works: {report.splitlines()[0]}" for report in unlisted),
+        *(f"error: an expected difference did not occur: {one.failure}" for one in stale)]
+
+
+def check_out(tree):
+    git = ["git", "-C", REPOSITORY]
+    if subprocess.run([*git, "cat-file", "-e", f"{RELEASE}^{{commit}}"], check=False).returncode != 0:
+        print(f"this checkout lacks commit {RELEASE}; a shallow clone gets it with `git fetch --unshallow`")
+        sys.exit(fixtures.SKIPPED)
+    subprocess.run(["tar", "-x", "-C", tree], input=subprocess.check_output([*git, "archive", RELEASE]), check=True)
+    # The Python package is under test, like the program.
+    shutil.rmtree(tree / "packaging/python")
+    for path in ("packaging/python", ".venv"):
+        (tree / path).symlink_to(REPOSITORY / path)
+
+
+def run(part, tree):
+    directory = Path(os.environ["FIRETOWER_NODE"]).parent
+    command = subprocess.check_output([sys.executable, "-c", PRINT_COMMAND, directory, part], cwd=tree / "scripts/testing")
+    # In that release, CI=true made the fixtures mandatory.
+    variables = {"FIRETOWER_FIXTURES": str(fixtures.FIXTURES), "CI": "true" if fixtures.ARE_REQUIRED else ""}
+    done = subprocess.run(
+        json.loads(command), cwd=tree, env=os.environ | variables, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+        text=True, errors="replace", check=False)
+    print(done.stdout, end="")
+    return failures(done.returncode, done.stdout)
+
+
+def main(part):
+    if part == "follow-recordings":
+        # That script reported success if it ran nothing.
+        fixtures.exit_unless_available(fixtures.CASES / "follow.py")
+    with tempfile.TemporaryDirectory(prefix="release-") as tree:
+        # Some scripts run the nodes as another user.
+        Path(tree).chmod(0o755)
+        check_out(Path(tree))
+        reports = run(part, Path(tree))
+    expected = [one for one in EXPECTED_DIFFERENCES if one.part == part]
+    if found := problems(reports, expected):
+        sys.exit("\n".join(found))
+    for one in expected:
+        print(f"*** differs from {RELEASE}: {one.wrong_result} ***")
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
