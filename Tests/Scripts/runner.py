@@ -16,10 +16,14 @@ from unittest import mock
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(REPOSITORY / "scripts/testing"))
+sys.path.insert(0, str(REPOSITORY / "Tests/Compatibility"))
 
 import plan  # noqa: E402
-from features import FEATURES, GROUPS, SECOND_TIER  # noqa: E402
-from scheduler import Lane, Part, Scheduler, causes  # noqa: E402
+import released_clients  # noqa: E402
+from features import FEATURES, GROUPS  # noqa: E402
+from run import usable_cores  # noqa: E402
+from scheduler import Lane, Part, Scheduler, causes, ran_no_test  # noqa: E402
+from tiers import CORE_MODULES, DEFAULT_BUDGET, DEFAULT_COSTS, ONLY_WITH_ALL  # noqa: E402
 
 DEADLINE_SECONDS = 60
 # Runs one part that starts a child, and a detached process as `firetower up` does. Both write their process id.
@@ -27,10 +31,10 @@ INTERRUPTED_RUN = """
 import sys, plan, run
 from scheduler import Lane, Part
 sleeper = "import os, sys, time; print(os.getpid(), file=open(sys.argv[1], 'w'), flush=True); time.sleep(600)"
-def everything(self):
+def default(self):
     script = '"$0" -c "$1" child & "$0" -c "import os; os.setsid(); $1" detached "$2" & wait'
     return [Part("long", Lane.TIMED, ["sh", "-c", script, sys.executable, sleeper, self._program])]
-plan.Plan.everything = everything
+plan.Plan.default = default
 run.install_in_foreground = lambda parts: None
 run.main()
 """
@@ -101,7 +105,7 @@ class SchedulerTests(unittest.TestCase):
             shell("build", "echo 'error: early'; seq 100; exit 3"), shell("use", "touch used", needs=["build"]),
             shell("other", "true"), Part("typo", Lane.TIMED, ["./missing"]))
         self.assertFalse(passed)
-        for text in ("build| error: early\n", "build| 100\n", "exit code 3", "needs build", "\n1 passed, 2 failed\n"):
+        for text in ("build| error: early\n", "build| 100\n", "exit code 3", "needs build", "\n1 passed, 2 failed, 1 skipped\n"):
             self.assertIn(text, output)
         self.assertFalse((self.directory / "used").exists())
 
@@ -116,6 +120,33 @@ class SchedulerTests(unittest.TestCase):
         self.assertTrue(passed, output)
         for text in ("SKIPPED  no fixtures", "SKIPPED  requires root", "passed  *** NO RUST ***", "1 passed, 0 failed"):
             self.assertIn(text, output)
+
+    def test_a_part_whose_tests_were_all_skipped_is_skipped(self):
+        (self.directory / "sample.py").write_text(
+            "import unittest\nclass A(unittest.TestCase):\n  def test_a(self): self.skipTest('')\n  def test_b(self): pass\n")
+        passed, output = self.run_parts(*(shell(name, f"python3 -m unittest {name}") for name in ("sample.A.test_a", "sample")))
+        self.assertTrue(passed and output.endswith("\n1 passed, 0 failed, 1 skipped\n"), output)
+        self.assertIn("sample.A.test_a SKIPPED", output)
+        swift = ["➜ Test a() skipped.", "✔ Test run with 1 test in 0 suites passed after 0.001 seconds."]
+        self.assertEqual([ran_no_test(swift), ran_no_test(["✔ Test b() passed after 0.001 seconds.", *swift])], [True, False])
+
+    def test_only_our_own_variable_makes_third_party_data_mandatory(self):
+        command = [sys.executable, REPOSITORY / "Tests/Clients/recordings.py", "--program", "unused"]
+        for required, code in {"": 77, "1": 1}.items():
+            variables = {"CI": "true", "FIRETOWER_FIXTURES": "/nowhere/fixtures", "FIRETOWER_REQUIRE_FIXTURES": required}
+            self.assertEqual(subprocess.run(command, env=os.environ | variables, capture_output=True, check=False).returncode, code)
+
+    @unittest.skipUnless(sys.platform == "linux", "needs a subreaper")
+    def test_the_cpu_time_of_a_detached_process_counts(self):
+        burn = "python3 -c 'import time\nwhile time.process_time() < 1: pass'"
+        _, output = self.run_parts(shell("a", f"(setsid {burn} & echo $! >pid); while kill -0 $(cat pid); do sleep 0.1; done"))
+        self.assertRegex(output, r"\na +\d+ +\d+ +[1-9]\d*  passed")
+
+    def test_a_cpu_quota_limits_the_cores(self):
+        file = self.directory / "cpu.max"
+        for quota, cores in {"50000 100000": 1, "max 100000": usable_cores(file)}.items():
+            file.write_text(quota)
+            self.assertEqual(usable_cores(file), cores)
 
     def test_a_part_that_can_never_start_is_an_error(self):
         with self.assertRaisesRegex(ValueError, "orphan"):
@@ -152,25 +183,50 @@ class PlanTests(unittest.TestCase):
     quick = plan.Plan(pathlib.Path("/run"))
     plan = plan.Plan(pathlib.Path("/run"), is_full=True)
 
-    def test_the_default_run_makes_no_optimized_build(self):
+    def names_of_tests(self, parts):
+        return [part.name for part in parts if part.lane in (Lane.CPU, Lane.TIMED)]
+
+    def test_the_default_run_is_its_list_and_fits_the_budget(self):
+        self.assertCountEqual(["build-tests", *self.names_of_tests(self.quick.default())], DEFAULT_COSTS)
+        self.assertLessEqual(sum(DEFAULT_COSTS.values()), DEFAULT_BUDGET)
+
+    def test_the_default_run_compiles_only_the_core_and_installs_no_browser_or_linter(self):
+        parts = {part.name: part for part in self.quick.default()}
+        self.assertCountEqual(parts["build-tests"].command[2:], CORE_MODULES)
+        self.assertEqual({name for part in parts.values() for name in part.installs}, {plan.CLIENT_PACKAGES})
+
+    def test_a_part_needs_only_its_own_installations(self):
+        parts = self.plan.everything()
+        installed = {part.name: part.command[-1] for part in parts if part.lane is Lane.INSTALL}
+        for part in parts:
+            if not part.skip_reason:
+                self.assertCountEqual([installed[name] for name in part.needs if name in installed], part.installs)
+
+    def test_every_python_requirement_is_pinned(self):
+        files = [file for folder in ("Tests", "scripts", "packaging") for file in (REPOSITORY / folder).rglob("*requirements.txt")]
+        lines = [line for file in files for line in file.read_text("utf-8").splitlines() if line[:1].isalpha()]
+        self.assertTrue(lines)
+        self.assertEqual([line for line in lines if "==" not in line], [])
+
+    def test_ci_makes_no_optimized_build(self):
         builds = [part.command[1] for part in self.quick.everything() if part.uses_swiftpm]
         self.assertEqual(builds, ["build_tests", "provide_quick"])
 
-    def test_the_default_run_names_what_only_the_full_run_has(self):
-        quick, full = ({part.name for part in run.everything() if part.lane is not Lane.SETUP} for run in (self.quick, self.plan))
-        self.assertCountEqual(full - quick, SECOND_TIER)
-        self.assertCountEqual(self.quick.left_out([]), SECOND_TIER)
+    def test_each_part_is_in_exactly_one_tier(self):
+        in_ci = self.names_of_tests(self.quick.default() + self.quick.more())
+        self.assertCountEqual(in_ci + ONLY_WITH_ALL, self.names_of_tests(self.plan.everything()))
+        self.assertCountEqual(self.quick.left_out([]), ONLY_WITH_ALL)
 
-    def test_a_part_of_the_second_tier_runs_if_it_or_its_group_is_named(self):
+    def test_a_part_of_the_full_run_runs_if_it_or_its_group_is_named(self):
         for name, runs in {"shards": False, "shard-demo": True, "demos": True}.items():
             self.assertEqual("shard-demo" in [part.name for part in self.quick.selection([name])], runs, name)
 
-    def test_every_feature_has_tests_in_the_default_run(self):
+    def test_every_feature_has_tests_in_ci(self):
         self.assertEqual([name for name in FEATURES if not self.quick.selection([name])], [])
 
     def test_every_swift_entry_names_a_module_or_suite_that_exists(self):
         entries = [entry for entries in [*FEATURES.values(), *plan.PROCESS_SHARDS] for entry in entries]
-        for entry in filter(plan.is_swift, entries + plan.SOCKET_MODULES + plan.PROCESS_MODULES):
+        for entry in filter(plan.is_swift, entries + CORE_MODULES + plan.SOCKET_MODULES + plan.PROCESS_MODULES):
             with self.subTest(entry):
                 module, *suites = re.split("[./]", entry)
                 source = "".join(file.read_text("utf-8") for file in REPOSITORY.glob(f"Tests/*/{module}/**/*.swift"))
@@ -198,15 +254,38 @@ class PlanTests(unittest.TestCase):
             return "--skip" not in matching and ("--filter" in matching or "--filter" not in command)
 
         commands = [part.command for part in self.plan.everything() if "swift_tests" in part.command]
-        suites = [f"{module}.NewSuite" for module in ["NewTests", *plan.SOCKET_MODULES, *plan.PROCESS_MODULES]]
+        suites = [f"{module}.NewSuite" for module in ["NewTests", *CORE_MODULES, *plan.SOCKET_MODULES, *plan.PROCESS_MODULES]]
         for suite in suites + [suite for shard in plan.PROCESS_SHARDS for suite in shard]:
             self.assertEqual(sum(selects(command, f"{suite}/test()") for command in commands), 1, suite)
 
     def test_the_full_run_names_every_class_of_the_scripts_that_it_splits(self):
-        for script in ("Tests/Clients/bridge_command.py", "Tests/Packages/packages.py"):
+        for script in ("Tests/Clients/bridge_command.py", "Tests/Clients/smoke.py", "Tests/Packages/packages.py"):
             classes = re.split(r"^class ", (REPOSITORY / script).read_text(encoding="utf-8"), flags=re.MULTILINE)[1:]
             named = {word for part in self.plan.everything() if script in part.command for word in part.command}
             self.assertLessEqual({text.partition("(")[0] for text in classes if "    def test_" in text}, named)
+
+
+class ReleasedClientTests(unittest.TestCase):
+    SCRIPT = """import unittest
+class A(unittest.TestCase):
+    def test_fee(self): self.assertEqual(1, 2)
+    def test_height(self): raise KeyError("height")
+unittest.main()
+"""
+
+    def problems(self, script, *patterns):
+        done = subprocess.run([sys.executable, "-c", script], capture_output=True, text=True, check=False)
+        expected = [released_clients.Difference("part", pattern, "") for pattern in patterns]
+        return len(released_clients.problems(released_clients.failures(done.returncode, done.stderr), expected))
+
+    def test_each_failure_must_be_listed(self):
+        self.assertEqual(self.problems(self.SCRIPT), 2)
+        self.assertEqual(self.problems(self.SCRIPT, "test_fee.*1 != 2"), 1)
+        self.assertEqual(self.problems(self.SCRIPT, "test_fee.*1 != 2", "test_height.*KeyError"), 0)
+        self.assertEqual(self.problems("exit(3)"), 1)
+
+    def test_a_listed_difference_must_occur(self):
+        self.assertEqual([self.problems("pass"), self.problems("pass", "test_fee")], [0, 1])
 
 
 if __name__ == "__main__":

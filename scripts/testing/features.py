@@ -64,12 +64,23 @@ FEATURES = {
     "scenarios": ["ProcessTests.Processes/FeatureScenarioTests"],
     "simulator": ["SimulatorTests"],
     "storage": [
-        "history",
+        "history", "stored-network",
         "StorageTests", "ProcessTests.Processes/`A stored network`", "ProcessTests.Processes/`A node and its disk`",
         "ProcessTests.Processes/`A node that starts again`",
     ],
     "tracing": ["CallDecodingTests", "RPCTests.ParityTraceTests", "traces"],
 }
+
+# The parts of the latest release that Tests/Compatibility/released_clients.py runs: those that use commands, APIs or
+# the Python package. The others test the dashboard's markup, files of their own checkout, or other projects' programs.
+RELEASED_CLIENTS: list[str] = [
+    "anvil", "anvil-compatibility", "barriers", "bridge-contracts", "bridge-deployment", "bridge-rollbacks",
+    "bridge-transfers", "channel-nodes", "child-chain-clients", "command-conventions", "court-market", "court-tasks",
+    "custom-faults", "economy-clients", "everyday-commands", "follow-recordings", "forced-exits", "fork-origins", "forks",
+    "gateway-chaos", "gateway-faults", "gateway-providers", "history", "klaytn-rpc", "klaytn-signing", "off-chain-recovery",
+    "overrides", "plasma-nodes", "request-limits", "reserve-clients", "shard-basics", "shard-router", "tour", "traces",
+    "upkeep", "web3-clients",
+]
 
 # Other names for several parts, with no limit on their time.
 GROUPS = {
@@ -81,16 +92,6 @@ GROUPS = {
     "frameworks": ["brownie", "ape", "wake"],
     "upstream-suites": ["ape-foundry", "ape-hardhat", "moccasin", "safe-eth-py"],
     "packages": ["wheel-and-deb", "npm-package", "install"],
+    "released-clients": [f"released-{name}" for name in RELEASED_CLIENTS],
+    "smoke": ["smoke-on-request", "smoke-challenge-periods", "smoke-shards"],
 }
-
-# These parts run with `all`, and when they or their group are named.
-SECOND_TIER: list[str] = [
-    *GROUPS["packages"], "container-image", "container-manifests", *GROUPS["demos"],
-    # Third-party frameworks and contracts.
-    *GROUPS["frameworks"], *GROUPS["upstream-suites"], "klaytn-tools", "channel-contracts", "differential",
-    # Long runs with a browser.
-    "dashboard-incidents", "web3-clients", "court-tasks", "shard-clients",
-    # Searches, load and long scenarios. Each of these features has other tests on real processes in the first tier.
-    "gateway-chaos", "random-faults", "soak-step", "child-chain-clients", "economy-clients", "court-dogecoin", "bridge-contracts",
-    "bridge-deployment", "fork-origins", "fork-recordings",
-]

@@ -7,13 +7,15 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from features import FEATURES, GROUPS, SECOND_TIER
+from features import FEATURES, GROUPS, RELEASED_CLIENTS
 from scheduler import Lane, Part
+from tiers import CORE_MODULES, DEFAULT_COSTS, ONLY_WITH_ALL
 
 STEPS = "scripts/testing/steps.sh"
 PYTHON = ".venv/bin/python"
 CLIENT_PACKAGES = "Tests/Clients/requirements.txt"
 CONTAINER_PACKAGES = "Tests/Packages/requirements.txt"
+WASM_COMPILER: list[str] = ["clang", "wasm-ld"]
 
 # Swift test modules with deadlines, which must not compete with CPU-bound tests. All other modules are CPU-bound.
 SOCKET_MODULES = ["NetworkTests", "RPCTests", "LauncherTests", "ConformanceTests"]
@@ -31,7 +33,7 @@ PROCESS_SHARDS = [
 ]
 # With more tests in flight, each waits so long for a thread that its peers time out.
 SOCKET_TESTS_AT_ONCE_MAX = 8
-SIMULATIONS_SAMPLE, SIMULATIONS_FULL = 30, 3000
+SIMULATIONS_DEFAULT, SIMULATIONS_SAMPLE, SIMULATIONS_FULL = 10, 30, 3000
 WASM_PROGRAMS_SAMPLE, WASM_PROGRAMS_FULL = 400, 2000
 # `wheel-and-deb` runs the tutorial too, with the real wheel.
 ONLY_BY_NAME: list[str] = ["tutorial"]
@@ -47,7 +49,7 @@ class Plan:
     def __init__(self, directory: Path, is_full: bool = False) -> None:
         """`directory` is for the run's temporary files. Every user must be able to read it.
 
-        A full run adds the second tier, searches all seeds, and tests the optimized program instead of the quick one.
+        A full run has every part, searches all seeds, and tests the optimized program instead of the quick one.
         """
         self._program = str(directory / "node")
         self._dist = str(directory / "dist")
@@ -57,22 +59,33 @@ class Plan:
         if is_full:
             self._environment["FIRETOWER_FULL_SEARCH"] = "1"
 
+    def default(self) -> list[Part]:
+        tests = [part for part in self._tests() if part.name in DEFAULT_COSTS]
+        return self._with_needs(sorted(tests, key=lambda part: -DEFAULT_COSTS[part.name]))
+
+    def more(self) -> list[Part]:
+        """What CI runs after the default run."""
+        return self._with_needs([part for part in self._tests() if part.name not in DEFAULT_COSTS], builds_all=True)
+
     def everything(self) -> list[Part]:
+        return self._with_needs(self._tests(), builds_all=True)
+
+    def _tests(self) -> list[Part]:
         sharded = [suite for shard in PROCESS_SHARDS for suite in shard]
         swift = [
-            self._swift_cpu(options("--skip", SOCKET_MODULES + PROCESS_MODULES)),
+            self._swift_cpu(options("--skip", CORE_MODULES + SOCKET_MODULES + PROCESS_MODULES)),
             self._swift_processes("rest", options("--filter", PROCESS_MODULES) + options("--skip", sharded)),
             *(self._swift_processes(str(n), options("--filter", shard)) for n, shard in enumerate(PROCESS_SHARDS, 1)),
             self._swift_sockets(options("--filter", SOCKET_MODULES)),
         ]
-        return self._with_needs(swift, self._entries([]))
+        return swift + self._named_scripts(self._entries([]))
 
     def left_out(self, names: Sequence[str]) -> list[str]:
-        """The parts that `all` would add to these names, or to the default run."""
+        """The parts that `all` would add to these names, or to the default run and `more`."""
         if self._is_full:
             return []
         named = {entry for name in names for entry in GROUPS.get(name, [name])}
-        return [entry for entry in self._expanded(names) if entry in SECOND_TIER and entry not in named]
+        return [entry for entry in self._expanded(names) if entry in ONLY_WITH_ALL and entry not in named]
 
     def _expanded(self, names: Sequence[str]) -> list[str]:
         table = FEATURES | GROUPS
@@ -95,29 +108,31 @@ class Plan:
         swift = [self._swift_cpu(options("--filter", cpu))] if cpu else []
         swift += [self._swift_sockets(options("--filter", sockets))] if sockets else []
         swift += [self._swift_processes(short_name(suite), options("--filter", [suite])) for suite in processes]
-        return self._with_needs(swift, [entry for entry in entries if not is_swift(entry)])
+        # Some process tests run the program that has the sample feature.
+        targets = [*map(module_of, suites), *(["SampleNode"] if processes else [])]
+        return self._with_needs([replace(part, targets=targets) for part in swift] + self._named_scripts(entries))
 
     def script_names(self) -> list[str]:
         return [part.name for part in self._scripts()]
 
-    def _with_needs(self, swift: list[Part], names: list[str]) -> list[Part]:
-        """The Swift tests and the named scripts, after the installation and the builds that they need."""
-        tests = swift + [part for part in self._scripts() if part.name in names]
+    def _named_scripts(self, names: Sequence[str]) -> list[Part]:
+        return [part for part in self._scripts() if part.name in names]
+
+    def _with_needs(self, tests: list[Part], builds_all: bool = False) -> list[Part]:
+        """The tests, after the installations and the builds that they need."""
         tests = [replace(part, environment={**self._environment, **part.environment}) for part in tests]
         needed = {name for part in tests for name in part.needs}
-        parts = [part for part in self._builds() if part.name in needed] + tests
+        targets = [] if builds_all else sorted({name for part in tests for name in part.targets})
+        parts = [part for part in self._builds(targets) if part.name in needed] + tests
         installs = sorted({name for part in parts if not part.skip_reason for name in part.installs})
-        if not installs:
-            return parts
-        installation = Part("dependencies", Lane.SETUP, [STEPS, "install_dependencies", "ensurepip", *installs])
-        parts = [replace(part, needs=[*part.needs, installation.name]) if part.installs else part for part in parts]
-        return [installation, *parts]
+        parts = [replace(part, needs=[*part.needs, *(installation(name).name for name in part.installs)]) for part in parts]
+        return [*map(installation, installs), *parts]
 
-    def _builds(self) -> list[Part]:
+    def _builds(self, targets: Sequence[str]) -> list[Part]:
         provide = "provide_release" if self._is_full else "provide_quick"
         builds = [
             # It includes the quick program.
-            Part("build-tests", Lane.SETUP, [STEPS, "build_tests"]),
+            Part("build-tests", Lane.SETUP, [STEPS, "build_tests", *targets]),
             Part("build-program", Lane.SETUP, [STEPS, provide, self._program]),
             Part(
                 "build-packages", Lane.SETUP, ["scripts/package", "--output", self._dist],
@@ -143,7 +158,15 @@ class Plan:
         return Part(f"swift-processes-{name}", Lane.TIMED, command, needs=["build-tests", "build-program"])
 
     def _scripts(self) -> list[Part]:
-        return self._client_scripts() + self._upstream_suites() + self._package_scripts() + self._other_scripts()
+        return [
+            *self._client_scripts(), *self._upstream_suites(), *self._package_scripts(), *self._other_scripts(),
+            *self._released_clients()]
+
+    def _released_clients(self) -> list[Part]:
+        script = "Tests/Compatibility/released_clients.py"
+        return [
+            replace(part, name=f"released-{part.name}", command=[PYTHON, script, part.name])
+            for part in self._client_scripts() if part.name in RELEASED_CLIENTS]
 
     def _client_scripts(self) -> list[Part]:
         def client(name: str, *command: str, installs: Sequence[str] = (), is_large: bool = False) -> Part:
@@ -161,6 +184,7 @@ class Plan:
         web3 = ["web3_transfers", "vyper_erc20", "shuffled", "pool", "web3_tools", "web3_websocket", "roots", "page"]
         shard_basics = ["transfers_arrive", "token_works_while_it_moves", "klay_leaves_from_any_shard"]
         bridge, frameworks = "Tests/Clients/bridge_command.py", "Tests/Clients/frameworks.py"
+        smoke = "Tests/Clients/smoke.py"
         forks, usdc = "Tests/Clients/forks.py", "Mainnet.test_a_forged_usdc_balance_is_proven_without_origin_or_cache"
         return [
             client("web3-clients", STEPS, "run_clients", "{}", *web3, installs=["chromium"]),
@@ -192,7 +216,7 @@ class Plan:
             client("child-chain-clients", STEPS, "run_child_chain_clients"),
             client("bridge-contracts", STEPS, "run_bridge_client"),
             client("economy-clients", STEPS, "run_clients", economy, "economy", "manual", "shop"),
-            client("court-dogecoin", STEPS, "run_court_client", "dogecoin"),
+            client("court-dogecoin", STEPS, "run_court_client", "dogecoin", installs=WASM_COMPILER),
             client("forced-exits", *with_program("Tests/Clients/exits.py")),
             client("bridge-transfers", *with_program(bridge, "Transfers")),
             client("bridge-rollbacks", *with_program(bridge, "Rollbacks")),
@@ -200,8 +224,12 @@ class Plan:
             client("klaytn-rpc", STEPS, "run_clients", "{}", "klaytn_rpc"),
             client("court-market", STEPS, "run_court_client", "market"),
             client("follow-recordings", *with_program("Tests/Clients/recordings.py")),
+            client("smoke-on-request", *with_program(smoke, "MinedOnRequest")),
+            client("smoke-challenge-periods", *with_program(smoke, "WithChallengePeriods")),
+            client("smoke-shards", *with_program(smoke, "Shards"), is_large=True),
+            client("stored-network", *with_program("Tests/Clients/stored_network.py")),
             client("tour", PYTHON, "Tests/Scripts/tour.py"),
-            client("court-files", PYTHON, "Tests/Clients/court_files.py"),
+            client("court-files", PYTHON, "Tests/Clients/court_files.py", installs=WASM_COMPILER),
             client("klaytn-signing", PYTHON, "Tests/Clients/klaytn_signing.py"),
             client("anvil", *with_program("Tests/Clients/anvil.py")),
             client("anvil-compatibility", *with_program("Tests/Clients/anvil_compatibility.py")),
@@ -218,7 +246,7 @@ class Plan:
             client("ape", *with_program(frameworks, "ape")),
             client("wake", *with_program(frameworks, "wake")),
             client("traces", *with_program("Tests/Clients/traces.py")),
-            client("examples", *with_program("Tests/Clients/examples.py")),
+            client("examples", *with_program("Tests/Clients/examples.py"), installs=WASM_COMPILER),
         ]
 
     def _upstream_suites(self) -> list[Part]:
@@ -259,38 +287,50 @@ class Plan:
     def _other_scripts(self) -> list[Part]:
         linters = ["eslint", "tsc", "scripts/lint-requirements.txt"]
         program = ["build-program"]
-        tools = ".build/release" if self._is_full else ".build/debug"
+        tools = ".build/scripts/release" if self._is_full else ".build/scripts/debug"
         simulations = SIMULATIONS_FULL if self._is_full else SIMULATIONS_SAMPLE
         wasm_programs = WASM_PROGRAMS_FULL if self._is_full else WASM_PROGRAMS_SAMPLE
         wasmtime = [PYTHON, "Tests/Programs/WasmTrial/compare.py", "--ours", f"{tools}/wasm-trial", str(wasm_programs)]
         soak_step = [
             "scripts/soak", "--combined", "--node", self._program, "--seed", "1", "--features", "economy,child,klaytn",
             "--only", "revert", "--steps", "1", "--block-time", "250ms"]
+        surfaces = sorted(map(str, Path(__file__).resolve().parents[2].glob("Tests/Stores/*/surface.json")))
+        seeds = [self._program, "simulate", "--count", str(SIMULATIONS_DEFAULT), "--quiet"]
         return [
+            replace(self._swift_cpu(options("--filter", CORE_MODULES)), name="swift-core", targets=CORE_MODULES),
+            Part("seeds", Lane.CPU, seeds, needs=program),
             Part("lint", Lane.CPU, ["scripts/lint"], installs=linters),
             Part("lint-checks", Lane.CPU, ["python3", "Tests/Scripts/linters.py"], installs=linters),
             Part("mutant-list", Lane.CPU, ["python3", "Tests/Programs/Mutants/mutants.py", "--check"]),
             Part("soak-checks", Lane.CPU, [PYTHON, "Tests/Programs/Soak/test_verdict.py"], installs=[CLIENT_PACKAGES]),
             Part("soak-invariants", Lane.CPU, [PYTHON, "Tests/Programs/Soak/test_invariants.py"], installs=[CLIENT_PACKAGES]),
             Part("soak-step", Lane.TIMED, soak_step, needs=program, installs=[CLIENT_PACKAGES]),
-            Part("toolchain", Lane.TIMED, ["python3", "Tests/Scripts/toolchain.py"]),
+            Part("toolchain", Lane.TIMED, ["python3", "Tests/Scripts/toolchain.py"], installs=["curl", "gpg", "gpg-agent"]),
             Part("build-scripts", Lane.CPU, ["python3", "Tests/Scripts/builds.py"]),
             Part("test-runner", Lane.TIMED, ["python3", "Tests/Scripts/runner.py"]),
             Part("manual", Lane.TIMED, ["python3", "Tests/Scripts/manual.py"], needs=program),
             Part("wording", Lane.TIMED, ["python3", "Tests/Scripts/wording.py"], needs=program),
-            Part("surface", Lane.TIMED, [STEPS, "check_surface"], needs=program),
+            Part("surface", Lane.TIMED, ["python3", "Tests/Compatibility/surface.py", self._program, *surfaces], needs=program),
             Part(
-                "rpc-conversations", Lane.TIMED, [".build/debug/conversations", "--node", self._program],
-                needs=["build-tests", *program]),
+                "rpc-conversations", Lane.TIMED, [".build/scripts/debug/conversations", "--node", self._program],
+                needs=["build-tests", *program], targets=["conversations"]),
             # It has a time limit for each case.
-            Part("evm-conformance", Lane.TIMED, [f"{tools}/conformance"], needs=self._build_of("conformance")),
             Part(
-                "wasmtime", Lane.CPU, wasmtime, needs=self._build_of("wasm-trial"),
+                "evm-conformance", Lane.TIMED, [f"{tools}/conformance"], needs=self._build_of("conformance"),
+                targets=["conformance"]),
+            Part(
+                "wasmtime", Lane.CPU, wasmtime, needs=self._build_of("wasm-trial"), targets=["wasm-trial"],
                 installs=["Tests/Programs/WasmTrial/requirements.txt"]),
             Part(
                 "simulated-networks", Lane.CPU, [STEPS, "run_simulations", self._program, str(simulations)],
                 needs=program),
         ]
+
+
+def installation(dependency: str) -> Part:
+    """Each dependency has a part of its own, so that a failed installation skips only the parts that need it."""
+    name = re.sub(r"[/-]requirements\.txt$", "", dependency).rpartition("/")[2].lower()
+    return Part(f"install-{name}", Lane.INSTALL, [STEPS, "install_dependencies", "ensurepip", dependency])
 
 
 def unless_debian() -> str | None:

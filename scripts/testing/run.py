@@ -1,4 +1,4 @@
-"""Runs all parts of `scripts/test`, or those of the named features. scripts/test starts it in the repository's root."""
+"""Runs a tier of `scripts/test`, or those of the named features. scripts/test starts it in the repository's root."""
 
 import contextlib
 import os
@@ -10,17 +10,32 @@ import tempfile
 from pathlib import Path
 from types import FrameType
 
-from features import FEATURES, GROUPS, SECOND_TIER
+from features import FEATURES, GROUPS
 from plan import STEPS, Plan, UnknownNameError
 from scheduler import STOP_SIGNALS, Lane, Part, Scheduler
+from tiers import DEFAULT_COSTS, ONLY_WITH_ALL
 
 LOGS = Path(".build/test-logs")
+CPU_QUOTA: Path = Path("/sys/fs/cgroup/cpu.max")
+MORE_ADDS: str = (
+    "`scripts/test more` adds the rest of what CI runs: linters, the other Swift tests, conformance suites, older stored "
+    "networks, and each feature in depth.")
+ALL_ADDS: str = (
+    "`scripts/test all` runs everything on the optimized program, and adds all seeds, packages, third-party frameworks, "
+    "demos, and the client scripts of the latest release.")
+
+
+def usable_cores(quota_file: Path = CPU_QUOTA) -> int:
+    """A container may see all of its host's cores, and be allowed to use only a few."""
+    cores = len(os.sched_getaffinity(0)) if sys.platform == "linux" else os.cpu_count() or 1
+    quota, period = quota_file.read_text(encoding="ascii").split() if quota_file.exists() else ("max", "")
+    return cores if quota == "max" else max(1, min(cores, int(quota) // int(period)))
 
 
 def slots(is_optimized: bool) -> dict[Lane, int]:
     # Optimized nodes mostly wait, so there can be more timed parts than cores. A Swift test run uses all cores, and the
     # second CPU slot fills its gaps.
-    return {Lane.TIMED: (os.cpu_count() or 1) + is_optimized, Lane.CPU: 2, Lane.SETUP: 2}
+    return {Lane.TIMED: usable_cores() + is_optimized, Lane.CPU: 2, Lane.SETUP: 1, Lane.INSTALL: 1}
 
 
 def interrupt(number: int, _: FrameType | None) -> None:
@@ -48,20 +63,36 @@ def kill_leftovers(directory: Path) -> None:
                 os.kill(int(line.split()[0]), signal.SIGKILL)
 
 
+def choose(plan: Plan, names: list[str]) -> tuple[list[Part], list[str]]:
+    """The parts to run, and the lines that say what longer runs add."""
+    if not names:
+        return plan.default(), [MORE_ADDS, ALL_ADDS]
+    if "more" in names:
+        if len(names) > 1:
+            sys.exit("firetower: `more` cannot be combined with other names; a feature's name alone runs what CI runs for it")
+        return plan.more(), [ALL_ADDS]
+    selected = [name for name in names if name != "all"]
+    if not selected:
+        return plan.everything(), []
+    left_out = plan.left_out(selected)
+    advice = f"`scripts/test all {' '.join(selected)}` also runs: {', '.join(left_out)}"
+    return plan.selection(selected), [advice] if left_out else []
+
+
 def run(names: list[str], directory: Path) -> bool:
     plan = Plan(directory, is_full="all" in names)
     if names == ["list"]:
-        for name, entries in (FEATURES | GROUPS | {"only with `all`": SECOND_TIER, "all parts": plan.script_names()}).items():
+        tiers = {"the default run": list(DEFAULT_COSTS), "only with `all`": ONLY_WITH_ALL, "all parts": plan.script_names()}
+        for name, entries in (FEATURES | GROUPS | tiers).items():
             print(name, *entries, sep="\n    ")
         return True
-    selected = [name for name in names if name != "all"]
-    parts = plan.selection(selected) if selected else plan.everything()
+    parts, advice = choose(plan, names)
     if os.geteuid() != 0:
         install_in_foreground(parts)
     LOGS.mkdir(parents=True, exist_ok=True)
     passed = Scheduler(parts, slots(is_optimized="all" in names), LOGS).run()
-    if left_out := plan.left_out(selected):
-        print(f"`scripts/test {' '.join(['all', *selected])}` also runs: {', '.join(left_out)}")
+    for line in advice:
+        print(line)
     return passed
 
 

@@ -8,6 +8,7 @@ import re
 import shutil
 import signal
 import subprocess
+import sys
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -15,6 +16,7 @@ from pathlib import Path
 
 # The exit code of a part that cannot run on this machine. The last line of its log says why.
 SKIPPED = 77
+REAPER: list[str] = [sys.executable, "-S", str(Path(__file__).with_name("reaper.py"))]
 POLL_SECONDS = 0.1
 # How long an interrupted part has to remove its networks before it is killed.
 CLEANUP_SECONDS_MAX = 15
@@ -38,8 +40,10 @@ class Lane(enum.Enum):
     CPU = enum.auto()
     # Mostly waits for sockets, processes and blocks, and has deadlines.
     TIMED = enum.auto()
-    # Installs or builds what other parts wait for.
+    # Builds what other parts wait for.
     SETUP = enum.auto()
+    # Runs apt-get or pip, neither of which can run twice at once.
+    INSTALL = enum.auto()
 
 
 @dataclass(frozen=True)
@@ -51,6 +55,8 @@ class Part:
     needs: Sequence[str] = ()
     # Programs and pip requirements files, for `install_dependencies` in lib.sh.
     installs: Sequence[str] = ()
+    # The test modules and test tools that `build-tests` must compile for it.
+    targets: Sequence[str] = ()
     # SwiftPM locks .build, so only one such part runs at a time. Parts with deadlines wait for all of them.
     uses_swiftpm: bool = False
     # It starts dozens of nodes. On a small machine they starve others, so no other part with deadlines runs beside it.
@@ -155,7 +161,7 @@ class Scheduler:
         with self._log(part.name).open("wb") as log:
             # A process group, not a session: Linux compares nice values only within a session.
             process = subprocess.Popen(
-                [*prefix, *part.command], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                [*REAPER, *prefix, *part.command], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                 env=environment, preexec_fn=prepare_child)
         self._running.append(Job(part, process, self._now(), ports))
         print(f"{self._now():5.0f} s  {part.name} started", flush=True)
@@ -169,6 +175,8 @@ class Scheduler:
                 continue
             self._running.remove(job)
             lines = self._log(job.part.name).read_text(encoding="utf-8", errors="replace").splitlines()
+            if code == 0 and ran_no_test(lines):
+                code, lines = SKIPPED, [" ".join(["no test ran", *dict.fromkeys(filter(NOTICE_LINE.search, lines))])]
             outcome = {0: Outcome.PASSED, SKIPPED: Outcome.SKIPPED}.get(code, Outcome.FAILED)
             notes = {
                 Outcome.PASSED: list(dict.fromkeys(filter(NOTICE_LINE.search, lines))),
@@ -206,7 +214,8 @@ class Scheduler:
                 f"{name:{width}}  {result.started:5.0f}  {result.seconds:7.0f}  {result.cpu_seconds:5.0f}",
                 f" {result.outcome.value}  {result.note}".rstrip())
         print(f"{'total':{width}}  {'':5}  {self._now():7.0f}  {children_cpu_seconds():5.0f}\n")
-        print(f"{self._count(Outcome.PASSED)} passed, {self._count(Outcome.FAILED)} failed", flush=True)
+        skipped = f", {self._count(Outcome.SKIPPED)} skipped" if self._count(Outcome.SKIPPED) else ""
+        print(f"{self._count(Outcome.PASSED)} passed, {self._count(Outcome.FAILED)} failed{skipped}", flush=True)
 
 
 @contextlib.contextmanager
@@ -230,7 +239,7 @@ def lowest_priority() -> list[str]:
 
 
 def children_cpu_seconds() -> float:
-    """CPU time of the finished parts. Nodes are detached, so theirs is not included."""
+    """CPU time of the finished parts. On Linux, it includes their detached nodes."""
     times = os.times()
     return times.children_user + times.children_system
 
@@ -239,6 +248,15 @@ def signal_group(job: Job, number: signal.Signals) -> None:
     # The group may have ended already.
     with contextlib.suppress(ProcessLookupError, PermissionError):
         os.killpg(job.process.pid, number)
+
+
+def ran_no_test(lines: Sequence[str]) -> bool:
+    """Swift Testing and unittest both report success if they have skipped every test."""
+    log = "\n".join(lines)
+    if re.search(r"^\S+ +Test run with \d+ test", log, re.MULTILINE):
+        return not re.search(r"^\S+ +Test (?!run with ).* passed after", log, re.MULTILINE)
+    runs = re.findall(r"^Ran (\d+) tests? in .*\n\nOK(?: \(skipped=(\d+)\))?$", log, re.MULTILINE)
+    return bool(runs) and all(int(total) <= int(skipped or 0) for total, skipped in runs)
 
 
 def excerpt(lines: Sequence[str]) -> list[str]:

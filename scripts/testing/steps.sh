@@ -8,12 +8,6 @@ set -euo pipefail
 # shellcheck source-path=SCRIPTDIR source=clients.sh
 . "$(dirname "${BASH_SOURCE[0]}")/clients.sh"
 
-# Ends a part that cannot run on this machine. The exit code is `SKIPPED` in scheduler.py.
-skip() {
-    echo "$*"
-    exit 77
-}
-
 # provide_release DESTINATION and provide_quick DESTINATION copy a program for the tests. A build may replace the original
 # while they run, and an unprivileged user may be unable to read the checkout.
 provide_release() {
@@ -37,7 +31,7 @@ swift_tests() {
         run_built_tests --ignore-lock "$@"
     else
         # `swift test` would wait for the lock that a running build holds.
-        .build/debug/firetowerPackageTests.xctest --testing-library swift-testing "$@"
+        "$scratch_path/debug/firetowerPackageTests.xctest" --testing-library swift-testing "$@"
     fi
 }
 
@@ -57,18 +51,6 @@ run_simulations() {
     "$program" simulate --count "$count" --jobs "$jobs" --quiet --coordination
     "$program" simulate --count "$(((count + 29) / 30))" --jobs "$jobs" --quiet --shards
     "$program" simulate --count "$(((count + 9) / 10))" --jobs "$jobs" --quiet --combined
-}
-
-# Compares the program with the public interface of each release. The checker is in the directory above the fixtures.
-check_surface() {
-    local fixtures=${FIRETOWER_FIXTURES:-../shared/fixtures} file
-    local checker=$fixtures/../surface.py releases=("$fixtures"/stores/{1259834,575a88c}/surface.json)
-    for file in "$checker" "${releases[@]}"; do
-        [ ! -f "$file" ] || continue
-        [ "${CI:-}" != true ] || die "$file is missing; set FIRETOWER_FIXTURES"
-        skip "$file is missing; set FIRETOWER_FIXTURES"
-    done
-    for file in "${releases[@]}"; do python3 "$checker" "$FIRETOWER_NODE" "$file"; done
 }
 
 if [ "${BASH_SOURCE[0]}" = "$0" ]; then

@@ -1,0 +1,33 @@
+"""Which parts each run of `scripts/test` has. A part that is not named here runs with `more` and with `all`."""
+
+from features import GROUPS
+
+# The Swift test modules of the default run. It compiles no others.
+CORE_MODULES: list[str] = ["ConsensusTests", "ValidationTests", "EVMTests", "FaultProofsTests", "StorageTests", "NodeTests"]
+
+# The default run, with each part's CPU seconds as its summary prints them on a 2 GHz Xeon. The costliest start first.
+DEFAULT_COSTS: dict[str, int] = {
+    "build-tests": 220,
+    "swift-core": 150,
+    "smoke-on-request": 40,
+    "smoke-challenge-periods": 40,
+    "smoke-shards": 20,
+    "tour": 30,
+    "stored-network": 10,
+    "surface": 5,
+    "seeds": 10,
+}
+# The default run must be shorter than the first build, which takes 800 CPU seconds there and never waits.
+DEFAULT_BUDGET: int = 600
+
+# These parts run with `all`, and when they or their group are named.
+ONLY_WITH_ALL: list[str] = [
+    *GROUPS["packages"], "container-image", "container-manifests", *GROUPS["demos"], *GROUPS["released-clients"],
+    # Third-party frameworks and contracts.
+    *GROUPS["frameworks"], *GROUPS["upstream-suites"], "klaytn-tools", "channel-contracts", "differential",
+    # Long runs with a browser.
+    "dashboard-incidents", "web3-clients", "court-tasks", "shard-clients",
+    # Searches, load and long scenarios. Each of these features has other tests on real processes in CI.
+    "gateway-chaos", "random-faults", "soak-step", "child-chain-clients", "economy-clients", "court-dogecoin", "bridge-contracts",
+    "bridge-deployment", "fork-origins", "fork-recordings",
+]
