@@ -1,0 +1,45 @@
+# This workflow passes actionlint, but has not run on GitHub yet.
+name: Test
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    name: Linux ${{ matrix.architecture }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { architecture: x86-64, runner: ubuntu-24.04 }
+          - { architecture: arm64, runner: ubuntu-24.04-arm }
+    runs-on: ${{ matrix.runner }}
+    container:
+      # Debian 12 also determines the versions of Python, ESLint and TypeScript.
+      image: swift:6.3.1-bookworm
+      # Chromium needs more shared memory than the default.
+      options: --init --shm-size 1g
+    timeout-minutes: 100
+    env:
+      # The third-party test data is not in the repository, so its tests are reported as skipped.
+      FIRETOWER_REQUIRE_FIXTURES: "0"
+    steps:
+      - uses: actions/checkout@v5
+      # The checkout belongs to the runner's user, and the container runs as root.
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run
+      - if: failure()
+        uses: actions/upload-artifact@v6
+        with:
+          name: test-logs-${{ matrix.architecture }}
+          path: .build/test-logs
+          include-hidden-files: true
