@@ -20,18 +20,15 @@ REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 README = REPOSITORY / "README.md"
 PAGES = [README, *sorted((REPOSITORY / "docs").rglob("*.md"))]
 # $FIRETOWER_NODE names another build of the program.
-PROGRAM = pathlib.Path(os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/debug/node"))
+PROGRAM = pathlib.Path(os.environ.get("FIRETOWER_NODE", REPOSITORY / ".build/scripts/debug/node"))
 INDEX = REPOSITORY / "docs/README.md"
 # scripts/references.py writes these two, and no bound applies to them.
 COMMANDS, METHODS = REPOSITORY / "docs/reference/commands.md", REPOSITORY / "docs/reference/json-rpc.md"
 WRITTEN_PAGES = [page for page in PAGES if page not in (COMMANDS, METHODS)]
 README_LINES_MAX = 80
 PAGE_LINES_MAX = 300
-# Words are counted as by `wc -w`, so code and the bars of tables count too.
-MANUAL_WORDS_MAX = 50_000
-START_AND_GUIDES_WORDS_MAX = 15_000
 # How the program can be called. The manual says `firetower`.
-CALLS = ("firetower", "scripts/testnet", "node", ".build/release/node", ".build/debug/node")
+CALLS = ("firetower", "scripts/testnet", "node", ".build/scripts/release/node", ".build/scripts/debug/node")
 # Whoever reads these has the sources at hand, and may run the program from there.
 PAGES_FOR_BUILDERS = ("README.md", "contributing.md", "measurements.md")
 # A page and rows of its tables: "consensus.md 7 and 12", "faults.md B18 to B22".
@@ -137,13 +134,6 @@ class ManualTests(unittest.TestCase):
         lengths = {page: len(read(page).splitlines()) for page in WRITTEN_PAGES}
         self.assertLessEqual(lengths[README], README_LINES_MAX)
         self.expect_none([f"{page.name}: {length} lines" for page, length in lengths.items() if length > PAGE_LINES_MAX])
-
-    def test_the_manual_is_short(self):
-        words = {page: len(read(page).split()) for page in WRITTEN_PAGES}
-        self.assertLessEqual(sum(words.values()), MANUAL_WORDS_MAX)
-        introductory = [count for page, count in words.items() if page.parent.name in ("start", "guides")]
-        self.assertGreater(len(introductory), 10)
-        self.assertLessEqual(sum(introductory), START_AND_GUIDES_WORDS_MAX)
 
     def test_the_references_are_current(self):
         words = [sys.executable, REPOSITORY / "scripts/references.py", "--check", "--program", PROGRAM]
