@@ -102,7 +102,8 @@ struct `The repository` {
         let files = try Self.files(in: "Sources") + Self.files(in: "Tests")
         let package = try Self.package()
         let outsideModules = files.filter { file in !package.modules.contains { $0.owns(file) } }
-        #expect(outsideModules.map(\.path) == ["Tests/Support/EntryPoint/XCTMain.swift"])
+        let entryPoint = ["EntryPointAnchor/EntryPointAnchor.swift", "XCTMain.swift"]
+        #expect(outsideModules.map(\.path) == entryPoint.map { "Tests/Support/EntryPoint/\($0)" })
         expectNone(ModuleRules.declaredImports(files, in: package))
     }
 
