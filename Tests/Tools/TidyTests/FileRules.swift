@@ -49,7 +49,7 @@ enum FileRules {
     /// Refuses what ends the process on bad input, and work put off without an issue.
     static func bannedWords(_ file: SourceFile) -> [Violation] {
         var found: [Violation] = []
-        for (number, line) in file.text.lines.enumerated() {
+        for (number, line) in file.text.lines(withWord: { $0 == "fatalError" || $0 == "try" }) {
             for banned in ["fatalError(", "try!"] where line.contains(banned) {
                 found.append(file.violation(number + 1, "\(banned) is not allowed"))
             }
@@ -66,7 +66,7 @@ enum FileRules {
     /// Refuses options of TCP that are set at the level of the socket: there the number of TCP_NODELAY is that of
     /// SO_DEBUG, which only root may set, and everybody else's connections are reset.
     static func socketLevels(_ file: SourceFile) -> [Violation] {
-        file.text.lines.enumerated().compactMap { number, line in
+        file.text.lines(withWord: { $0 == "socketOption" }).compactMap { number, line in
             line.contains("socketOption(.tcp_")
                 ? file.violation(number + 1, "an option of TCP is set with tcpOption, not with socketOption") : nil
         }

@@ -28,7 +28,7 @@ enum ModuleRules {
 
     /// Modules a file imports, each with its line.
     static func imports(of file: SourceFile) -> [(module: String, line: Int)] {
-        file.text.lines.enumerated().compactMap { number, line in
+        file.text.lines(withWord: { $0 == "import" }).compactMap { number, line in
             let words = line.split { !($0.isLetter || $0.isNumber || $0 == "_" || $0 == "@" || $0 == ".") }
             guard let keyword = words.firstIndex(of: "import"), keyword + 1 < words.count,
                 words[..<keyword].allSatisfy({ $0.hasPrefix("@") || accessLevels.contains(String($0)) })

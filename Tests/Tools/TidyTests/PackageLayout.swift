@@ -32,7 +32,9 @@ struct PackageLayout {
         var modules: [Module] = []
         let (spaces, openers) = (Array(" \n".utf8), Array("[,".utf8))
         let products = Self.products(in: original, text)
-        for index in code.indices {
+        // A declaration starts with a word, or with the dot before one.
+        let starts = text.words.flatMap { [$0.range.lowerBound - 1, $0.range.lowerBound] }
+        for index in starts where index >= 0 {
             guard let kind = Self.declarations.first(where: { code[index...].starts(with: $0.utf8) }) else { continue }
             let arguments = Self.arguments(from: index + kind.count, in: code)
             // Only a call stands at the start of an argument; the functions of these names are declared below.
@@ -41,9 +43,8 @@ struct PackageLayout {
                 before.map(openers.contains) ?? true
             else { continue }
             let uses = Self.value(of: "uses", in: arguments, text)
-            let used = products.filter { product in
-                text.words.contains { uses.contains($0.range.lowerBound) && $0.text == product.constant }
-            }
+            let constants = text.words.filter { uses.contains($0.range.lowerBound) }.map(\.text)
+            let used = products.filter { constants.contains($0.constant) }
             let folder = ["in", "path"].flatMap {
                 Self.strings(in: Self.value(of: $0, in: arguments, text), original, code)
             }

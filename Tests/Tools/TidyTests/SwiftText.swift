@@ -26,6 +26,11 @@ struct SwiftText {
         }
     }
 
+    /// The lines that have a matching word, with their indexes. Searching every line as a string takes far longer.
+    func lines(withWord matches: (String) -> Bool) -> [(offset: Int, element: String)] {
+        Set(words.filter { matches($0.text) }.map { $0.line - 1 }).sorted().map { ($0, lines[$0]) }
+    }
+
     /// The line number, from 1, of position `index` in the code.
     func line(of index: Int) -> Int {
         // Counted from the last word before it: counting from the start is quadratic in the size of a file.

@@ -8,6 +8,11 @@ enum TypeRules {
         let line: Int
     }
 
+    /// By byte.
+    private static let depthChanges: [Int] = (UInt8.min...UInt8.max).map {
+        "{([".utf8.contains($0) ? 1 : "})]".utf8.contains($0) ? -1 : 0
+    }
+
     static func topLevelTypes(of file: SourceFile) -> [TopLevelType] {
         let kinds: Set = ["struct", "class", "enum", "actor", "protocol", "typealias"]
         let (words, code) = (file.text.words, file.text.code)
@@ -15,8 +20,7 @@ enum TypeRules {
         var (depth, index) = (0, 0)
         for (position, word) in words.enumerated().dropLast() {
             while index < word.range.lowerBound {
-                if "{([".utf8.contains(code[index]) { depth += 1 }
-                if "})]".utf8.contains(code[index]) { depth -= 1 }
+                depth += depthChanges[Int(code[index])]
                 index += 1
             }
             // `import struct Darwin.time_t` declares nothing.

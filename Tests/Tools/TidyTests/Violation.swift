@@ -13,18 +13,16 @@ struct SourceFile {
     let path: String
     let source: String
     let text: SwiftText
+    /// `Trie` for `Sources/Basics/Trie/TriePath.swift`.
+    let module: String
 
     init(path: String, source: String) {
         (self.path, self.source, text) = (path, source, SwiftText(source))
-    }
-
-    /// `Trie` for `Sources/Basics/Trie/TriePath.swift`.
-    var module: String {
         let parts = path.split(separator: "/")
         let isFeature =
             parts.starts(with: ["Sources", "Features"]) || parts.starts(with: ["Tests", "Support", "SampleFeature"])
         let place = isFeature ? 3 : 2
-        return parts.count > place + 1 ? String(parts[place]) : ""
+        module = parts.count > place + 1 ? String(parts[place]) : ""
     }
 
     func violation(_ line: Int, _ reason: String) -> Violation {
