@@ -164,7 +164,7 @@ extension Processes {
 
         @Test
         func `is neither yes nor no where it cannot be asked for`() async throws {
-            try await TestNetwork.run(blockTime: .realTime) { network in
+            try await TestNetwork.run { network in
                 for (arguments, status, words) in [
                     (["inject", "double-comit", "--wait", "5s"], Int32(2), "did you mean double-commit?"),
                     (["inject", "double-commit", "--node", "cn9", "--wait", "5s"], 2, "no node cn9"),

@@ -13,7 +13,7 @@ extension Processes {
 
         @Test
         func `a fault is not reported as injected if a channel has too little for it`() async throws {
-            try await TestNetwork.run(council: 1, rangers: 0, blockTime: .realTime) { network in
+            try await TestNetwork.run(council: 1, rangers: 0) { network in
                 try await channel("up", in: network)
                 try await channel("pay hub1 bob 99.5", in: network)
                 for fault in ["disappear", "withhold-secret"] {

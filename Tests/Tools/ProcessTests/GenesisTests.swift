@@ -29,7 +29,7 @@ extension Processes {
 
         @Test
         func `has both at every node, at once and after full blocks`() async throws {
-            try await TestNetwork.run(council: 1, rangers: 1, blockTime: .realTime, Self.manifest) { network in
+            try await TestNetwork.run(council: 1, rangers: 1, Self.manifest) { network in
                 try await expectContract(network, at: "0x0")
                 for _ in 0..<2 { try await expectFreeTransfer(network) }
                 try await network.advance(1, network.record.nodes)

@@ -48,12 +48,14 @@ import Testing
 @Suite struct DeterminismTests {
     static let seeds: ClosedRange<UInt64> = 1...6
 
+    static let firstDigests = digests()
+
     static func digests() -> String {
         seeds.map { String(Simulation.run(.drawn(from: Seed($0))).digest, radix: 16) }.joined(separator: " ")
     }
 
     @Test func `a seed tells the same story twice`() {
-        #expect(Self.digests() == Self.digests())
+        #expect(Self.firstDigests == Self.digests())
     }
 
     /// Sets and dictionaries iterate in another order in every process.
@@ -62,11 +64,11 @@ import Testing
             print("digests: \(DeterminismTests.digests()).")
         }
         let output = String(decoding: child.standardOutputContent, as: UTF8.self)
-        #expect(output.contains("digests: \(Self.digests())."))
+        #expect(output.contains("digests: \(Self.firstDigests)."))
     }
 
     @Test func `different seeds tell different stories`() {
-        let digests = Set(Self.digests().split(separator: " "))
+        let digests = Set(Self.firstDigests.split(separator: " "))
         #expect(digests.count == Self.seeds.count)
     }
 }
