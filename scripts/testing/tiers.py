@@ -7,13 +7,14 @@ CORE_MODULES: list[str] = ["ConsensusTests", "ValidationTests", "EVMTests", "Fau
 
 # The default run, with each part's CPU seconds as its summary prints them on a 2 GHz Xeon. The costliest start first.
 DEFAULT_COSTS: dict[str, int] = {
+    # Estimated from the share of these modules in a build of all tests.
     "build-tests": 220,
     "swift-core": 150,
-    "smoke-on-request": 40,
-    "smoke-challenge-periods": 40,
+    "smoke-on-request": 20,
+    "smoke-challenge-periods": 30,
     "smoke-shards": 20,
     "tour": 30,
-    "stored-network": 10,
+    "stored-network": 20,
     "surface": 5,
     "seeds": 10,
 }
