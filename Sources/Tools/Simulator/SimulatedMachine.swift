@@ -57,7 +57,7 @@ public struct SimulatedMachine: Sendable {
     }
 
     /// Copied on write. Unoptimized code copies a whole machine to read one field of `machines[i]`, and these fields
-    /// have hundreds of references.
+    /// have hundreds of references. It is safe to send, because `unshareParts` precedes every write.
     private final class LargeParts: @unchecked Sendable {
         let settings: NodeSettings
         var disk: Disk
