@@ -7,18 +7,17 @@ CORE_MODULES: list[str] = ["ConsensusTests", "ValidationTests", "EVMTests", "Fau
 
 # The default run, with each part's CPU seconds as its summary prints them on a 2 GHz Xeon. The costliest start first.
 DEFAULT_COSTS: dict[str, int] = {
-    # Estimated from the share of these modules in a build of all tests.
-    "build-tests": 220,
-    "swift-core": 150,
-    "smoke-on-request": 20,
-    "smoke-challenge-periods": 30,
-    "smoke-shards": 20,
-    "tour": 30,
-    "stored-network": 20,
+    "build-tests": 165,
+    "swift-core": 130,
+    "smoke-on-request": 15,
+    "smoke-challenge-periods": 20,
+    "smoke-shards": 10,
+    "tour": 25,
+    "stored-network": 15,
     "surface": 5,
-    "seeds": 10,
+    "seeds": 5,
 }
-# The default run must be shorter than the first build, which takes 800 CPU seconds there and never waits.
+# The default run must be shorter than the first build, which takes 740 CPU seconds there and never waits.
 DEFAULT_BUDGET: int = 600
 
 # These parts run with `all`, and when they or their group are named.
