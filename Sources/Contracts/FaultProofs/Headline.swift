@@ -18,8 +18,16 @@ extension ProvenFault {
                 + (guilty.isEmpty ? "" : ": \(signers.prefix(1).lowercased() + signers.dropFirst()) caused the fork")
         case .header, .body, .execution:
             "\(signers) \(isSealed ? "signed" : "proposed") block \(height), "
-                + (deed ?? Self.deed(against: rule))
+                + (deed ?? proposerDeed ?? Self.deed(against: rule))
         }
+    }
+
+    /// The rule `proposer` covers two faults, and only its values tell them apart.
+    private var proposerDeed: String? {
+        guard rule == BlockRule.proposer.rawValue else { return nil }
+        return expected.hasPrefix("beneficiary")
+            ? "but its beneficiary is not the reward account of the round's proposer"
+            : "but it was another validator's turn"
     }
 
     /// What is wrong with a block that breaks the rule of this name, behind "signed block 7, ".

@@ -133,7 +133,7 @@ struct `An explanation` {
         let words = try explanation(.wrongProposer(beneficiary: wrong), .proposed, on: chain, calls)
         #expect(words.kind == .header)
         #expect(words.found == "\(wrong)")
-        #expect(words.headline.hasSuffix("proposed block 2, but it was another validator's turn"))
+        #expect(words.headline.hasSuffix("but its beneficiary is not the reward account of the round's proposer"))
     }
 
     @Test(arguments: Contradiction.allCases)

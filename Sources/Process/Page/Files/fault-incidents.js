@@ -26,7 +26,7 @@ const defects = {
   stateRoot: "has a wrong state root",
   accessListRoot: "changes the state against the rules",
   balance: "lets an account overspend",
-  nonce: "replays a transaction",
+  nonce: "contains a transaction with a wrong nonce",
   transactionSignature: "contains an invalid signature",
   transactionsRoot: "has a wrong transactions root",
   proposer: "was proposed out of turn",
@@ -82,6 +82,7 @@ const underpaid = (fault) => fault.rewards?.find(({ due, paid }) => paid < due);
 function defect(fault) {
   if (underpaid(fault)) return "pays its reward to the wrong account";
   if (fault.explanation?.divergence?.slot) return "stores a value that the contract never wrote";
+  if (fault.rule === "proposer" && fault.expected.startsWith("beneficiary")) return "names the wrong reward account";
   return defects[fault.rule] ?? "violates the chain rules";
 }
 
