@@ -11,6 +11,14 @@ public struct RoundSummary: Sendable, Hashable {
     public let prepares, commits, roundChanges: [Address]
     public let quorum: Int
     public let isDecided: Bool
+    /// How many of `prepares` and `commits` have voted only for other blocks than `proposed`.
+    public var otherPrepares: Int = 0
+    public var otherCommits: Int = 0
+    /// Why this validator has rejected the proposal.
+    public var rejection: String?
+
+    public var matchingPrepares: Int { prepares.count - otherPrepares }
+    public var matchingCommits: Int { commits.count - otherCommits }
 
     public init(
         height: Height, round: UInt64, proposer: Address, proposed: Hash32?, prepares: [Address] = [],
@@ -34,14 +42,31 @@ public struct RoundSummary: Sendable, Hashable {
             commits: authors { $0.kind == .commit && $0.round == round },
             roundChanges: authors { $0.kind == .roundChange && $0.round > round }, quorum: committee.quorum,
             isDecided: isDecided)
+        countOthers(among: votes.filter { $0.vote.round == round })
+    }
+
+    fileprivate mutating func countOthers(among votes: [SignedVote]) {
+        guard let proposed, votes.contains(where: { $0.vote.block != proposed }) else { return }
+        func others(_ kind: VoteKind, _ authors: [Address]) -> Int {
+            Set(authors).subtracting(
+                votes.filter { $0.vote.kind == kind && $0.vote.block == proposed }.map(\.validator)
+            ).count
+        }
+        (otherPrepares, otherCommits) = (others(.prepare, prepares), others(.commit, commits))
     }
 
     /// One sentence for people.
     public var verdict: String {
         if isDecided { return "sealed" }
         if proposed == nil { return "no proposal from \(proposer.short) arrived" }
-        if prepares.count < quorum { return "only \(prepares.count) of \(quorum) prepares arrived" }
-        if commits.count < quorum { return "only \(commits.count) of \(quorum) commits arrived" }
+        if let rejection { return "the proposal was rejected: \(rejection)" }
+        for (kind, count, others) in [
+            ("prepares", matchingPrepares, otherPrepares), ("commits", matchingCommits, otherCommits),
+        ]
+        where count < quorum {
+            return "only \(count) of \(quorum) \(kind) arrived"
+                + (others > 0 ? ", and \(others) for another block" : "")
+        }
         return "commits are complete"
     }
 }
@@ -53,12 +78,14 @@ extension QBFT {
     /// A round of the current height as this validator sees it.
     public func summary(of round: UInt64) -> RoundSummary {
         let proposals = keeper.votes(.proposal, round: round)
-        return RoundSummary(
+        var summary: RoundSummary = RoundSummary(
             height: height, round: round, proposer: committee.proposer(height: height, round: round).address,
             proposed: proposals.first?.vote.block,
             prepares: keeper.votes(.prepare, round: round).map(\.validator).sorted(),
             commits: keeper.votes(.commit, round: round).map(\.validator).sorted(),
             roundChanges: keeper.roundChanges.filter { $0.round > round }.map(\.validator).sorted(),
             quorum: committee.quorum, isDecided: isDecided)
+        summary.countOthers(among: keeper.votes(.prepare, round: round) + keeper.votes(.commit, round: round))
+        return summary
     }
 }

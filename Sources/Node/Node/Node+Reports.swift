@@ -21,7 +21,7 @@ extension Node {
         guard height > genesis.height, height <= tail.height + 1 else { return nil }
         // Below the whole council the draw depends on the parent, which only the disk knows for old heights.
         guard height == tail.height + 1 || council(at: height).isItsOwnCommittee(sizeMax: rules.committeeSizeMax) else {
-            return nil
+            return ranger.seals[height].map { committee(at: height, parent: $0.header.parentHash) }
         }
         return committee(at: height, parent: tail.hash)
     }
@@ -43,7 +43,10 @@ extension Node {
         let asked = votes.filter { $0.vote.kind != .roundChange }.map(\.vote.round).max() ?? 0
         let last = sealed ?? max(asked, height == consensus.height ? consensus.round : 0)
         return (0...min(last, Self.roundsToldMax)).map { round in
-            RoundSummary(height, round: round, votes, of: committee, isDecided: round == sealed)
+            var summary: RoundSummary = RoundSummary(
+                height, round: round, votes, of: committee, isDecided: round == sealed)
+            summary.rejection = badBlocks.entries.first { $0.hash == summary.proposed }?.why
+            return summary
         }
     }
 

@@ -234,6 +234,16 @@ extension JSONWriter {
         addresses(report.commits)
         name("roundChangesFrom")
         addresses(report.roundChanges)
+        if report.otherPrepares + report.otherCommits > 0 {
+            name("otherPrepares")
+            quantity(report.otherPrepares)
+            name("otherCommits")
+            quantity(report.otherCommits)
+        }
+        if let rejection = report.rejection {
+            name("rejection")
+            string(rejection)
+        }
         name("verdict")
         string(report.verdict)
     }
