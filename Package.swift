@@ -128,10 +128,15 @@ let node: [Target] = [
         uses: [
             "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "Coordination", "Consensus", "Ranger",
         ]),
+    // The records and verdicts of injections, and the explanation of a height.
+    pure("Incidents", uses: ["Primitives", "Consensus"]),
     // Nodes that break the rules on purpose.
     pure(
         "Misconduct",
-        uses: ["Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "Consensus", "Ranger", "Node"]),
+        uses: [
+            "Primitives", "Crypto", "EVM", "Chain", "Validation", "FaultProofs", "Consensus", "Ranger", "Node",
+            "Incidents",
+        ]),
 ]
 
 // Where a node meets the world: sockets, disk, clients.
@@ -199,15 +204,17 @@ let process: [Target] = [
             "Coordination", "Network", "HTTPHeads", "Providers", "Configuration", .nio, .nioPosix, .nioHTTP1,
             .nioWebSocket,
         ]),
+    // Asks all nodes about injections and heights.
+    shell("IncidentClient", uses: ["Primitives", "JSON", "ChainAccess", "Consensus", "Incidents", "ChainClient"]),
     // A running node: performs the decisions of `Node` on sockets, disk and clock.
     shell(
         "NodeHost",
         uses: [
             "CMachine", "Platform", "Waiting", "Primitives", "Health", "Journals", "Crypto", "Trie", "JSON", "EVM",
             "Chain", "Validation", "EthereumChain", "Calls", "FaultProofs", "ChainAccess", "NativeCalls",
-            "EconomyAgents", "SystemContracts", "Coordination", "Consensus", "Ranger", "Node", "Misconduct", "Network",
-            "Storage", "RPCServer", "CallDecoding", "ToolProfiles", "EthRPC", "ChainRPC", "Configuration",
-            "ChainClient", .nio, .nioPosix, .logging,
+            "EconomyAgents", "SystemContracts", "Coordination", "Consensus", "Ranger", "Node", "Incidents",
+            "Misconduct", "Network", "Storage", "RPCServer", "CallDecoding", "ToolProfiles", "EthRPC", "ChainRPC",
+            "Configuration", "ChainClient", "IncidentClient", .nio, .nioPosix, .logging,
         ]),
     // What the processes of off-chain protocols share: directory, records on disk, HTTP API, health, rollbacks.
     shell(
@@ -285,13 +292,14 @@ let featureServices: [Target] = [
 // Many nodes, simulated or as processes, what befalls them, and the program that people start.
 let tools: [Target] = [
     // What is done to a network on purpose, and what must be seen then.
-    pure("Lab", uses: ["Primitives"]),
+    pure("Lab", uses: ["Primitives", "Incidents"]),
     pure(
         "Simulator",
         uses: [
             "Primitives", "Journals", "Crypto", "Trie", "ABI", "EVM", "Chain", "Validation", "FaultProofs",
             "ChainAccess", "OffChain", "NativeCalls", "EconomyContracts", "EconomyAgents", "ChildChainContracts",
-            "ShardContracts", "SystemContracts", "Coordination", "Consensus", "Ranger", "Node", "Misconduct", "Lab",
+            "ShardContracts", "SystemContracts", "Coordination", "Consensus", "Ranger", "Node", "Incidents",
+            "Misconduct", "Lab",
         ]),
     // Reads the scenario files of the lab.
     shell("Scenarios", uses: ["Platform", "Primitives", "JSON", "FaultProofs", "Misconduct", "Configuration", "Lab"]),
@@ -307,7 +315,7 @@ let tools: [Target] = [
         uses: [
             "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "ChainAccess",
             "NativeCalls", "Governance", "CourtAgents", "Coordination", "Misconduct", "ToolProfiles", "Providers",
-            "Configuration", "ChainClient",
+            "Configuration", "ChainClient", "IncidentClient",
         ]),
     // The load generator: signs and sends thousands of transactions a second, and measures their inclusion.
     shell(
@@ -320,8 +328,9 @@ let tools: [Target] = [
     shell(
         "LabRunner",
         uses: [
-            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "Coordination", "Misconduct",
-            "Network", "Configuration", "ChainClient", "Lab", "Scenarios", "Launcher", "Load", .nioPosix,
+            "Platform", "Waiting", "Primitives", "Crypto", "JSON", "Chain", "ChainAccess", "Coordination", "Incidents",
+            "Misconduct", "Network", "Configuration", "ChainClient", "IncidentClient", "Lab", "Scenarios", "Launcher",
+            "Load", .nioPosix,
         ]),
     // The sample programs and contracts that `firetower example` gives.
     shell("Examples", uses: ["Platform", "EmbeddedFiles"]),
@@ -330,10 +339,10 @@ let tools: [Target] = [
         uses: [
             "Platform", "Waiting", "EmbeddedFiles", "Primitives", "Health", "Compression", "Crypto", "Trie", "JSON",
             "EVM", "Chain", "Validation", "EthereumChain", "Seals", "Calls", "FaultProofs", "ChainAccess",
-            "NativeCalls", "SystemContracts", "Coordination", "Node", "Misconduct", "Storage", "Page", "RPCServer",
-            "CallDecoding", "ToolProfiles", "EthRPC", "DebugRPC", "ChainRPC", "Follower", "Configuration",
-            "ChainClient", "NodeHost", "ServiceHost", "Lab", "Simulator", "Scenarios", "ClientProfiles", "Launcher",
-            "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging, .arguments,
+            "NativeCalls", "SystemContracts", "Coordination", "Node", "Incidents", "Misconduct", "Storage", "Page",
+            "RPCServer", "CallDecoding", "ToolProfiles", "EthRPC", "DebugRPC", "ChainRPC", "Follower", "Configuration",
+            "ChainClient", "IncidentClient", "NodeHost", "ServiceHost", "Lab", "Simulator", "Scenarios",
+            "ClientProfiles", "Launcher", "Load", "LabRunner", "Examples", .nio, .nioPosix, .logging, .arguments,
         ]),
 ]
 
@@ -382,9 +391,9 @@ let featureCommands: [Target] = [
         "ChildChainCommands",
         uses: [
             "Waiting", "Primitives", "Health", "Crypto", "JSON", "ABI", "Chain", "Validation", "ChainAccess",
-            "ChildChainContracts", "ChildChainAgents", "Misconduct", "Configuration", "ChainClient", "NodeHost",
-            "ChildChainService", "Simulator", "Scenarios", "Launcher", "LabRunner", "Commands", "ChildChainSimulator",
-            .arguments,
+            "ChildChainContracts", "ChildChainAgents", "Incidents", "Misconduct", "Configuration", "ChainClient",
+            "IncidentClient", "NodeHost", "ChildChainService", "Simulator", "Scenarios", "Launcher", "LabRunner",
+            "Commands", "ChildChainSimulator", .arguments,
         ], excluding: ["Dashboard"]),
     // Deploys the token bridge between a chain and its child, and moves tokens over it.
     shell(
@@ -671,20 +680,21 @@ let processTests: [Target] = [
 ]
 
 let toolsTests: [Target] = [
-    tests("LabTests", uses: ["Primitives", "JSON", "Configuration", "Lab", "Scenarios"]),
+    tests("LabTests", uses: ["Primitives", "JSON", "Incidents", "Configuration", "Lab", "Scenarios"]),
     tests(
         "SimulatorTests",
         uses: [
             "Primitives", "Crypto", "ABI", "EVM", "Chain", "Validation", "FaultProofs", "ChainAccess", "EconomyAgents",
-            "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Consensus", "Ranger", "Node", "Misconduct",
-            "Configuration", "Lab", "Simulator", "ChannelSimulator", "ShardSimulator", "ChildChainSimulator",
+            "ChildChainContracts", "ChildChainAgents", "SystemContracts", "Consensus", "Ranger", "Node", "Incidents",
+            "Misconduct", "Configuration", "Lab", "Simulator", "ChannelSimulator", "ShardSimulator",
+            "ChildChainSimulator",
         ]),
     tests(
         "LauncherTests",
         uses: [
             "COpenSSL", "Platform", "Waiting", "Primitives", "Health", "Crypto", "JSON", "EVM", "Chain", "ChainAccess",
-            "NativeCalls", "Node", "Network", "RPCServer", "Configuration", "ChainClient", "Lab", "Launcher", "Load",
-            "LabRunner", .nio, .nioPosix, .nioHTTP1,
+            "NativeCalls", "Node", "Incidents", "Network", "RPCServer", "Configuration", "ChainClient", "Lab",
+            "Launcher", "Load", "LabRunner", .nio, .nioPosix, .nioHTTP1,
         ]),
     tests(
         "ProcessTests",

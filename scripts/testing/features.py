@@ -40,6 +40,7 @@ FEATURES = {
         "FaultProofsTests", "MisconductTests", "LabTests", "ProcessTests.Processes/`A fault`",
         "ProcessTests.Processes/`An answer for a test`", "ProcessTests.Processes/`A proof file on an empty machine`",
         "ProcessTests.Processes/LabTests", "SimulatorTests.MutationTests", "custom-faults", "random-faults",
+        "SimulatorTests.InjectionScenarioTests", "injections",
     ],
     "follow": [
         "FollowerTests", "SealsTests", "ProcessTests.FollowProgramTests",

@@ -239,6 +239,7 @@ class Plan:
             client("barriers", *with_program("Tests/Clients/barriers.py")),
             client("upkeep", *with_program("Tests/Clients/upkeep.py")),
             client("custom-faults", *with_program("Tests/Clients/custom_faults.py")),
+            client("injections", *with_program("Tests/Clients/injections.py")),
             client("random-faults", *with_program("Tests/Clients/random_faults.py")),
             client("history", *with_program("Tests/Clients/history.py")),
             client("overrides", *with_program("Tests/Clients/overrides.py")),

@@ -1,6 +1,7 @@
 import Chain
 import Consensus
 import FaultProofs
+import Incidents
 import Node
 import Primitives
 import Validation
@@ -36,19 +37,25 @@ extension ByzantineNode {
             settle(order, .applied(height: order.height, round: round))
             return true
         }
+        // An invalid proposal ends its round too.
+        guard blockEdit(in: round)?.level != .proposal else { return false }
         return stage?.parts.contains { part in
             part.order.round > round && part.order.fault.needsItsRound && part.cast?.silent[Int(round)] == address
         } ?? false
     }
 
-    /// What to spoil in the block that is being built.
-    private mutating func edits(round: UInt64) -> EditContext? {
-        let part = stage?.parts.first { part in
+    /// The injection that edits this node's block of `round`.
+    func blockEdit(in round: UInt64) -> Injection? {
+        stage?.parts.first { part in
             let (order, level) = (part.order, part.order.level)
             let isInBlock = level == .sealed || (level == .proposal && order.fault != .wrongProposer)
             return isInBlock && order.round == round && part.cast?.liars.first == address
-        }
-        guard let order = part?.order else { return nil }
+        }?.order
+    }
+
+    /// What to spoil in the block that is being built.
+    private mutating func edits(round: UInt64) -> EditContext? {
+        guard let order = blockEdit(in: round) else { return nil }
         stage?.spoiling = order
         return editContext(of: order)
     }
@@ -97,7 +104,7 @@ extension ByzantineNode {
         guard let order = stage?.spoiling else { return }
         stage?.spoiling = nil
         guard let block else {
-            return settle(order, .missed("the faulty block could not be built: see the node's log"))
+            return report(order, .missed("the faulty block could not be built: see the node's log"), cause: .impossible)
         }
         stage?.remember(spoiled: block.hash)
     }

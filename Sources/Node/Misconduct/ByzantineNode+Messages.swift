@@ -18,6 +18,7 @@ extension ByzantineNode {
         if equivocates(with: proposal) { return }
         tell(message, to: chosenRecipients(of: proposal.vote.vote) ?? numbers)
         proposeTwin(of: proposal)
+        examineOwn(proposal)
     }
 
     private func chosenRecipients(of vote: Vote) -> [PeerNumber]? {
@@ -61,8 +62,9 @@ extension ByzantineNode {
         else { return false }
         let half = (honest.count + 1) / 2
         send(.proposal(proposal), to: councilNumbers(Array(honest.prefix(half))))
-        propose(
-            proposal.block.twin, round: vote.round, because: proposal.justification, to: Array(honest.dropFirst(half)))
+        // A single other validator gets both.
+        let others: [Address] = honest.count > 1 ? Array(honest.dropFirst(half)) : honest
+        propose(proposal.block.twin, round: vote.round, because: proposal.justification, to: others)
         settle(order, .applied(height: vote.height, round: vote.round))
         return true
     }

@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import Incidents
 public import Node
 public import Primitives
 import Validation
@@ -38,7 +39,10 @@ struct Stage: Sendable {
 // Orders: when their height comes, who plays what, and what became of them.
 extension ByzantineNode {
     mutating func take(_ order: Injection) {
-        guard orders.take(order) else { return }
+        // After a restart, it goes on from the next height.
+        let order: Injection = order.slack > 0 ? order.moved(to: max(order.height, node.tail.height + 1)) : order
+        if order.id != 0 { withdraw(because: "a later attempt has replaced it") { $0.id == order.id } }
+        guard orders.take(order, in: era) else { return }
         remark("fault injection scheduled: \(order.fault.rawValue) at height \(order.height)")
         if order.fault == .lyingRanger { return takeRangersPart(in: order) }
         guard !node.isRanger else { return settle(order, .bystander) }
@@ -60,14 +64,14 @@ extension ByzantineNode {
         // A vote can also be contradicted afterwards.
         if order.round == 0, order.fault == .doubleCommit || order.fault == .amnesia { return false }
         return node.consensus.height == order.height && node.consensus.round == 0 && node.consensus.isUnderWay
-            && initiator(of: order) == address
+            && initiator(of: order) == address && order.obstacle(in: node.consensus.committee) == nil
     }
 
     /// Reports a new order as missed, because it `isTooLateToInitiate`.
     ///
     /// Not for an order that is restored after a restart: its quorum may have prepared the block.
     public mutating func declineAsLate(_ order: Injection) {
-        guard orders.take(order) else { return }
+        guard orders.take(order, in: era) else { return }
         _ = orders.settle(order, .missed("block \(order.height) was proposed before the injection request arrived"))
     }
 
@@ -76,6 +80,7 @@ extension ByzantineNode {
         guard lie(seed: order.seed) else {
             return settle(order, .missed("this ranger has not yet received a vote that it could forge"))
         }
+        orders.update(order) { [address] in $0.culprits = [address] }
         settle(order, .applied(height: node.tail.height, round: 0))
     }
 
@@ -87,7 +92,10 @@ extension ByzantineNode {
         var stage =
             self.stage.flatMap { $0.height == height ? $0 : nil }
             ?? Stage(height: height, committee: node.committee(at: height, parent: node.tail.hash))
-        for order in due where !stage.parts.contains(where: { $0.order == order }) {
+        let new: [Injection] = due.filter { order in !stage.parts.contains { $0.order == order } }
+        // Injections with a fixed height go first, and repeating ones last.
+        for candidate in new.sorted(by: { ($0.slack, $0.id) < ($1.slack, $1.id) }) {
+            guard let order = place(candidate, on: stage) else { continue }
             let cast = InjectionCast(order, in: stage.committee)
             stage.parts.append(Stage.Part(order: order, cast: cast))
             activateRules(of: order, in: stage.committee)
@@ -102,6 +110,30 @@ extension ByzantineNode {
         }
         self.stage = stage
         stageFork()
+    }
+
+    /// Fixes an injection to the height of `stage`. Returns nil if it cannot occur there, and has moved on or ended.
+    private mutating func place(_ order: Injection, on stage: Stage) -> Injection? {
+        var (fixed, next): (Injection, Injection) = (order, order.moved(to: order.height + 1))
+        (fixed.slack, next.slack) = (0, order.repeats ? .max : order.slack - min(1, order.slack))
+        let obstacle: String? = order.obstacle(in: stage.committee)
+        if order.slack > 0, obstacle != nil || stage.parts.contains(where: { $0.order.clashes(with: order) }) {
+            orders.replace(order, by: next)
+            return nil
+        }
+        // Simulations also try injections that make no sense, to see that those harm nobody.
+        if let obstacle, order.id != 0 {
+            report(order, .missed(obstacle), cause: .impossible)
+            orders.withdraw(order)
+            return nil
+        }
+        orders.replace(order, by: fixed)
+        let culprits: [Address] = fixed.culprits(in: stage.committee) { member in
+            member == address ? node.name : node.peers.first { $0.address == member }?.hello?.name ?? ""
+        }
+        orders.update(fixed) { $0.culprits = culprits }
+        if order.repeats, orders.take(next, in: era) { orders.keep(next) }
+        return fixed
     }
 
     /// The order to commit `fault` at the next height, if it is this validator's part.
@@ -122,20 +154,51 @@ extension ByzantineNode {
         return true
     }
 
+    /// Whether to drop a round change that could end the round of a sealed fault.
+    ///
+    /// In councils of 6, 9, 12 and so on, the validators outside a quorum are enough to take it to the next round.
+    func ignores(_ message: Message) -> Bool {
+        guard case .roundChange(let change) = message, case let committee = node.consensus.committee,
+            committee.count - committee.quorum > committee.faultTolerance
+        else { return false }
+        return orders.orders(at: change.vote.vote.height).contains { order in
+            order.level == .sealed && order.round + 1 == change.vote.vote.round && orders.isWaiting(order)
+                && orders.report(of: order)?.culprits?.contains(change.vote.validator) != true
+        }
+    }
+
     // MARK: What becomes of them
 
-    /// Whether an order can still be withdrawn: at the height that is being decided it may have begun.
-    private func isAhead(_ order: Injection) -> Bool { order.height > node.tail.height + 1 && orders.isWaiting(order) }
+    /// Whether this node may already have signed something for it. Silence can end at any time.
+    private func hasBegun(_ order: Injection) -> Bool {
+        guard let stage, stage.height == order.height, order.fault != .silentValidator else { return false }
+        let consensus: QBFT = node.consensus
+        guard consensus.height == order.height, consensus.round >= order.round else { return stage.hasExtraBlock }
+        // After a restart, only the restored votes show that the round was under way.
+        return stage.hasExtraBlock || consensus.isUnderWay || consensus.prepared != nil || !consensus.said.isEmpty
+    }
+
+    private mutating func withdraw(because reason: String, where isMeant: (Injection) -> Bool) {
+        for order in orders.ahead where isMeant(order) && !hasBegun(order) {
+            report(order, .missed(reason), cause: .cancelled)
+            orders.withdraw(order)
+            guard let part = stage?.parts.first(where: { $0.order == order }) else { continue }
+            stage?.parts.removeAll { $0.order == order }
+            if order.level == .fork { (fork, parted) = (nil, nil) }
+            guard part.cast?.liars.contains(address) == true else { continue }
+            if order.level == .sealed { laxHeight = nil }
+            if order.fault == .silentValidator { silentHeight = nil }
+        }
+        // Message rules can stall their height, so they end even if they have begun.
+        for active in activeRules where isMeant(active.injection) {
+            report(active.injection, .missed(reason), cause: .cancelled)
+        }
+        activeRules.removeAll { isMeant($0.injection) }
+    }
 
     /// Withdraws every order that has not begun. Returns what the host must do, in this order.
     public mutating func callOff(at now: Duration) -> [Action] {
-        for order in orders.ahead.filter(isAhead) {
-            settle(order, .missed("the injection was cancelled"))
-            orders.withdraw(order)
-        }
-        // Message rules can stall their height, so they end even if they have begun.
-        for active in activeRules { report(active.injection, .missed("the injection was cancelled")) }
-        activeRules = []
+        withdraw(because: "the injection was cancelled") { _ in true }
         return act(at: now)
     }
 
@@ -144,11 +207,13 @@ extension ByzantineNode {
         if case .missed = status { report(order, status) } else { activeRules[index].isLastPart = true }
     }
 
-    mutating func report(_ order: Injection, _ status: InjectionReport.Status) {
+    mutating func report(
+        _ order: Injection, _ status: InjectionReport.Status, cause: InjectionRecord.MissCause = .timing
+    ) {
         let hasProposed: Bool =
             stage?.height == order.height && stage?.hasProposedSpoiled == true
             || activeRules.contains { $0.injection == order }
-        guard orders.settle(order, status, hasProposed: hasProposed) else { return }
+        guard orders.settle(order, status, hasProposed: hasProposed, cause: cause) else { return }
         let fault = order.fault.rawValue
         switch status {
         case .applied(let height, let round): remark("fault injected: \(fault) at height \(height), round \(round)")
@@ -169,6 +234,9 @@ extension ByzantineNode {
                 }
             }
             settle(part.order, outcome)
+        }
+        for order in orders.ahead where order.slack > 0 && order.height <= node.tail.height {
+            orders.replace(order, by: order.moved(to: node.tail.height + 1))
         }
         for order in orders.ahead where order.height > block.number && order.height <= block.block.lastHeight {
             settle(order, .missed("height \(order.height) is in a run of empty blocks, which nobody proposes"))

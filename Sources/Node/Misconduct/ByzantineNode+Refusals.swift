@@ -23,6 +23,10 @@ extension ByzantineNode {
             return "\(fault.rawValue) can only be injected in round \(low)\(low == high ? "" : " to \(high)"), "
                 + "not \(order.round)"
         }
+        if order.repeats, [.sealed, .fork].contains(order.level) || fault == .lyingRanger {
+            return
+                "only a validator's fault that leaves the chain live can repeat: use level proposal for an invalid block"
+        }
         if fault == .custom { return refusalOfFile(order) }
         let rules = node.rules
         if fault == .wrongReward, rules.blockReward.isZero, rules.hasFixedBaseFee {
@@ -49,6 +53,13 @@ extension ByzantineNode {
     }
 
     private func refusalOfTime(_ order: Injection) -> String? {
+        if order.repeats,
+            orders.ahead.contains(where: {
+                $0.repeats && $0.slack > 0 && $0.id != order.id && $0.actor == order.actor && $0.clashes(with: order)
+            })
+        {
+            return "another fault already repeats in the same turns; cancel it first"
+        }
         if orders.isFull { return "the maximum of \(OrderBook.aheadMax.grouped) faults is already scheduled" }
         if order.fault == .lyingRanger {
             let isMine = node.isRanger && (order.actor == nil || order.actor == address)
@@ -61,7 +72,7 @@ extension ByzantineNode {
         }
         if order.fault == .nonceReplay, !node.isRanger, lastIncluded == nil {
             return
-                "there is nothing to replay: no transaction has been included since this node started; send one first"
+                "there is nothing to replay: the latest blocks have no transaction; send one first"
         }
         return nil
     }
@@ -77,8 +88,7 @@ extension ByzantineNode {
             return "\(fault.rawValue) can only be injected into a validator, but the selected node is not one"
         }
         let committee = node.committee(at: order.height, parent: node.tail.hash)
-        // A committee below the whole council is drawn later; then who is named may have no seat, which is reported.
-        if committee.count == members.count || order.level == .fork, InjectionCast(order, in: committee) == nil {
+        if order.level == .fork, committee.faultTolerance == 0 {
             return
                 "a committee of \(committee.count) cannot be forked by fewer validators than its quorum of \(committee.quorum)"
         }
@@ -89,28 +99,33 @@ extension ByzantineNode {
             return
                 "a council of \(committee.count) needs every vote: a silent validator would halt the chain permanently"
         }
-        return nil
+        // A drawn committee is known only for the next height. The injection meets it when its turn comes.
+        let isKnown: Bool = committee.count == members.count || order.slack == 0 && order.height == node.tail.height + 1
+        return isKnown ? order.obstacle(in: committee) : nil
     }
 
-    /// One block of a round has room for one fault, and a lax quorum or a fork takes up a height.
+    /// A repeating fault leaves a turn to others, and a new attempt replaces the earlier one.
     package func refusalOfClash(_ order: Injection) -> String? {
         let clash = orders.orders(at: order.height).first { other in
-            guard other != order else { return true }
-            if order.level == .fork || other.level == .fork { return true }
-            if order.level == .sealed, other.level == .sealed { return true }
-            return order.fault.isByProposer && other.fault.isByProposer && order.round == other.round
+            !order.repeats && !(other.repeats && other.slack > 0) && (order.id == 0 || other.id != order.id)
+                && order.clashes(with: other)
         }
         return clash.map { "\($0.fault.rawValue) is already scheduled for height \(order.height)" }
     }
 
-    /// The height at which `injection` takes effect: for faults of a proposer, its actor's next turn.
+    /// Whether the committee of a later height cannot be known yet.
+    public var drawsCommittees: Bool {
+        !node.council(at: node.tail.height + 1).isItsOwnCommittee(sizeMax: node.rules.committeeSizeMax)
+    }
+
+    /// The first height at which `injection` can occur, as far as the committees are known.
     public func effectiveHeight(of injection: Injection) -> Height {
-        guard let actor = injection.actor, injection.fault.isByProposer,
-            injection.height <= node.tail.height + Self.reach
+        guard injection.slack > 0 || injection.actor != nil && injection.fault.isByProposer, !drawsCommittees,
+            injection.fault != .lyingRanger, injection.height <= node.tail.height + Self.reach,
+            injection.round <= Injection.roundMax
         else { return injection.height }
         let committee = node.committee(at: injection.height, parent: node.tail.hash)
         let heights = injection.height..<injection.height + Height(committee.count)
-        return heights.first { committee.proposer(height: $0, round: injection.round).address == actor }
-            ?? injection.height
+        return heights.first { injection.moved(to: $0).obstacle(in: committee) == nil } ?? injection.height
     }
 }

@@ -3,7 +3,8 @@ import Consensus
 public import Crypto
 import FaultProofs
 public import Node
-import Primitives
+public import Primitives
+import Ranger
 import Validation
 
 /// A node that can be told to break the rules: an honest `Node`, whose events and actions are rewritten on their way.
@@ -30,11 +31,13 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
     /// The latest height at which this validator says nothing.
     var silentHeight: Height?
     /// A transaction that is in the chain, for replaying it.
-    var lastIncluded: SentTransaction?
+    public var lastIncluded: SentTransaction?
     /// The drill that this node is to hold, and the header of the block that it circulated last.
     var drill: DrillOrder?
     public internal(set) var circulated: Header?
     var slander: Slander?
+    /// The edited proposals that this node is validating, with their injections.
+    var ownProposals: [SignedVote: Injection] = [:]
     var now: Duration = .zero
 
     private let sign: @Sendable (Vote) -> SignedVote
@@ -60,6 +63,14 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
         max(0, node.pendingEvidenceCount - early.count { if case .verified = $0 { true } else { false } })
     }
 
+    /// Whether it has a proof against this sealed block, even one that it keeps from its node.
+    public func hasProof(against block: Hash32, at height: Height) -> Bool {
+        node.ranger.desk.hasConvictedSealers(of: block, in: node.eras.recovery(at: height))
+            || early.contains {
+                if case .verified(_, _, .proven(let fault)) = $0 { fault.block == block } else { false }
+            }
+    }
+
     /// Applies `event` and returns what the host must do, in this order.
     public mutating func handle(_ event: Event, at now: Duration) -> [Action] {
         guard isUpToSomething else {
@@ -82,7 +93,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
 
     private var isUpToSomething: Bool {
         !orders.ahead.isEmpty || fork != nil || parted != nil || laxHeight != nil || habit != nil || !early.isEmpty
-            || drill != nil || slander != nil || !activeRules.isEmpty
+            || drill != nil || slander != nil || !activeRules.isEmpty || !ownProposals.isEmpty
     }
 
     /// Shows the node what has happened, as far as it is to know, and rewrites what it wants done.
@@ -105,13 +116,18 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
         return out
     }
 
+    private var isCollusionNear: Bool {
+        orders.ahead.contains { $0.level == .sealed && $0.height <= node.tail.height + 2 }
+    }
+
     private mutating func rewritten(_ event: Event) -> Event? {
         switch event {
         case .received(let frame, let number):
             // What is no message costs its sender the connection: the node sees to that.
-            guard isSelective, let message = try? Message(decoding: frame) else { return event }
+            guard isSelective || isCollusionNear, let message = try? Message(decoding: frame) else { return event }
             return rewritten(.heard(message, from: number))
         case .heard(let message, let number):
+            if ignores(message) { return nil }
             guard isSelective else { return event }
             if isTooEarly(message), postpone(event) { return nil }
             return isKeptFromNode(message, from: number) ? nil : event
@@ -119,6 +135,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
             return isForMisconduct(block, height: height, round: round) ? nil : event
         case .verified(_, _, .proven(let fault)):
             return isTooEarly(fault) && postpone(event) ? nil : event
+        case .examined(let proposal, let result): return finishExaminingOwn(proposal, result) ? nil : event
         case .timer(.round): return extendsRound() ? nil : event
         default: return event
         }
@@ -161,7 +178,10 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
 
     var address: Address { node.address }
 
-    mutating func perform(_ action: Action) { out.append(action) }
+    mutating func perform(_ action: Action) {
+        if case .send(let message, _) = action { recordSending(message) }
+        out.append(action)
+    }
 
     /// Lets the node know of `event` once it is done with the present one.
     mutating func show(_ event: Event) { events.append(event) }
@@ -171,7 +191,7 @@ public struct ByzantineNode<Scheme: SignatureScheme>: Sendable {
     /// Sends what the node has not said, or not so.
     mutating func send(_ message: Message, to numbers: [PeerNumber]) {
         let numbers: [PeerNumber] = applyRules(to: message, for: numbers)
-        if !numbers.isEmpty { out.append(.send(message, to: numbers)) }
+        if !numbers.isEmpty { perform(.send(message, to: numbers)) }
     }
 
     func signed(_ vote: Vote) -> SignedVote { sign(vote) }

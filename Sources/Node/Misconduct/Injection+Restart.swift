@@ -4,7 +4,10 @@ public import Primitives
 // validators honest, they would refuse that block too, and the chain would stall without a sealed fault to recover from.
 extension Injection {
     /// Whether a host must store it before it passes it on.
-    public var isDurable: Bool { level == .sealed }
+    public var isDurable: Bool { level == .sealed || repeats && slack > 0 }
+
+    /// Stands among the settings of a custom fault, where no path is empty. Files of earlier releases lack it.
+    fileprivate static let scheduleKey: String = ""
 }
 
 extension Injection: RLPEncodable, RLPDecodable {
@@ -14,6 +17,12 @@ extension Injection: RLPEncodable, RLPDecodable {
             list.append(Bytes(level.rawValue.utf8))
             for number in [height, round, seed] { list.append(number) }
             list.append(actor?.bytes ?? [])
+            list.append(Bytes(Self.scheduleKey.utf8))
+            list.list { schedule in
+                for number in [id, slack] { schedule.append(number) }
+                schedule.append(repeats)
+                for validator in absent { schedule.append(validator.bytes) }
+            }
             for (path, value) in (custom?.settings ?? [:]).sorted(by: { $0.key < $1.key }) {
                 list.append(Bytes(path.utf8))
                 list.append(Bytes(value.utf8))
@@ -29,12 +38,18 @@ extension Injection: RLPEncodable, RLPDecodable {
         else { throw .invalidValue(at: start, "injection") }
         let (height, round, seed) = try (list.uint64(), list.uint64(), list.uint64())
         let actor = try? Address(checking: list.bytes())
+        self.init(fault: fault, level: level, height: height, round: round, actor: actor, seed: seed)
         var settings: FaultSettings = [:]
         while !list.isAtEnd {
             let path: String = String(decoding: try list.bytes(), as: UTF8.self)
-            settings[path] = String(decoding: try list.bytes(), as: UTF8.self)
+            guard path == Self.scheduleKey else {
+                settings[path] = String(decoding: try list.bytes(), as: UTF8.self)
+                continue
+            }
+            var schedule: RLPDecoder = try list.list()
+            (id, slack, repeats) = try (schedule.uint64(), schedule.uint64(), schedule.bool())
+            while !schedule.isAtEnd { absent.append(try Address(from: &schedule)) }
         }
-        self.init(fault: fault, level: level, height: height, round: round, actor: actor, seed: seed)
         do { custom = settings.isEmpty ? nil : try FaultDefinition(settings) } catch {
             throw .invalidValue(at: start, "\(error)")
         }
@@ -43,5 +58,11 @@ extension Injection: RLPEncodable, RLPDecodable {
 
 extension ByzantineNode {
     /// The injections that a host keeps on disk.
-    public var durableInjections: [Injection] { orders.ahead.filter(\.isDurable) }
+    public var durableInjections: [Injection] {
+        orders.ahead.filter(\.isDurable).map { order in
+            // A repeating injection resumes with the turn that is under way.
+            let turn: Height? = orders.ahead.first { order.repeats && $0.id == order.id }?.height
+            return order.moved(to: turn ?? order.height)
+        }
+    }
 }

@@ -1,3 +1,4 @@
+import Incidents
 public import Primitives
 
 /// A fault that nodes commit on purpose, keyed by height and round so that a run can be repeated.
@@ -51,7 +52,7 @@ public struct Injection: Sendable, Hashable {
 
     public let fault: Fault
     public let level: Level
-    public let height: Height
+    public private(set) var height: Height
     /// At most `roundMax`. To bring a round above 0 about, the proposers of the rounds before it keep silent.
     public let round: UInt64
     /// The validator or ranger that commits it; nil: whose turn it is (`InjectionCast`).
@@ -59,6 +60,18 @@ public struct Injection: Sendable, Hashable {
     /// Draws whatever is free in the fault: the same seed, the same accounts, amounts and forgeries.
     public let seed: UInt64
     public var custom: FaultDefinition?
+    /// Chosen by the client, and the same at every node. Zero if it has not chosen one.
+    public var id: UInt64 = 0
+    /// The validators that do not get the injection, because they are stopped, paused or cut off.
+    public var absent: [Address] = []
+    /// How many more heights it may pass if their committees cannot cause it.
+    public internal(set) var slack: Height = 0
+    /// Whether it occurs at every turn until it is cancelled.
+    public internal(set) var repeats: Bool = false
+
+    /// A validator of the largest council is the proposer about once in 100 heights.
+    static let slackMax: Height = 2_000
+    public static let clockSkewMax: Duration = .seconds(86_400)
 
     /// Later rounds are not worth waiting for: each takes twice as long as the one before.
     public static let roundMax: UInt64 = 4
@@ -79,7 +92,15 @@ public struct Injection: Sendable, Hashable {
 
     /// The same order at another height.
     public func moved(to height: Height) -> Injection {
-        Injection(fault: fault, level: level, height: height, round: round, actor: actor, seed: seed, custom: custom)
+        var moved: Injection = self
+        moved.height = height
+        return moved
+    }
+
+    /// - Parameter isFlexible: Whether its height is only the earliest one. A named proposer always waits for its turn.
+    public mutating func setTiming(isFlexible: Bool, repeats: Bool) {
+        let waitsForTurn: Bool = id != 0 && actor != nil && fault.isByProposer
+        (slack, self.repeats) = (repeats ? .max : isFlexible || waitsForTurn ? Self.slackMax : 0, repeats)
     }
 }
 
@@ -96,12 +117,18 @@ public struct InjectionReport: Sendable, Hashable {
         case missed(String)
     }
 
-    public let injection: Injection
+    public internal(set) var injection: Injection
     public internal(set) var status: Status = .waiting
     /// Whether this node has proposed the faulty block or run the rules of an injection that was missed. That can be proven against it.
     public internal(set) var hasProposed: Bool = false
     /// By the path of each message rule that names this node: how many messages it has matched.
     public internal(set) var matches: [String: Int] = [:]
+    // These are described in `InjectionRecord`.
+    var era: UInt64 = 0
+    var missCause: InjectionRecord.MissCause = .timing
+    var culprits: [Address]?
+    var blocks: [Hash32] = []
+    var isHarmless: Bool = false
 
     public init(_ injection: Injection, _ status: Status = .waiting) {
         self.injection = injection

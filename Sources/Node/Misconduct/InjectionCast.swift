@@ -27,6 +27,7 @@ public struct InjectionCast: Sendable, Hashable {
         case .validator: start = round + 1
         }
         let turns = (0..<UInt64(committee.count)).map { committee.proposer(height: height, round: start + $0).address }
+            .filter { !injection.absent.contains($0) }
         let isForeign = injection.actor.map { !turns.contains($0) } ?? false
         guard !isForeign, let first = injection.actor ?? turns.first else { return nil }
         // Where the one who is named is not the one whose turn it is, the others still follow in rotation.
@@ -35,7 +36,9 @@ public struct InjectionCast: Sendable, Hashable {
                 && injection.custom?.signers.contains { $0.selects("", member, for: injection, in: committee) } == true
         }
         let order = [first] + chosen + turns.filter { $0 != first && !chosen.contains($0) }
-        guard var count = Self.liarCount(injection, in: committee) else { return nil }
+        guard var count = Self.liarCount(injection, in: committee, present: turns.count), count <= turns.count else {
+            return nil
+        }
         if injection.level == .sealed { count = max(count, chosen.count + 1) }
         liars = Array(order.prefix(count))
         let honest = Array(order.dropFirst(count))
@@ -48,7 +51,7 @@ public struct InjectionCast: Sendable, Hashable {
     }
 
     /// nil where no number of them will do.
-    private static func liarCount(_ injection: Injection, in committee: Committee) -> Int? {
+    private static func liarCount(_ injection: Injection, in committee: Committee, present: Int) -> Int? {
         switch injection.level {
         case .sealed: return committee.quorum
         // Message rules name their nodes.
@@ -57,7 +60,7 @@ public struct InjectionCast: Sendable, Hashable {
         case .fork:
             // Each half must make up a quorum together with the liars, who are fewer than one.
             return (committee.faultTolerance + 1..<max(committee.quorum, committee.faultTolerance + 1)).first {
-                $0 + (committee.count - $0) / 2 >= committee.quorum
+                $0 + (present - $0) / 2 >= committee.quorum
             }
         }
     }

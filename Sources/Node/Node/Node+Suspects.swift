@@ -1,5 +1,5 @@
 import Chain
-import Consensus
+package import Consensus
 import FaultProofs
 import Primitives
 import Ranger
@@ -42,12 +42,14 @@ extension Node {
                 verifyOwn(proof)
             }
             let isSealed: Bool = vote.height <= tail.height && ranger.seals[vote.height]?.hash == vote.block
-            emit(
-                .examine(
-                    ExaminationRequest(
-                        proposal: proposal, council: councils.council(at: vote.height),
-                        isKnown: isSealed || buffer.executedBlock(vote.block) != nil, eras: eras)))
+            emit(.examine(examination(of: proposal, isKnown: isSealed || buffer.executedBlock(vote.block) != nil)))
         }
+    }
+
+    /// - Parameter isKnown: Whether this node has validated a block with that hash.
+    package func examination(of proposal: Proposal, isKnown: Bool) -> ExaminationRequest {
+        ExaminationRequest(
+            proposal: proposal, council: councils.council(at: proposal.vote.vote.height), isKnown: isKnown, eras: eras)
     }
 
     mutating func examined(_ proposal: Proposal, _ result: ExaminationResult) {

@@ -27,7 +27,7 @@ extension Arguments {
         }
     }
 
-    fileprivate func timeout(_ index: Int) throws(RPCError) -> Duration {
+    func timeout(_ index: Int) throws(RPCError) -> Duration {
         guard let value = self[index] else { return NetworkOperation.timeout }
         guard let count = JSONTree(value).unsigned, count > 0 else {
             throw .invalidArgument(index, "expected a positive number of milliseconds")
@@ -37,7 +37,7 @@ extension Arguments {
 }
 
 extension Coordinator {
-    var methods: [RPCMethod] { [.position { await self.report(on: $0) }, waitMethod, changeMethod] }
+    var methods: [RPCMethod] { [.position { await self.report(on: $0) }, waitMethod, changeMethod, explainMethod] }
 
     private func report(on request: PositionRequest) async -> PositionReport {
         var own: PositionReport = await host.report(on: request)

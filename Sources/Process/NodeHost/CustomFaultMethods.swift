@@ -4,6 +4,8 @@ import ChainRPC
 import Configuration
 import Coordination
 import EthRPC
+import IncidentClient
+import Incidents
 import JSON
 import Misconduct
 import Node
@@ -70,39 +72,29 @@ extension Coordinator {
             throw .server("expected the next block, \(next), by its own proposer")
         }
         var words: [String] = [
-            "inject", request.fault, "--height", "\(next)", "--seed", "\(request.seed)", "--round",
+            "inject", request.fault, "--json", "--height", "\(next)", "--seed", "\(request.seed)", "--round",
             "\(request.round ?? 0)",
         ]
         words +=
             (request.level.map { ["--level", $0.rawValue] } ?? []) + request.edits.flatMap { ["--set", "\($0)=\($1)"] }
         let outcome: NetworkOutcome = try await network.run(words).orRPCError()
         guard outcome.exitCode == 0 else { throw .server(outcome.text) }
+        guard let id = (try? JSONTree(parsing: Bytes(outcome.text.utf8), file: "inject"))?["id"]?.unsigned else {
+            throw .server("cannot tell whether the fault is scheduled: \(outcome.text)")
+        }
         if waits { _ = try await host.submit([.mine(step: nil, run: 0)]).orRPCError() }
-        try await awaitInjection(at: next, in: network)
+        try await awaitInjection(id, at: next)
         return preview
     }
 
-    private func awaitInjection(at height: Height, in network: any LaunchedNetwork) async throws(RPCError) {
+    private func awaitInjection(_ id: UInt64, at height: Height) async throws(RPCError) {
         let poll: Poll = Poll(every: .milliseconds(20), atMost: NetworkOperation.timeout)
         repeat {
-            var parts: [JSONTree] = []
-            for node in await network.running(besides: .zero) {
-                do {
-                    parts +=
-                        try await node.call(.injections).items?.filter { $0["height"]?.unsigned == height }.suffix(1)
-                        ?? []
-                } catch {
-                    throw .server("cannot tell whether the block was sent: \(error.readableDescription)")
-                }
-            }
-            if let reason = parts.compactMap({ $0["reason"]?.text }).first {
-                throw .server("the fault did not occur: \(reason)")
-            }
-            if parts.contains(where: { $0["status"] == "applied" }),
-                !parts.contains(where: { $0["status"] == "waiting" })
-            {
-                return
-            }
+            let summary: InjectionSummary? = try await inquire { try await $0.injection(id, from: height) }
+            if let reason = summary?.reason { throw .server("the fault did not occur: \(reason)") }
+            guard let outcome = summary?.outcome, outcome.hasOccurred, !outcome.isAwaitingReports else { continue }
+            guard let rule = outcome.unmatchedRules.first else { return }
+            throw .server("the fault did not occur: the rule \(rule.path) never matched")
         } while await poll.next()
         throw .server("the fault is scheduled, but has not occurred within \(NetworkOperation.timeout.text)")
     }

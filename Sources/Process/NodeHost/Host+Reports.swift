@@ -73,6 +73,11 @@ extension Host {
 
     func verdictReport(at height: Height) -> VerdictReport {
         switch node.verdict(of: height) {
+        case .valid where firstInvalidHeight ?? .max <= height:
+            VerdictReport(
+                height: height, outcome: firstInvalidHeight == height ? .invalid : .unknown,
+                explanation:
+                    "this node has colluded in sealing block \(firstInvalidHeight ?? height), which is proven invalid")
         case .valid:
             VerdictReport(height: height, outcome: .valid, explanation: "this node executed and verified the block")
         case .invalid(let fault):

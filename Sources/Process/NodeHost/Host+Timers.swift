@@ -38,7 +38,7 @@ extension Host {
         while let (timer, due) = timers.deadlines.first, due <= now {
             timers.deadlines.removeFirst()
             // People set clocks while nodes run, and virtual machines wake up in another hour.
-            if timer == .maintenance { handle(.clockSet(WallClock.milliseconds)) }
+            if timer == .maintenance { readClock() }
             handle(.timer(timer))
         }
         timers.alarm = nil

@@ -34,6 +34,10 @@ actor Host {
     let overrideJournal: OverrideJournal?
     /// Signals every event that the node has handled. `RPCLimits.requestsWaitingMax` limits those who wait.
     nonisolated let changes: ChangeSignal = ChangeSignal()
+    /// Signals new proposals, rounds, blocks, proofs and injection records, but not each vote or transaction.
+    nonisolated let consensusEvents: ChangeSignal = ChangeSignal()
+    var injections: InjectionJournal
+    var clockSkew: Duration = .zero
     /// The peers from which injected faults separate this node.
     var cutLinks: [Address] = []
     var hasLinkFaults: Bool = false
@@ -82,9 +86,9 @@ actor Host {
         loop: any EventLoop, node: Node<P256>, key: NodeKey, sponsor: AccountKey?, ledger: LedgerWorker,
         votes: VoteLogWorker?,
         journal: JournalWorker?, overrideJournal: OverrideJournal?, crew: Crew, patience: DiskPatiences, board: Board,
-        replayFile: ReplayFile, log: Logger
+        replayFile: ReplayFile, injections: InjectionJournal, log: Logger
     ) {
-        self.replayFile = replayFile
+        (self.replayFile, self.injections) = (replayFile, injections)
         self.loop = loop
         byzantine = ByzantineNode(node, sponsor: sponsor) { key.signed($0, on: board.chain) }
         self.key = key
@@ -132,19 +136,22 @@ actor Host {
         while next < events.count {
             let actions = byzantine.handle(events[next], at: uptime)
             next += 1
-            for action in actions { perform(action) }
+            perform(actions)
         }
         events.removeAll(keepingCapacity: events.count < 1_024)
         answerPositionRequests()
         changes.notify()
     }
 
-    /// Takes an order to misbehave.
-    func obey(_ injection: Injection) {
-        for action in byzantine.inject(injection, at: uptime) { perform(action) }
+    /// Takes orders to misbehave.
+    func obey(_ injections: [Injection]) { perform(injections.flatMap { byzantine.inject($0, at: uptime) }) }
+
+    func declineAsLate(_ injection: Injection) {
+        byzantine.declineAsLate(injection)
+        storeInjections()
     }
 
-    func declineAsLate(_ injection: Injection) { byzantine.declineAsLate(injection) }
+    func recall(lastIncluded: SentTransaction?) { byzantine.lastIncluded = byzantine.lastIncluded ?? lastIncluded }
 
     func hold(_ drill: DrillOrder) {
         if byzantine.circulated?.number != drill.height { byzantine.hold(drill) }
@@ -152,13 +159,15 @@ actor Host {
 
     /// Forgets every order to misbehave that has not begun.
     func withdrawOrders() {
-        for action in byzantine.callOff(at: uptime) { perform(action) }
+        perform(byzantine.callOff(at: uptime))
     }
 
-    /// Forgets every order to misbehave, and what has come of those before.
+    /// Forgets every order to misbehave. Their records stay.
     func forgetMisconduct() {
-        let (key, board) = (key, board)
+        let (key, board, records) = (key, board, byzantine.injectionRecords)
         byzantine = ByzantineNode(node, sponsor: byzantine.sponsor) { key.signed($0, on: board.chain) }
+        injections.retire(records, because: "the chain was rolled back")
+        if !records.isEmpty { storeInjections() }
     }
 
     nonisolated var publicKey: NodePublicKey { key.publicKey }
@@ -169,6 +178,11 @@ actor Host {
     }
 
     // MARK: Actions
+
+    private func perform(_ actions: [Action]) {
+        if byzantine.injectionRevision != injections.revision { storeInjections() }
+        for action in actions { perform(action) }
+    }
 
     private func perform(_ action: Action) {
         switch action {
@@ -195,7 +209,9 @@ actor Host {
         case .examine(let request): ledger.examine(request) { self.post(.examined(request.proposal, $0)) }
         case .prove(let request): prove(request)
         case .archive(let votes): ledger.archive(votes) { self.post(.storageFailed($0)) }
-        case .heard(let votes): board.events.publish(.votes(votes))
+        case .heard(let votes):
+            board.events.publish(.votes(votes))
+            if votes.contains(where: { $0.vote.kind == .proposal }) { consensusEvents.notify() }
         case .record(let proof, let fault, let isOwn):
             record(proof, fault)
             claim(proof, showing: fault, isOwn: isOwn)
@@ -206,6 +222,7 @@ actor Host {
             log.write(note)
             board.add(note)
             announce(note)
+            consensusEvents.notify()
             if case .stopped = note, let recovery { Task { await recovery.recover() } }
         }
     }

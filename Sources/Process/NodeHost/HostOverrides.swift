@@ -34,7 +34,9 @@ struct HostOverrides: OverrideService {
 
     func nextFaultHeight() async -> Height? {
         let head: Height = service.board.head
-        return await host.injectionReports().map(\.injection.height).filter { $0 > head }.min()
+        // A repeating fault would leave no two blocks to skip at once.
+        return await host.injectionReports().map(\.injection).filter { !$0.repeats && $0.height > head }.map(\.height)
+            .min()
     }
 
     func clock() async -> PendingClock {

@@ -1,7 +1,8 @@
+import Calls
 import Chain
-import Configuration
 import Coordination
 import EthRPC
+import EthereumChain
 import Logging
 import Misconduct
 import Network
@@ -11,7 +12,11 @@ import Primitives
 /// Faults on purpose, as JSON-RPC asks for them.
 struct HostTestnet: TestnetService {
     let host: Host
-    let file: InjectionFile
+    /// Nil if only links are set.
+    var chain: StoredChain?
+
+    /// How many blocks are searched for a transaction to replay.
+    private static let replaySearchMax: Int = 10_000
 
     func faultCatalogue() async -> [FaultDescription] {
         Injection.Fault.builtIn.map { fault in
@@ -23,9 +28,28 @@ struct HostTestnet: TestnetService {
     }
 
     func inject(_ request: FaultRequest, onlyChecking: Bool) async -> Result<FaultRequest, FaultRefusal> {
-        do { return await host.inject(try Injection(request), onlyChecking: onlyChecking, savingTo: file) } catch {
-            return .failure(error)
+        let injection: Injection
+        do { injection = try Injection(request) } catch { return .failure(error) }
+        if injection.definition?.replaysTransaction == true, await host.byzantine.lastIncluded == nil {
+            do { await host.recall(lastIncluded: try latestTransaction()) } catch {
+                return .failure(FaultRefusal("cannot find a transaction to replay: \(error)"))
+            }
         }
+        return await host.inject(injection, onlyChecking: onlyChecking)
+    }
+
+    /// A node forgets it at a restart or a rollback.
+    private func latestTransaction() throws(ChainReadError) -> SentTransaction? {
+        guard let chain else { return nil }
+        var height: Height = chain.headHeight
+        for _ in 0..<Self.replaySearchMax where height > 0 {
+            guard let block = try chain.block(at: height) else { return nil }
+            if let transaction = block.transactions.last, let sender = try chain.senders(of: block).last {
+                return SentTransaction(transaction, from: sender)
+            }
+            height = max(1, try chain.emptyRun(at: height)?.lowerBound ?? height) - 1
+        }
+        return nil
     }
 
     func injections() async -> [FaultStatus] {
@@ -44,7 +68,7 @@ struct HostTestnet: TestnetService {
         }
     }
 
-    func callOff() async -> Int { await host.callOff(savingTo: file) }
+    func callOff() async -> Int { await host.callOff() }
 
     func holdDrill() async -> FaultRefusal? { await host.planDrill().map { FaultRefusal($0) } }
 
@@ -74,9 +98,14 @@ extension Injection {
         do { custom = fault == .custom ? try FaultDefinition(settings) : nil } catch {
             throw FaultRefusal("invalid fault: \(error)")
         }
+        if let path = custom?.namedAccounts.keys.min() {
+            throw FaultRefusal("invalid fault: \(path): expected an address; only commands and scenarios take a name")
+        }
         self.init(
             fault: fault, level: request.level.map(Level.init) ?? custom?.level ?? fault.levels[0],
             height: request.height, round: request.round, actor: request.actor, seed: request.seed, custom: custom)
+        (id, absent) = (request.id, request.absent)
+        setTiming(isFlexible: request.isFlexible, repeats: request.repeats)
     }
 }
 
@@ -124,47 +153,4 @@ extension Host {
             \.key)
         return network?.setLinks(rules, seed: seed) ?? 0
     }
-
-    /// Arms the injection at its effective height, or says why it cannot take effect.
-    func inject(
-        _ injection: Injection, onlyChecking: Bool, savingTo file: InjectionFile
-    ) -> Result<FaultRequest, FaultRefusal> {
-        let effective = injection.moved(to: byzantine.effectiveHeight(of: injection))
-        if let reason = byzantine.refusal(of: effective) { return .failure(FaultRefusal(reason)) }
-        var response: FaultRequest = FaultRequest(effective)
-        response.initiator = byzantine.initiator(of: effective)
-        response.isTooLate = byzantine.isTooLateToInitiate(effective)
-        guard !onlyChecking else { return .success(response) }
-        guard !response.isTooLate else {
-            declineAsLate(effective)
-            return .success(response)
-        }
-        if effective.isDurable {
-            do throws(ConfigurationError) {
-                try file.write(byzantine.durableInjections + [effective], era: node.eras.identity.genesis)
-            } catch {
-                return .failure(FaultRefusal("cannot store the injection: \(error)"))
-            }
-        }
-        obey(effective)
-        return .success(response)
-    }
-
-    /// - Returns: How many orders were withdrawn.
-    func callOff(savingTo file: InjectionFile) -> Int {
-        let isWaiting = { (report: InjectionReport) in report.status == .waiting }
-        let before = byzantine.injectionReports.count(where: isWaiting)
-        let stored = byzantine.durableInjections
-        withdrawOrders()
-        if byzantine.durableInjections != stored {
-            do throws(ConfigurationError) {
-                try file.write(byzantine.durableInjections, era: node.eras.identity.genesis)
-            } catch {
-                log.error("a canceled injection may take effect after a restart: \(error)")
-            }
-        }
-        return before - byzantine.injectionReports.count(where: isWaiting)
-    }
-
-    func injectionReports() -> [InjectionReport] { byzantine.injectionReports }
 }

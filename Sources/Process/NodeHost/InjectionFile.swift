@@ -13,14 +13,14 @@ struct InjectionFile: Sendable {
         try SettingsFile.write(Content(era: era, injections: injections).rlp, to: path)
     }
 
-    /// Those of `era` whose height is not sealed yet.
+    /// Those of `era` that can still occur.
     func pending(in era: Hash32, above head: Height) throws -> [Injection] {
         guard FileManager.default.fileExists(atPath: path) else { return [] }
         guard let content = try? Content(rlp: SettingsFile.read(path)) else {
             throw ConfigurationError.inaccessible(file: path, reason: "it is damaged or unreadable. Delete it to start")
         }
         guard content.era == era else { return [] }
-        return content.injections.filter { $0.height > head }
+        return content.injections.filter { $0.height > head || $0.slack > 0 }
     }
 }
 

@@ -105,7 +105,7 @@ package struct RunningNode: Sendable {
         // The host holds these back until it has started.
         if !replay.isEmpty { await process.host.handle(.replay(replay)) }
         if let pending = disk.overrides?.pending, !pending.isEmpty { await process.host.handle(.overridden(pending)) }
-        for injection in injections where settings.allowFaultInjection { await process.host.obey(injection) }
+        if settings.allowFaultInjection { await process.host.resume(injections) }
         do {
             try await process.begin(
                 settings, chain, key, recalling: disk.recalled, disk.memory.proofs, board, rpcReaders, setup,
@@ -148,7 +148,8 @@ package struct RunningNode: Sendable {
             votes: votes,
             journal: journal(of: disk, on: journalLoop, log),
             overrideJournal: overrideJournal(of: disk, on: journalLoop, log), crew: crew, patience: disk.patience,
-            board: board, replayFile: ReplayFile(in: settings.dataDirectory), log: log)
+            board: board, replayFile: ReplayFile(in: settings.dataDirectory),
+            injections: InjectionJournal(in: settings.dataDirectory), log: log)
         let events = HostNetwork(host: host)
         var configuration = NetworkConfiguration(
             key: key, genesisHash: chain.genesis.hash, listen: settings.listen)
@@ -174,7 +175,7 @@ package struct RunningNode: Sendable {
         }
         await host.start(on: network)
         if settings.allowFaultInjection, let orders = neighbours?.linkOrders, !orders.isEmpty {
-            _ = try await HostTestnet(host: host, file: InjectionFile(in: settings.dataDirectory)).setLinks(
+            _ = try await HostTestnet(host: host).setLinks(
                 orders, seed: 0
             ).get()
         }
@@ -284,7 +285,9 @@ package struct RunningNode: Sendable {
         configuration.identity = NodeIdentity(
             address: key.publicKey.address, protocolVersion: ChainProtocol.version)
         configuration.featureMethods = extensions.compactMap(\.methods) + [{ _ in coordinator.methods }]
-        if settings.allowFaultInjection { configuration.featureMethods.append(coordinator.customFaultMethods) }
+        if settings.allowFaultInjection {
+            configuration.featureMethods.append { coordinator.customFaultMethods($0) + coordinator.injectionMethods }
+        }
         if let console {
             configuration.featureMethods.append { _ in [console.history.method] }
             configuration.callObserver = { console.show($0, gas: $1) }
@@ -299,10 +302,8 @@ package struct RunningNode: Sendable {
             configuration.rewardKey = { wallet.key(of: $0, among: DevelopmentWallet.rewardAccounts) }
             configuration.serviceKey = { wallet.key(of: $0, among: DevelopmentWallet.serviceAccounts) }
         }
-        let testnet: HostTestnet? =
-            settings.allowFaultInjection
-            ? HostTestnet(host: host, file: InjectionFile(in: settings.dataDirectory)) : nil
         let stored: StoredChain = StoredChain(chain: chain, readers: readers, board: board) { board.head }
+        let testnet: HostTestnet? = settings.allowFaultInjection ? HostTestnet(host: host, chain: stored) : nil
         suspended?.resume(configuration, chain: stored, node: service, events: board.events, testnet: testnet)
         if let suspended { return suspended }
         return try await RPCServer.start(

@@ -1,6 +1,8 @@
 import ArgumentParser
 import Configuration
 import FaultProofs
+import IncidentClient
+import Incidents
 import JSON
 import Lab
 import LabRunner
@@ -51,11 +53,17 @@ struct InjectCommand: AsyncParsableCommand {
             "With --wait: which honest nodes must detect the fault (default: any, which includes validators).",
             valueName: "nodes"))
     var require: RequirementArgument?
+    @Flag(name: .customLong("repeat"), help: "Repeat the fault at every turn until it is cancelled.")
+    var repeats: Bool = false
+    @Flag(help: "Show what has come of each injection, the unresolved ones first.")
+    var status: Bool = false
     @Flag(help: "Print the result as JSON.")
     var json = false
     @Flag(help: "List the faults that can be injected.")
     var list = false
-    @Flag(name: [.customLong("cancel"), .long], help: "Cancel all injected faults that have not started yet.")
+    @Flag(
+        name: [.customLong("cancel"), .long],
+        help: "Cancel all injected faults that have not started yet, and correct skewed clocks.")
     var callOff = false
     @OptionGroup var edits: FaultFileOptions
 
@@ -76,14 +84,15 @@ struct InjectCommand: AsyncParsableCommand {
         guard [dryRun, printsFile, wait != nil].count(where: \.self) <= (name == nil && wait == nil ? 0 : 1) else {
             throw ValidationError("expected a fault with at most one of --dry-run, --print and --wait")
         }
-        guard [name != nil, list, callOff].count(where: { $0 }) == 1 else {
-            throw ValidationError("expected exactly one of a fault name, --list and --cancel")
+        guard [name != nil, list, status, callOff].count(where: { $0 }) == 1 else {
+            throw ValidationError("expected exactly one of a fault name, --list, --status and --cancel")
         }
         guard wait.map({ $0.duration > .zero }) ?? true else {
             throw ValidationError("--wait: expected more than 0")
         }
 
         guard require == nil || wait != nil else { throw ValidationError("--require needs --wait") }
+        guard name != nil || !repeats else { throw ValidationError("--repeat requires a fault name") }
         guard name != nil || wait == nil else { throw ValidationError("--wait requires a fault name") }
     }
 
@@ -103,9 +112,9 @@ struct InjectCommand: AsyncParsableCommand {
             say("\nFault files, which --print shows:")
             for file in FaultFile.shipped { say("  \(file.name): \(try FaultFile(file).settings["summary"] ?? "")") }
         } else if callOff {
-            let count = try await FaultLab(try options.network()).callOff()
-            guard !json else { return sayJSON(["cancelled": .count(count)]) }
-            say(count == 0 ? "no pending fault to cancel" : "cancelled \(count.counted("fault"))")
+            try await cancel()
+        } else if status {
+            try await showStatus()
         } else if let name {
             if printsFile {
                 _ = try known(name)
@@ -119,6 +128,38 @@ struct InjectCommand: AsyncParsableCommand {
         }
     }
 
+    private func showStatus() async throws {
+        let injections: [InjectionSummary] = try await FaultLab(options.network()).inquiry().injections()
+        guard !json else { return sayJSON(.array(injections.map(\.json))) }
+        guard !injections.isEmpty else { return say("No running node knows of an injection.") }
+        var table: Table = Table("FAULT", "LEVEL", "BLOCK", "CULPRITS", "RESULT")
+        for summary in injections {
+            let injection: InjectionRecord = summary.outcome.injection
+            let culprits: String = summary.culprits.isEmpty ? "-" : summary.culprits.joined(separator: ", ")
+            table.add(injection.fault, injection.level, "\(injection.height)", culprits, summary.text)
+        }
+        for line in table.lines { say(line) }
+    }
+
+    private func cancel() async throws {
+        let network: LocalNetwork = try options.network()
+        let count: UInt64 = try await FaultLab(network).callOff()
+        let underWay: [InjectionSummary] = try await FaultLab(network).inquiry().injections().filter(\.outcome.isArmed)
+        let absent: [String] = network.record.council.filter { !network.isRunning($0) }.map(\.name)
+        guard !json else {
+            return sayJSON([
+                "cancelled": .count(count), "underWay": .array(underWay.map(\.json)), "absent": .texts(absent),
+            ])
+        }
+        say(count == 0 ? "no pending fault to cancel" : "cancelled \(count.counted("fault"))")
+        for summary in underWay {
+            say("a turn of \(summary.outcome.injection.fault) has already begun, and may still occur")
+        }
+        if count > 0, !absent.isEmpty {
+            say("not running, so not told: \(absent.joined(separator: ", ")); cancel again after their return")
+        }
+    }
+
     // MARK: Without an answer
 
     private func order(_ name: String) async throws {
@@ -128,10 +169,11 @@ struct InjectCommand: AsyncParsableCommand {
         guard !json else {
             return sayJSON([
                 "fault": .string(name), "level": .string(scheduled.level), "height": .count(scheduled.height),
-                "round": .count(scheduled.round),
+                "round": .count(scheduled.round), "id": .count(scheduled.id),
             ])
         }
         say(Self.announcement(fault, order.custom, scheduled))
+        if repeats { say("it repeats at every turn until \(network.command("inject --cancel"))") }
         if isIdle, !scheduled.isAtOnce { say("this chain reaches that block only with transactions or evm_mine") }
         let proof =
             fault.isProvable
@@ -143,7 +185,9 @@ struct InjectCommand: AsyncParsableCommand {
     private static func announcement(
         _ fault: Injection.Fault, _ custom: FaultDefinition?, _ scheduled: FaultLab.Scheduled
     ) -> String {
-        let place = scheduled.isAtOnce ? "now" : "at block \(scheduled.height), round \(scheduled.round)"
+        let place =
+            scheduled.isAtOnce
+            ? "now" : "at block \(scheduled.height)\(scheduled.mayMove ? " or later" : ""), round \(scheduled.round)"
         return WatchFrame.cut("\(custom?.name ?? fault.rawValue) \(place): \(custom?.summary ?? fault.summary)", .max)
     }
 
@@ -167,7 +211,7 @@ struct InjectCommand: AsyncParsableCommand {
         var order: FaultOrder = FaultOrder(
             fault: fault.rawValue, level: custom?.level.rawValue ?? levelCode, node: node,
             height: height?.wish ?? custom?.height.flatMap(HeightWish.init) ?? .ahead(2), round: round, seed: seed)
-        order.custom = custom
+        (order.custom, order.repeats) = (custom, repeats)
         return order
     }
 

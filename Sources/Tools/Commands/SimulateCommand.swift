@@ -223,10 +223,14 @@ struct SimulateCommand: ResultCommand {
         events.forEach { say($0) }
         for finding in assessment.findings { say(finding.summary) }
         for proof in assessment.proofs { say("proof \(proof.kind) \(proof.rule), \(proof.byteCount.counted("byte"))") }
-        assessment.reasons.forEach { say($0) }
+        (assessment.reasons + assessment.explanation).forEach { say($0) }
         say("\(assessment.scenario.name): \(assessment.isGreen ? "green" : "red")")
         return try verdict(
-            assessment.isGreen, ["scenario": .string(scenario.name), "reasons": .texts(assessment.reasons)])
+            assessment.isGreen,
+            [
+                "scenario": .string(scenario.name), "reasons": .texts(assessment.reasons),
+                "convicted": .texts(assessment.convicted), "explanation": .texts(assessment.explanation),
+            ])
     }
 
     func scenario(_ seed: Seed, _ fault: FaultDefinition? = nil) -> SimulatedScenario {

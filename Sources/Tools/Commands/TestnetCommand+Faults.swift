@@ -20,7 +20,7 @@ struct FaultShowCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "show", abstract: "Explain a fault: what happened, how it is proven, and what to do.")
 
-    @Argument(help: "The fault id or a prefix of it (default: the most severe fault).")
+    @Argument(help: "The fault id or a prefix of it (default: the fault that halts the chain, or else the latest).")
     var id: String?
     @Flag(help: "Print the ranger's JSON response unchanged.")
     var json = false

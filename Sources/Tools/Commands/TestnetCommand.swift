@@ -27,7 +27,8 @@ struct TestnetCommand: AsyncParsableCommand {
         ] + Feature.commands(in: "Node")
     static let forFaults: [any ParsableCommand.Type] =
         [
-            InjectCommand.self, FaultsCommand.self, RecoverCommand.self, PartitionCommand.self, DelayCommand.self,
+            InjectCommand.self, FaultsCommand.self, ExplainCommand.self, RecoverCommand.self, PartitionCommand.self,
+            DelayCommand.self, SkewCommand.self,
             HealCommand.self,
         ] + Feature.commands(in: "Fault")
     static let forTheLab: [any ParsableCommand.Type] =

@@ -1,3 +1,4 @@
+import Incidents
 import Primitives
 
 /// What came of `scenario`, from all that was seen of it.
@@ -32,6 +33,9 @@ public func assess(_ scenario: Scenario, _ observations: Observations, observers
     }
     let wrongAccusations = comparison.accusationsOfTheHonest + comparison.unprovenFlags
     reasons += wrongAccusations + comparison.unexpectedForks + comparison.silentOracles
+    for act in observations.acts where !reasons.isEmpty && observations.outcome(of: act)?.isHarmless == true {
+        reasons.append("the edited block \(act.height ?? 0) is valid, so there was nothing to detect")
+    }
     let shown = comparison.proofs(of: findings)
     return Assessment(
         scenario: scenario, reasons: reasons, wrongAccusations: wrongAccusations, findings: findings,
@@ -73,7 +77,7 @@ struct Comparison {
     var accusationsOfTheHonest: [String] {
         var reasons: [String] = []
         for flag in seen.flags {
-            for guilty in flag.guilty where !isCulprit(guilty, at: flag.height) {
+            for guilty in flag.guilty where !isCulprit(guilty, of: flag) {
                 let name = seen.name(of: guilty) ?? "\(guilty)"
                 reasons.append("\(flag.node) accuses \(name), which is honest: \(flag.kind) \(flag.rule)")
             }
@@ -81,30 +85,21 @@ struct Comparison {
                 reasons.append("\(flag.node) reports a fault with no guilty validator: \(flag.kind) \(flag.rule)")
             }
         }
-        return unique(reasons)
+        return reasons.distinct
     }
 
-    private func isCulprit(_ address: Address, at height: Height) -> Bool {
-        guard let name = seen.name(of: address) else { return false }
-        return culprits.contains(name)
-            || seen.parts.contains { $0.node == name && $0.height == height && $0.hasProposed }
-            || othersParts.contains { $0.node == name && $0.height == height && $0.outcome == .applied }
-    }
-
-    /// What nodes did because somebody else has ordered it, in a network that is not this run's alone.
-    private var othersParts: [Observations.Part] {
-        seen.parts.filter { part in !seen.acts.contains { $0.isMeant(by: part) } }
+    private func isCulprit(_ address: Address, of flag: Observations.Flag) -> Bool {
+        seen.name(of: address).map(culprits.contains) == true || seen.admits(flag, address)
     }
 
     /// Flags whose proof the runner could not check, or which shows nothing.
     var unprovenFlags: [String] {
-        unique(
-            seen.flags.compactMap { flag in
-                guard let proof = seen.proofs.first(where: { $0.id == flag.id }) else {
-                    return "the proof of \(flag.kind) \(flag.rule) was not checked"
-                }
-                return proof.refusal.map { "the proof of \(flag.kind) \(flag.rule) is invalid: \($0)" }
-            })
+        seen.flags.compactMap { flag in
+            guard let proof = seen.proofs.first(where: { $0.id == flag.id }) else {
+                return "the proof of \(flag.kind) \(flag.rule) was not checked"
+            }
+            return proof.refusal.map { "the proof of \(flag.kind) \(flag.rule) is invalid: \($0)" }
+        }.distinct
     }
 
     var unexpectedForks: [String] {
@@ -154,7 +149,7 @@ struct Comparison {
     // MARK: What was shown
 
     func proofs(of findings: [Finding]) -> (proofs: [Assessment.ShownProof], convicted: [String]) {
-        let ids = unique(findings.flatMap(\.flags))
+        let ids = findings.flatMap(\.flags).distinct
         var (proofs, convicted) = ([Assessment.ShownProof](), [String]())
         for id in ids {
             guard let flag = seen.flags.first(where: { $0.id == id }),
@@ -166,11 +161,6 @@ struct Comparison {
                     verifying: proof.verifying))
             convicted += flag.guilty.map { seen.name(of: $0) ?? "\($0)" }
         }
-        return (proofs.sorted { $0.byteCount < $1.byteCount }, unique(convicted).sorted())
-    }
-
-    func unique<Value: Hashable>(_ values: [Value]) -> [Value] {
-        var known: Set<Value> = []
-        return values.filter { known.insert($0).inserted }
+        return (proofs.sorted { $0.byteCount < $1.byteCount }, convicted.distinct.sorted())
     }
 }

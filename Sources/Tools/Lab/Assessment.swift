@@ -14,7 +14,18 @@ public struct Assessment: Sendable, Hashable {
     /// By name, those whom the proofs convict.
     public let convicted: [String]
 
+    /// Set by the runner of a red scenario: what happened at the height in question.
+    public var explanation: [String] = []
+
     public var isGreen: Bool { reasons.isEmpty }
+
+    /// The height of the first injection that did not occur or whose step failed. Nil if the cause lies elsewhere.
+    public func heightInQuestion(_ seen: Observations) -> Height? {
+        seen.acts.first { act in
+            act.effect != nil && seen.era(atStep: act.step) == seen.rollbacks.count
+                && (!act.isConfirmed || findings.contains { $0.step == act.step && $0.outcome != .met })
+        }?.height
+    }
 
     /// A proof that met an expectation.
     public struct ShownProof: Sendable, Hashable {

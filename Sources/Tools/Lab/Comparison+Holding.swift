@@ -1,3 +1,4 @@
+import Incidents
 import Primitives
 
 // What must hold for as long as the span, and flags.
@@ -96,7 +97,7 @@ extension Comparison {
             used += flags
             return sight
         }
-        answer.flags = unique(used)
+        answer.flags = used.distinct
         // Keeping a proof from an earlier step is not a detection, and has no detection time.
         answer.detections.removeAll { detection in
             seen.flags.contains {
@@ -111,12 +112,15 @@ extension Comparison {
         of flagging: Expectation.Flagging, _ act: Observations.Act, by name: String
     ) -> (Sight, [Hash32]) {
         let (fault, lifetime) = (fault(before: act), seen.lifetime(of: name, atStep: act.step))
+        // Several steps can inject into one height, and the last one can expect the proofs of all.
+        let outcomes: [InjectionOutcome] = seen.acts.filter { act.fault != nil && $0.height == act.height }.compactMap(
+            seen.outcome)
         let matching = seen.flags.filter {
             $0.node == name && flagging.kinds.contains($0.kind)
                 && (flagging.rules.isEmpty || flagging.rules.contains($0.rule))
                 && (act.isAtAnyHeight || $0.height == act.height ?? $0.height) && lifetime.contains($0.at)
                 && ($0.at >= act.at || ($0.at >= fault.at && $0.height == fault.height ?? $0.height))
-        }
+        }.filter { flag in outcomes.isEmpty || outcomes.contains { $0.covers(flag.summary) } }
         let wanted = flagging.kinds.joined(separator: " or ")
         guard let first = matching.first else { return (.notYet("\(name) flagged no \(wanted)"), []) }
         if let most = flagging.bytesMax {
@@ -133,9 +137,9 @@ extension Comparison {
             for flag in matching {
                 guilty += flag.guilty
                 ids.append(flag.id)
-                if unique(guilty).count >= count { return (.at(flag.at), ids) }
+                if guilty.distinct.count >= count { return (.at(flag.at), ids) }
             }
-            return (.notYet("\(name) convicts \(unique(guilty).count.counted("validator")), expected \(count)"), ids)
+            return (.notYet("\(name) convicts \(guilty.distinct.count.counted("validator")), expected \(count)"), ids)
         }
         // Whoever is accused wrongly is found by the oracle that is always on.
         if let right = matching.first(where: { isRight($0, flagging.guilty, fault) }) {
@@ -148,9 +152,9 @@ extension Comparison {
     private func isRight(
         _ flag: Observations.Flag, _ guilty: Expectation.Guilty, _ act: Observations.Act
     ) -> Bool {
-        let (found, culprits) = (unique(flag.guilty).sorted(), act.culprits.compactMap(seen.address))
+        let (found, culprits) = (flag.guilty.distinct.sorted(), act.culprits.compactMap(seen.address))
         return switch guilty {
-        case .culprits: found == unique(culprits).sorted() && !found.isEmpty
+        case .culprits: found == culprits.distinct.sorted() && !found.isEmpty
         case .proposer: culprits.first.map { found == [$0] } ?? false
         // Certificates of one block may hold different seals: it must be those of one that somebody has.
         case .sealers:

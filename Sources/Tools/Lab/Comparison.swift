@@ -14,7 +14,8 @@ extension Comparison {
             } else if let effect = act.effect {
                 answer = self.answer(expectation, at: index, act, from: effect)
             } else {
-                answer = Answer(.open("the step had no effect"))
+                answer = Answer(
+                    act.missed == nil ? .open("the step had no effect") : .failed("the fault did not occur"))
             }
         } else {
             answer = Answer(.open("the step was not executed"))

@@ -6,6 +6,10 @@ public enum Disruption: Sendable, Hashable {
     case nothing
     /// A fault inside nodes, by its name for `testnet_inject`.
     case inject(fault: String, level: Level, by: Culprit)
+    /// Sets a node's clock ahead, or behind if the duration is negative.
+    case skew(String, by: Duration)
+    /// Cancels the injections that have not begun, and corrects all clocks.
+    case cancel
 
     /// Ends processes at once, as a crash would.
     case kill([String])
@@ -73,6 +77,8 @@ public enum Disruption: Sendable, Hashable {
     public enum Kind: String, Sendable, Hashable, CaseIterable {
         case nothing
         case inject
+        case skew
+        case cancel
         case kill
         case start
         case pause
@@ -99,6 +105,8 @@ public enum Disruption: Sendable, Hashable {
         switch self {
         case .nothing: .nothing
         case .inject: .inject
+        case .skew: .skew
+        case .cancel: .cancel
         case .kill: .kill
         case .start: .start
         case .pause: .pause
@@ -130,11 +138,11 @@ public enum Disruption: Sendable, Hashable {
     /// Every node that the disruption names.
     public var names: [String] {
         switch self {
-        case .nothing, .heal, .inject(_, _, by: .proposer), .inject(_, _, by: .nextProposer),
+        case .nothing, .heal, .cancel, .inject(_, _, by: .proposer), .inject(_, _, by: .nextProposer),
             .inject(_, _, by: .first), .delay(.all, _, _), .lose(.all, _), .recover, .rewind, .snapshot, .send,
             .feature:
             []
-        case .inject(_, _, by: .node(let name)), .tearVoteLog(let name), .twin(of: let name),
+        case .inject(_, _, by: .node(let name)), .skew(let name, _), .tearVoteLog(let name), .twin(of: let name),
             .garbageFrames(to: let name, _), .oversizeFrame(to: let name, _, _), .flood(let name, _, _),
             .hugeRequest(to: let name, _, _, _), .delay(.of(let name), _, _), .lose(.of(let name), _):
             [name]
@@ -167,6 +175,9 @@ extension Disruption: CustomStringConvertible {
             "delay \(links) by \(delay.lab)" + (jitter > .zero ? " and up to \(jitter.lab) more" : "")
         case .lose(let links, let percent): "drop \(percent)% of messages on \(links)"
         case .heal: "heal"
+        case .skew(let node, let skew):
+            "set the clock of \(node) \(skew < .zero ? "\((.zero - skew).lab) behind" : "\(skew.lab) ahead")"
+        case .cancel: "cancel the injections"
         case .tearVoteLog(let node): "truncate the last record in the vote log of \(node)"
         case .twin(let node): "start a second process with the key of \(node)"
         case .garbageFrames(let node, let connections):

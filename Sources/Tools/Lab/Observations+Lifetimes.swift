@@ -63,14 +63,3 @@ extension Observations {
     /// How often steps have restarted `node` or rolled it back.
     public func startCount(of node: String) -> Int { starts.count { $0.node == node } }
 }
-
-extension Observations {
-    /// The message rules of an injection that have matched nothing, each with its node.
-    package func unmatchedRules(of act: Act) -> [String] {
-        Set(
-            parts.filter { act.isMeant(by: $0) }.flatMap { part in
-                part.matches.filter { $0.value == 0 }.map { "\($0.key) at \(part.node)" }
-            }
-        ).sorted()
-    }
-}

@@ -1,3 +1,4 @@
+public import Incidents
 public import Primitives
 
 /// What a runner saw, as plain data. Every time is counted from the moment at which the network was up.
@@ -25,6 +26,11 @@ public struct Observations: Sendable, Hashable {
         public var refusal: String?
         /// For faults inside nodes: which one.
         public var fault: String?
+        /// The id of that injection, and the height for which it was armed.
+        var injectionID: UInt64 = 0
+        var earliest: Height = 0
+        /// How the chain has advanced from that height on, while it was unknown where the fault would occur.
+        var sightings: [Sighting] = []
         /// For faults inside nodes: where it happens.
         public var height: Height?
         public var round: UInt64?
@@ -52,37 +58,6 @@ public struct Observations: Sendable, Hashable {
             (self.step, self.at, self.refusal, self.height) = (step, at, refusal, height)
             (self.round, self.culprits, self.effect) = (round, culprits, effect)
         }
-
-        /// Whether a node tells of this act, and not of another order for the same fault and height.
-        public func isMeant(by part: Part) -> Bool {
-            fault == part.fault && height == part.height && (actor == nil || actor == part.actor)
-        }
-    }
-
-    /// What a node says of a fault that it was ordered to commit, by this run or by somebody else.
-    public struct Part: Sendable, Hashable {
-        public enum Outcome: Sendable, Hashable {
-            /// It was not its part.
-            case bystander
-            case applied
-            /// It came to nothing, for this reason.
-            case missed(String)
-        }
-
-        public let node: String
-        public let fault: String
-        public let height: Height
-        /// Whom the order names; nil where it is whose turn it is.
-        public let actor: Address?
-        public let outcome: Outcome
-        /// Whether the node has proposed a faulty block that its quorum then failed to seal.
-        public var hasProposed: Bool = false
-        /// By the path of each of its message rules: how many messages that has matched.
-        public var matches: [String: UInt64] = [:]
-
-        public init(node: String, fault: String, height: Height, actor: Address? = nil, outcome: Outcome) {
-            (self.node, self.fault, self.height, self.actor, self.outcome) = (node, fault, height, actor, outcome)
-        }
     }
 
     /// A fault that a node holds.
@@ -95,6 +70,7 @@ public struct Observations: Sendable, Hashable {
         public let height: Height
         public let block: Hash32
         public let guilty: [Address]
+        public var era: UInt64 = 0
 
         /// Whether its proof holds two sealed blocks of one height.
         var showsFork: Bool { kind == "FORK" }
@@ -249,8 +225,8 @@ public struct Observations: Sendable, Hashable {
     }
 
     public let nodes: [Node]
-    public private(set) var acts: [Act] = []
-    public private(set) var parts: [Part] = []
+    public internal(set) var acts: [Act] = []
+    public internal(set) var records: [InjectionRecord] = []
     public private(set) var flags: [Flag] = []
     public private(set) var proofs: [Proof] = []
     public private(set) var blocks: [Block] = []
@@ -286,7 +262,7 @@ extension Observations {
         entries.contains(where: isSame)
     }
 
-    private mutating func add<Entry>(_ entry: Entry, to entries: WritableKeyPath<Self, [Entry]>) {
+    mutating func add<Entry>(_ entry: Entry, to entries: WritableKeyPath<Self, [Entry]>) {
         guard self[keyPath: entries].count < Self.entriesMax else {
             return trouble("more than \(Self.entriesMax.grouped) observations of one kind")
         }
@@ -300,6 +276,7 @@ extension Observations {
         } else {
             add(act, to: \.acts)
         }
+        followInjections()
     }
 
     /// Notes that `step` is about to start a new process for `node`, whose previous one has ended.
@@ -311,15 +288,6 @@ extension Observations {
     public mutating func tellRollback(to height: Height, byStep step: Int) {
         add(Rollback(step: step, height: height), to: \.rollbacks)
         for node in nodes { add(Start(node: node.name, step: step, at: now, isRollback: true), to: \.starts) }
-    }
-
-    public mutating func tell(_ part: Part) {
-        if !parts.contains(part) { add(part, to: \.parts) }
-    }
-
-    /// Forgets what nodes have said of an earlier order that was cancelled, and that `act` repeats.
-    package mutating func forgetCancelledParts(of act: Act) {
-        parts.removeAll { part in if case .missed = part.outcome { act.isMeant(by: part) } else { false } }
     }
 
     public mutating func tell(_ flag: Flag) {

@@ -2,8 +2,8 @@ public import Primitives
 
 /// One run of the lab: a network, what is done to it, and what must be seen.
 ///
-/// The same value runs on the simulator and on real processes. Nodes are `cn1`… and `rn1`…; cn1 is the council's
-/// first member, and so the proposer of height 1.
+/// The same value runs on the simulator and on real processes. Nodes are `cn1`… and `rn1`…; validators are numbered by
+/// address, so cn2 proposes height 1.
 public struct Scenario: Sendable, Hashable {
     /// Its own name, which is that of its file: the fault's, and the level's where the fault has several.
     public var name: String
@@ -59,6 +59,8 @@ public struct Scenario: Sendable, Hashable {
         public var expectations: [Expectation]
         /// The fault file of a custom fault, by key path.
         public var edits: [String: String]?
+        /// Whether its fault occurs at every turn until a step cancels it.
+        public var repeats: Bool = false
 
         public init(_ moment: Moment, _ disruption: Disruption, expecting expectations: [Expectation]) {
             (self.moment, self.disruption, self.expectations) = (moment, disruption, expectations)

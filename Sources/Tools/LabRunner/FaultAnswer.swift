@@ -1,9 +1,10 @@
 internal import Configuration
+public import Incidents
 public import JSON
 public import Lab
 public import Launcher
 internal import Misconduct
-internal import Primitives
+public import Primitives
 
 /// Who noticed a fault that was committed on purpose, when, and by which proof.
 public struct FaultAnswer: Sendable {
@@ -18,8 +19,16 @@ public struct FaultAnswer: Sendable {
     /// Why the fault did not happen; nil where it did.
     public let absence: String?
     public let isInterrupted: Bool
-    /// What one of those says who should have committed it and have not: "cn2: it was called off".
-    private let missed: String?
+    public let verdict: InjectionVerdict
+    /// Where it has occurred, or was to.
+    public let height: Height
+    /// The attempts that consensus went past.
+    var earlier: [FaultAnswer] = []
+    private let outcome: InjectionOutcome?
+    /// The verified proofs about what it has sent, whether or not they were expected.
+    private let ownFlags: [Observations.Flag]
+    /// By name, the nodes that those convict.
+    private let accused: [String]
     /// How it shows where there is no proof.
     private let signs: [Expectation.What]
     /// By name, who say that they committed it.
@@ -35,19 +44,22 @@ public struct FaultAnswer: Sendable {
 
     /// - Parameter rangers: All rangers of the network, whether or not they are running.
     init(
-        _ trial: FaultTrial, _ scheduled: FaultLab.Scheduled, _ observations: Observations, rangers: [String],
+        _ trial: FaultTrial, _ scheduled: FaultLab.Scheduled, _ seen: Observations, rangers: [String],
         isStuck: Bool, isInterrupted: Bool
     ) {
         (fault, self.scheduled, self.isInterrupted) = (trial.order.fault, scheduled, isInterrupted)
         (requirement, patience) = (trial.requirement, trial.patience)
-        var seen = observations
-        seen.presumeParts()
         let assessments = trial.observers.map {
             assess(trial.scenario(scheduled, seenBy: $0), seen, observers: $0.names)
         }
         assessment = assessments.first { $0.findings.contains { !$0.detections.isEmpty } } ?? assessments[0]
         let act = seen.act(of: 0)
-        missed = act?.missed
+        let outcome: InjectionOutcome? = seen.trialOutcome
+        (self.outcome, height) = (outcome, act?.height ?? scheduled.height)
+        ownFlags = seen.flags.filter { flag in
+            outcome?.covers(flag.summary) == true && seen.proofs.contains { $0.id == flag.id && $0.refusal == nil }
+        }
+        accused = ownFlags.flatMap(\.guilty).compactMap(seen.name).distinct.sorted()
         unmatchedRules = act.map(seen.unmatchedRules) ?? []
         (expectsNothing, hasOccurred) = (
             trial.order.custom?.expectedRule == "none", act?.isConfirmed == true && !isStuck && !isInterrupted
@@ -71,16 +83,32 @@ public struct FaultAnswer: Sendable {
         } else if isStuck {
             absence = "no new block was sealed" + (seen.blocks.map(\.height).max().map { " after \($0)" } ?? "")
         } else {
-            absence = act?.isConfirmed == false ? act?.missed : nil
+            let unreported: String? =
+                isInterrupted
+                ? nil : "\(culprits.isEmpty ? "the nodes" : culprits.enumeration) did not report it in time"
+            absence = act?.isConfirmed == false ? act?.missed ?? unreported : nil
         }
+        let detection: InjectionOutcome.Detection? =
+            !firsts.isEmpty ? (assessment.isProven ? .proof : .sign) : isInterrupted ? nil : .nothing
+        verdict = outcome?.verdict(given: ownFlags.map(\.summary), after: detection) ?? .armed
     }
+
+    var isWorthRetrying: Bool {
+        verdict == .missed && outcome?.miss?.cause == .timing && !isInterrupted && unmatchedRules.isEmpty
+            && assessment.wrongAccusations.isEmpty
+    }
+
+    /// A proposer can also be convicted for an attempt that its quorum has failed to seal.
+    private var convicted: [String] { (assessment.convicted + earlier.flatMap(\.accused)).distinct.sorted() }
 
     /// Whether the required nodes detected the fault, and no honest node was accused.
     public var isNoticed: Bool { isRequirementMet && assessment.wrongAccusations.isEmpty }
 
     public var isAsExpected: Bool {
         unmatchedRules.isEmpty
-            && (expectsNothing ? hasOccurred && detections.isEmpty && assessment.wrongAccusations.isEmpty : isNoticed)
+            && (expectsNothing
+                ? hasOccurred && detections.isEmpty && ownFlags.isEmpty && assessment.wrongAccusations.isEmpty
+                : isNoticed)
     }
 
     // MARK: For people
@@ -88,6 +116,8 @@ public struct FaultAnswer: Sendable {
     /// What to print.
     public func lines(in network: LocalNetwork) -> [String] {
         var lines: [String] = unmatchedRules.map { "The rule \($0) never matched." }
+        lines += earlier.map { "An attempt at block \($0.height) did not occur: \($0.absence ?? "it was missed")." }
+        if hasOccurred, height != scheduled.height { lines.append("It occurred at block \(height).") }
         if expectsNothing, isAsExpected { return ["As expected, nobody was accused within \(patience.text)."] }
         if expectsNothing, !detections.isEmpty { lines.append("The fault file expects that nobody is accused.") }
         if detections.isEmpty {
@@ -108,7 +138,7 @@ public struct FaultAnswer: Sendable {
         }
         if let first = assessment.proofs.first {
             let show = network.command("faults show \(first.id.hex.prefix(10))")
-            lines.append("Convicted: \(assessment.convicted.enumeration). \(show) explains it.")
+            lines.append("Convicted: \(convicted.enumeration). \(show) explains it.")
         } else {
             lines += signs.compactMap { $0.trace(of: culprits.enumeration) }
         }
@@ -122,15 +152,19 @@ public struct FaultAnswer: Sendable {
                     + "fault will still occur; cancel it with \(network.command("inject --cancel"))."
             ]
         }
-        guard let absence else {
+        let explain: String = network.command("explain \(height)")
+        if let absence { return ["The fault did not occur: \(network.record.nodes.naming(absence)). See \(explain)."] }
+        switch verdict {
+        case .harmless: return ["The edit was harmless: block \(height) is valid, so there was nothing to detect."]
+        case .provenOtherwise:
+            let proofs: [String] = ownFlags.map { Reports.proofName(kind: $0.kind, rule: $0.rule) }.distinct
+            let wanted: String = outcome?.injection.expectedRule.map { "; the fault file expects \($0)" } ?? ""
             return [
-                "No node detected the fault within \(patience.text)." + (missed.map { " \($0)." } ?? "")
-                    + " Check \(network.command("logs")) for block \(scheduled.height)."
+                "The fault was proven, but not as expected within \(patience.text): \(proofs.enumeration) against "
+                    + "\(accused.enumeration)\(wanted). See \(explain)."
             ]
+        default: return ["No node detected the fault within \(patience.text). See \(explain)."]
         }
-        return [
-            "The fault did not occur: \(absence). See \(network.command("status"))."
-        ]
     }
 
     // MARK: For programs
@@ -139,7 +173,7 @@ public struct FaultAnswer: Sendable {
     public var json: JSONTree {
         [
             "fault": .string(fault), "level": .string(scheduled.level),
-            "height": .integer(Int64(clamping: scheduled.height)), "round": .integer(Int64(clamping: scheduled.round)),
+            "height": .integer(Int64(clamping: height)), "round": .integer(Int64(clamping: scheduled.round)),
             "noticed": .bool(isNoticed), "interrupted": .bool(isInterrupted),
             "asExpected": .bool(isAsExpected), "unmatchedRules": .array(unmatchedRules.map { .string($0) }),
             "require": .string(requirement.rawValue),
@@ -147,7 +181,9 @@ public struct FaultAnswer: Sendable {
                 detections.map { ["node": .string($0.by), "after": .integer($0.after.milliseconds)] }),
             "missing": .array(missing.map { .string($0) }),
             "proofs": .array(assessment.proofs.map(LabReport.json)),
-            "convicted": .array(assessment.convicted.map { .string($0) }),
+            "convicted": .texts(convicted),
+            "id": .count(scheduled.id), "verdict": .string(verdict.rawValue), "culprits": .texts(culprits),
+            "blocks": .texts((outcome?.blocks ?? []).map(\.hex)), "attempts": .count(earlier.count + 1),
             "wrongAccusations": .array(assessment.wrongAccusations.map { .string($0) }),
             "didNotHappen": absence.map { .string($0) } ?? .null,
         ]

@@ -1,5 +1,6 @@
 internal import ChainClient
 internal import Configuration
+internal import Incidents
 public import Lab
 public import Launcher
 internal import Misconduct
@@ -37,14 +38,42 @@ public struct FaultTrial: Sendable {
     /// Nodes have so long to answer for the first time, and to say at the end who took part.
     private static let readingDeadline = Duration.seconds(3)
     private static let lookInterval = Duration.milliseconds(20)
+    /// For a fault without an absolute height, if consensus goes past its turn.
+    private static let attemptsMax: Int = 4
+
+    private var needsCounts: Bool {
+        observers.flatMap(\.signs).contains { sign in
+            switch sign {
+            case .score, .reportRejected: true
+            default: false
+            }
+        }
+    }
 
     /// Orders the fault and watches until everybody who can has noticed, or it is too late for that.
     ///
-    /// - Parameter ordered: Is told where the fault is going to happen.
+    /// - Parameter ordered: Is told where the fault is going to happen, once for each attempt.
     /// - Throws: Where the fault could not be ordered: then nothing has happened.
     public func run(
         in network: LocalNetwork, check: @escaping ProofCheck,
         ordered: @Sendable @escaping (FaultLab.Scheduled) -> Void
+    ) async throws(TestnetError) -> FaultAnswer {
+        var answer: FaultAnswer = try await attempt(in: network, check: check, ordered: ordered)
+        for _ in 1..<Self.attemptsMax where order.height.isFlexible && !order.repeats && answer.isWorthRetrying {
+            do throws(TestnetError) {
+                let earlier: [FaultAnswer] = answer.earlier + [answer]
+                answer = try await attempt(in: network, check: check, ordered: ordered)
+                answer.earlier = earlier
+            } catch {
+                Console.complain("cannot try again: \(error)\n")
+                break
+            }
+        }
+        return answer
+    }
+
+    private func attempt(
+        in network: LocalNetwork, check: @escaping ProofCheck, ordered: @Sendable @escaping (FaultLab.Scheduled) -> Void
     ) async throws(TestnetError) -> FaultAnswer {
         let nodes = network.record.nodes.filter { network.isRunning($0) }
         let notebook = LabNotebook(
@@ -52,7 +81,9 @@ public struct FaultTrial: Sendable {
                 Observations.Node(name: $0.name, isRanger: $0.role == .ranger, address: $0.address)
             })
         let result = await withTaskGroup(of: Void.self, returning: Result<FaultAnswer, TestnetError>.self) { group in
-            group.addTask { await LabWatch(network, notebook, nodes: nodes, skipsPast: true).run() }
+            group.addTask {
+                await LabWatch(network, notebook, nodes: nodes, skipsPast: true, readsCounts: needsCounts).run()
+            }
             defer { group.cancelAll() }
             do throws(TestnetError) {
                 let isIdle = try await network.waitsForTransactions()
@@ -62,9 +93,7 @@ public struct FaultTrial: Sendable {
                 let isStuck = await watch(scenario(scheduled, seenBy: observers[0]), network, notebook)
                 let isInterrupted = Task.isCancelled
                 var seen = await ProofReader(network: network, notebook: notebook, check: check).run()
-                // A node may have reported its part since the last look.
-                seen.nameCulprits()
-                await seen.readOtherInjections(from: nodes)
+                await seen.readRecordsOfAccused(among: nodes)
                 return .success(
                     FaultAnswer(
                         self, scheduled, seen, rangers: network.record.rangers.map(\.name), isStuck: isStuck,
@@ -80,7 +109,7 @@ public struct FaultTrial: Sendable {
         in network: LocalNetwork, _ notebook: LabNotebook
     ) async throws(TestnetError) -> FaultLab.Scheduled {
         // What was there before must be known, or it would be taken for what comes of the fault.
-        let oracles: [Observations.Oracle] = [.flags, .scores, .rejections, .notices]
+        let oracles: [Observations.Oracle] = [.flags, .notices] + (needsCounts ? [.scores, .rejections] : [])
         await wait(notebook, atMost: Self.readingDeadline) { seen in
             seen.nodes.allSatisfy { node in
                 oracles.allSatisfy { oracle in
@@ -90,14 +119,11 @@ public struct FaultTrial: Sendable {
         }
         let begin = notebook.now
         let scheduled = try await FaultLab(network).inject(order)
-        var act = Observations.Act(
-            step: 0, at: begin, height: scheduled.height, round: scheduled.round, effect: nil, isConfirmed: false)
-        (act.fault, act.actor) = (order.fault, scheduled.actor)
-        act.isAtAnyHeight = order.custom?.forgesHeights == true
-        // A ranger needs no turn: it lies at once.
-        if scheduled.isAtOnce { act.effect = begin }
+        var act = Observations.Act(step: 0, at: begin, effect: nil)
+        act.arm(order, as: scheduled)
         notebook.tell { seen in
-            seen.forgetCancelledParts(of: act)
+            // Without ids, the records of a cancelled injection would be taken for those of this one, which repeats it.
+            if scheduled.id == 0 { seen.forgetRecords(of: act) }
             seen.tell(act)
         }
         return scheduled
@@ -130,12 +156,12 @@ public struct FaultTrial: Sendable {
                 let head = seen.blocks.map(\.height).max().map { "\($0)" }
                 isStuck = isDown || progress.isOver(head, at: .now)
             }
-            return isDown || isStuck || seen.hasComeToNothing
+            return isDown || isStuck || seen.hasNothingToDetect
         }
-        // Whoever is accused may have had a part in it: that is known once all have told.
+        // A proof can arrive before the culprits have reported their parts.
         await wait(notebook, atMost: Self.readingDeadline) { seen in
-            isStuck
-                || seen.nodes.allSatisfy { node in !network.exists(node.name) || seen.part(of: node.name) != nil }
+            guard !isStuck, let outcome = seen.trialOutcome else { return isStuck }
+            return seen.nodes.allSatisfy { !outcome.awaitsReport(of: $0.address) || !network.exists($0.name) }
         }
         return isStuck
     }
@@ -145,7 +171,6 @@ public struct FaultTrial: Sendable {
     ) async {
         let begin = notebook.now
         repeat {
-            notebook.tell { $0.nameCulprits() }
             if isDone(notebook.observations) { return }
             if let limit, notebook.now - begin > limit { return }
         } while await Poll(every: Self.lookInterval).next()
@@ -160,32 +185,14 @@ extension LocalNetwork {
 }
 
 extension Observations {
-    /// What a node says of its part in the fault of the first step.
-    fileprivate func part(of node: String) -> Part? {
-        guard let act = act(of: 0) else { return nil }
-        return parts.last { $0.node == node && act.isMeant(by: $0) }
-    }
+    /// That of the trial's only step.
+    var trialOutcome: InjectionOutcome? { act(of: 0).flatMap(outcome) }
 
-    /// Counts an accused node as faulty if it has not reported whether it took part: it may have been killed since.
-    mutating func presumeParts() {
-        guard var act = act(of: 0) else { return }
-        let accused = flags.flatMap(\.guilty) + notices.filter { $0.notice == .proposalRefused }.compactMap(\.about)
-        act.culprits += nodes.filter { accused.contains($0.address) && part(of: $0.name) == nil }.map(\.name)
-            .filter { !act.culprits.contains($0) }
-        tell(act)
-    }
-
-    /// Whether every node has told that it did nothing.
-    fileprivate var hasComeToNothing: Bool {
-        nodes.allSatisfy { node in part(of: node.name).map { $0.outcome != .applied } ?? false }
-    }
-}
-
-extension Observations {
-    /// The culprits are the nodes that report having applied the fault.
-    fileprivate mutating func nameCulprits() {
-        guard var act = act(of: 0) else { return }
-        act.culprits = nodes.map(\.name).filter { part(of: $0)?.outcome == .applied }
-        tell(act)
+    /// Whether the fault will not occur, or its block is valid and in the chain.
+    fileprivate var hasNothingToDetect: Bool {
+        guard let outcome = trialOutcome else { return false }
+        let isAccepted: Bool = outcome.isHarmless && blocks.contains { outcome.blocks.contains($0.hash) }
+        // A file that expects no accusation asks to watch for one.
+        return outcome.miss != nil || isAccepted && outcome.injection.expectedRule != "none"
     }
 }

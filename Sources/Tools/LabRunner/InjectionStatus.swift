@@ -1,48 +1,32 @@
+import ChainAccess
 import ChainClient
 import Configuration
-import JSON
+import IncidentClient
+import Incidents
 import Lab
 import Launcher
+import Misconduct
 import Primitives
 
-extension Observations.Part {
-    /// The finished injections in a node's response to `testnet_injections`.
-    static func all(in response: JSONTree, of node: String) -> [Self] {
-        (response.items ?? []).compactMap { order -> Self? in
-            guard let fault = order["fault"]?.text, let height = order["height"]?.unsigned else { return nil }
-            let outcome: Outcome
-            switch order["status"]?.text {
-            case "applied": outcome = .applied
-            case "missed": outcome = .missed(order["reason"]?.text ?? "unknown reason")
-            case "bystander": outcome = .bystander
-            default: return nil
-            }
-            var part: Self = Self(
-                node: node, fault: fault, height: height, actor: order["node"]?.address, outcome: outcome)
-            part.hasProposed = order["proposed"] == true
-            if case .object(let matches) = order["matches"] { part.matches = matches.compactMapValues(\.unsigned) }
-            return part
-        }
+extension Observations.Act {
+    mutating func arm(_ order: FaultOrder, as scheduled: FaultLab.Scheduled) {
+        arm(order.fault, id: scheduled.id, height: scheduled.height, round: scheduled.round, actor: scheduled.actor)
+        isAtAnyHeight = order.custom?.forgesHeights == true
+        // A ranger needs no turn: it lies at once.
+        if scheduled.isAtOnce { effect = at }
     }
 }
 
 extension Observations {
-    /// Asks each accused node which faults it committed for other commands.
-    ///
-    /// Proofs are polled more often than injections. Without this request, a proof from the last polling interval would
-    /// look like an accusation of an honest node.
-    mutating func readOtherInjections(from nodes: [NodeRecord]) async {
+    /// A proof can be read before the record of its culprit, and would then look like an accusation of an honest node.
+    mutating func readRecordsOfAccused(among nodes: [NodeRecord]) async {
         let accused: Set<Address> = Set(flags.flatMap(\.guilty))
-        for node in nodes where accused.contains(node.address) {
+        for node in nodes
+        where accused.contains(node.address) && !acts.contains(where: { $0.culprits.contains(node.name) }) {
             let client: RPCClient = RPCClient(node.rpc, timeout: LabWatch.patience)
             defer { client.close() }
-            do throws(RPCClientError) {
-                let response: JSONTree = try await client.call(.injections)
-                for part in Part.all(in: response, of: node.name) where !acts.contains(where: { $0.isMeant(by: part) })
-                {
-                    tell(part)
-                }
-            } catch {
+            do throws(ChainError) { tell(try await client.injectionRecords(of: node.address), of: node.address) } catch
+            {
                 trouble("cannot read the injections of \(node.name): \(error)")
             }
         }

@@ -1,5 +1,3 @@
-internal import Chain
-internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import Lab
@@ -14,7 +12,6 @@ struct LabHands: Sendable {
     let network: LocalNetwork
     let executable: String
     let scenario: Scenario
-    let genesis: Genesis
     let notebook: LabNotebook
     /// What the steps share with the actions and conditions of features.
     let shared: ScenarioNetwork
@@ -59,6 +56,8 @@ struct LabHands: Sendable {
             _ = try await Links(network, twin: twin).delay(links.choice, by: delay, jitter: jitter, seed: scenario.seed)
         case .lose(let links, let percent):
             _ = try await Links(network, twin: twin).lose(links.choice, percent: percent, seed: scenario.seed)
+        case .skew(let name, let skew): try await FaultLab(network).skewClock(of: name, by: skew)
+        case .cancel: _ = try await FaultLab(network).callOff()
         case .heal: try await Links(network, twin: twin).heal()
         case .recover(let keepsValidators): try await recover(keepingValidators: keepsValidators, number)
         case .rewind(let height):
@@ -190,9 +189,9 @@ struct LabHands: Sendable {
         let next = notebook.observations.nextFaultHeight
         var order = FaultOrder(
             fault: fault, level: level.rawValue, node: nil,
-            height: next.isForced ? .absolute(next.height) : .ahead(Observations.faultLead), seed: scenario.seed)
+            height: next.isForced ? .earliest(next.height) : .ahead(Observations.faultLead), seed: scenario.seed)
         if case .height(let height, let round) = moment { (order.height, order.round) = (.absolute(height), round) }
-        let council = try await council()
+        order.repeats = scenario.steps[act.step].repeats
         if case .node(let name) = culprit { order.node = name }
         do {
             order.custom = try scenario.steps[act.step].edits.map { try FaultDefinition($0).resolved(in: network) }
@@ -200,47 +199,7 @@ struct LabHands: Sendable {
             throw .operation("invalid fault", reason: "\(error)")
         }
         let scheduled = try await FaultLab(network).inject(order)
-        (act.fault, act.height, act.round, act.isConfirmed) = (fault, scheduled.height, order.round, false)
-        act.culprits = try culprits(culprit, level, in: council, at: scheduled.height, scheduled.round)
-        if let custom = order.custom, let level = Injection.Level(rawValue: scheduled.level) {
-            act.isAtAnyHeight = custom.forgesHeights
-            let name: (Address) -> String = { [network] in network.record.name(of: $0.hex) }
-            act.culprits = Injection(
-                fault: .custom, level: level, height: scheduled.height, round: scheduled.round, custom: custom
-            )
-            .culprits(
-                in: council.committee(at: scheduled.height, parent: .zero, sizeMax: genesis.rules.committeeSizeMax),
-                named: name
-            ).map(name)
-        }
-        // A ranger needs no turn: it lies at once.
-        if case .node(let name) = culprit, try network.record.node(name).role == .ranger { act.effect = notebook.now }
-    }
-
-    /// Slashing removes validators.
-    private func council() async throws(TestnetError) -> Council {
-        guard genesis.rules.economy != nil else { return genesis.council }
-        let chain = try shared.client()
-        return try await onChain { () throws(ChainError) in try await chain.council(sealing: .pending) }
-    }
-
-    /// By name, all who misbehave, by the same rule as the nodes': those who follow in rotation.
-    private func culprits(
-        _ culprit: Disruption.Culprit, _ level: Lab.Level, in council: Council, at height: Height, _ round: UInt64
-    ) throws(TestnetError) -> [String] {
-        let committee = council.committee(
-            at: height, parent: .zero, sizeMax: genesis.rules.committeeSizeMax)
-        func first(_ count: Int) -> [String] {
-            (0..<UInt64(min(count, committee.members.count))).map {
-                network.record.name(of: committee.proposer(height: height, round: round + $0).address.hex)
-            }
-        }
-        switch culprit {
-        case .proposer: return level == .sealed ? first(committee.quorum) : first(1)
-        case .nextProposer: return Array(first(2).suffix(1))
-        case .first(let count): return first(count)
-        case .node(let name): return [name]
-        }
+        act.arm(order, as: scheduled)
     }
 
     // MARK: Clients

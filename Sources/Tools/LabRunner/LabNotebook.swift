@@ -66,33 +66,4 @@ final class LabNotebook: Sendable {
     var awaited: [Observations.Act] {
         contents.withLock { $0.seen.acts.filter { $0.effect == nil && $0.refusal == nil } }
     }
-
-    /// Somebody has seen `height` in `round`, or that it is over.
-    func reached(_ height: UInt64, round: UInt64, isOver: Bool) {
-        contents.withLock { contents in
-            for act in contents.seen.acts where act.effect == nil && act.refusal == nil {
-                guard let target = act.height, height >= target else { continue }
-                guard isOver || height > target || round >= act.round ?? 0 else { continue }
-                var act = act
-                act.effect = max(act.at, now)
-                contents.seen.tell(act)
-            }
-        }
-    }
-
-    /// A node says what became of an order that it was given.
-    func heard(_ part: Observations.Part) {
-        contents.withLock { contents in
-            contents.seen.tell(part)
-            for act in contents.seen.acts where act.isMeant(by: part) {
-                var act = act
-                switch part.outcome {
-                case .applied: act.isConfirmed = true
-                case .missed(let why): act.missed = "\(part.node): \(why)"
-                case .bystander: continue
-                }
-                contents.seen.tell(act)
-            }
-        }
-    }
 }

@@ -158,6 +158,7 @@ public struct LabReport: Sendable {
             "name": .string(row.scenario.name), "fault": .string(row.scenario.fault ?? ""),
             "id": .string(row.scenario.faultID ?? ""),
             "level": .string(row.scenario.level?.rawValue ?? ""), "green": .bool(row.isGreen),
+            "explanation": .texts(row.assessment?.explanation ?? []),
             "reasons": .array(row.reasons.map { .string($0) }),
             "detectedBy": .array((assessment?.detectors ?? []).map { .string($0) }),
             "first": time(assessment?.first), "all": time(assessment?.all), "took": time(row.took),

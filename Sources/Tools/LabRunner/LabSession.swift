@@ -29,7 +29,9 @@ public struct LabSession: Sendable {
                 let place = "[\(index + 1)/\(scenarios.count)] \(scenario.name)"
                 let row = await self.row(of: scenario) { report("\(place): \($0)") }
                 report("\(place): \(Self.line(row))")
-                for reason in row.isGreen ? [] : row.reasons { report("    \(reason)") }
+                for reason in row.isGreen ? [] : row.reasons + (row.assessment?.explanation ?? []) {
+                    report("    \(reason)")
+                }
                 results.report.withLock { $0.add(row) }
             }
             if Task.isCancelled { results.report.withLock { $0.isInterrupted = true } }

@@ -2,6 +2,8 @@ internal import ChainAccess
 internal import ChainClient
 internal import Configuration
 internal import Coordination
+internal import IncidentClient
+internal import Incidents
 internal import JSON
 internal import Lab
 internal import Launcher
@@ -9,7 +11,7 @@ internal import Platform
 internal import Primitives
 internal import Waiting
 
-/// Asks the nodes of a network over and over what they see, and tells it to the notebook. What it means
+/// Asks each node of a network what it sees whenever it reports an event, and tells it to the notebook. What it means
 /// is not its business.
 struct LabWatch: Sendable {
     let network: LocalNetwork
@@ -18,20 +20,26 @@ struct LabWatch: Sendable {
     let nodes: [NodeRecord]
     /// Whether only what comes from now on counts, in a network that has a past of its own.
     let skipsPast: Bool
+    /// Scores and rejected reports are costly to read, and no event announces all of their changes.
+    let readsCounts: Bool
 
     /// - Parameter nodes: nil: all of them.
-    init(_ network: LocalNetwork, _ notebook: LabNotebook, nodes: [NodeRecord]? = nil, skipsPast: Bool = false) {
+    init(
+        _ network: LocalNetwork, _ notebook: LabNotebook, nodes: [NodeRecord]? = nil, skipsPast: Bool = false,
+        readsCounts: Bool = true
+    ) {
         (self.network, self.notebook, self.skipsPast) = (network, notebook, skipsPast)
-        self.nodes = nodes ?? network.record.nodes
+        (self.nodes, self.readsCounts) = (nodes ?? network.record.nodes, readsCounts)
     }
 
-    /// Between two questions about blocks and flags: no time that is measured can be finer.
+    /// The least time between two readings of a node.
     static let interval = Duration.milliseconds(10)
     /// The same while what is awaited is many blocks away.
     private static let calmInterval = Duration.milliseconds(250)
     private static let calmHeights: Height = 50
-    /// Memory, scores and log are read every so many rounds.
-    private static let slowEvery = 8
+    private static let countsInterval: Duration = .milliseconds(80)
+    /// Without events, a node's log and process are checked this often.
+    private static let idleInterval: Duration = .milliseconds(500)
     /// A node that is silent for longer has nothing to say this time.
     static let patience = Duration.seconds(2)
     /// Blocks that are asked for with one request.
@@ -60,6 +68,9 @@ struct LabWatch: Sendable {
         var rollbacks = 0
         /// Nil for a node that began after the watch.
         var log: LogCursor?
+        var eventCursor: UInt64?
+        /// The version of its injection records.
+        var injections: UInt64?
     }
 
     private func watch(_ node: NodeRecord, from era: UInt64?) async {
@@ -67,9 +78,13 @@ struct LabWatch: Sendable {
         defer { client.close() }
         var known = Known()
         var isBegun = !skipsPast
-        var round = 0
+        var countsDue: ContinuousClock.Instant = .now
         while !Task.isCancelled {
+            let injections: UInt64? = await nextEvent(client, &known)
+            guard !Task.isCancelled else { return }
             let begin = ContinuousClock.now
+            let isCounting: Bool = begin >= countsDue
+            if isCounting { countsDue = begin + Self.countsInterval }
             // A restarted node must show that it still has its faults.
             let starts = notebook.startCount(of: node.name)
             if starts != known.starts { (known.faults, known.starts) = (0, starts) }
@@ -80,21 +95,49 @@ struct LabWatch: Sendable {
                 if !isBegun { known = try await past(of: node, client, in: era) }
                 isBegun = true
                 try await readChain(node, client, &known)
-                if round % Self.slowEvery == 0 { try await readCounts(node, client) }
+                if injections == nil ? isCounting : injections != known.injections,
+                    await readRecords(node, client, known)
+                {
+                    known.injections = injections
+                }
+                if readsCounts, isCounting { try await readCounts(node, client) }
             } catch {
                 // It does not answer: then nothing was read, which counts against the run.
                 if case .refused(let refusal) = error, !notebook.isResting(node.name) {
                     notebook.tell { $0.trouble("\(node.name): \(refusal)") }
                 }
             }
-            if isBegun, round % Self.slowEvery == 0 {
-                readLog(node, &known)
-                readProcess(node)
-            }
-            round += 1
+            if isBegun { readLog(node, &known) }
+            if isBegun, isCounting { readProcess(node) }
             let isFar = notebook.awaited.contains { ($0.height ?? 0) > known.head + Self.calmHeights }
             let rest = (isFar ? Self.calmInterval : Self.interval) - (ContinuousClock.now - begin)
             if rest > .zero { await pause(rest) }
+        }
+    }
+
+    /// - Returns: The version of the node's injection records. Nil if it is down, busy or too old, and must be polled.
+    private func nextEvent(_ client: RPCClient, _ known: inout Known) async -> UInt64? {
+        do throws(ChainError) {
+            let event: JSONTree = try await client.cancellableResult(
+                of: .nextEvent(after: known.eventCursor, timeout: readsCounts ? Self.countsInterval : Self.idleInterval)
+            )
+            known.eventCursor = try event.field("cursor").uint64()
+            return try event.field("injections").uint64()
+        } catch {
+            known.eventCursor = nil
+            return nil
+        }
+    }
+
+    /// Returns whether the node has answered. An injection without records counts as not having occurred.
+    private func readRecords(_ node: NodeRecord, _ client: RPCClient, _ known: Known) async -> Bool {
+        do throws(ChainError) {
+            let records: [InjectionRecord] = try await client.injectionRecords(of: node.address, from: known.past + 1)
+            notebook.tell { $0.tell(records.filter { $0.era ?? .max >= known.era ?? 0 }, of: node.address) }
+            return true
+        } catch {
+            if case .malformed = error { notebook.tell { $0.trouble("\(node.name): \(error)") } }
+            return false
         }
     }
 
@@ -138,7 +181,7 @@ struct LabWatch: Sendable {
         let proposed = rounds.filter { $0["proposal"].map { !$0.isNull } ?? false }.compactMap { $0["round"]?.unsigned }
         let begun: [UInt64] = proposed + [summary["currentRound"]?.unsigned].compactMap { $0 == 0 ? nil : $0 }
         guard let round = begun.max() else { return }
-        notebook.reached(height, round: round, isOver: summary["sealed"] == .bool(true))
+        notebook.tell { $0.tellProgress(to: height, round: summary["sealed"] == true ? nil : round) }
     }
 
     private func tellFaults(_ faults: [JSONTree], _ node: NodeRecord, after known: Known) {
@@ -151,11 +194,12 @@ struct LabWatch: Sendable {
                 // A node that has just come back is told old ones again.
                 guard height > known.past else { continue }
                 if let first = known.era, let era = fault["era"]?.unsigned, era < first { continue }
-                seen.tell(
-                    Observations.Flag(
-                        node: node.name, at: seen.now, id: id, kind: fault["kind"]?.text ?? "?",
-                        rule: fault["rule"]?.text ?? "?", height: height, block: fault["block"]?.hash ?? .zero,
-                        guilty: (fault["guilty"]?.items ?? []).compactMap(\.address)))
+                var flag: Observations.Flag = Observations.Flag(
+                    node: node.name, at: seen.now, id: id, kind: fault["kind"]?.text ?? "?",
+                    rule: fault["rule"]?.text ?? "?", height: height, block: fault["block"]?.hash ?? .zero,
+                    guilty: (fault["guilty"]?.items ?? []).compactMap(\.address))
+                if let era = fault["era"]?.unsigned { flag.era = era }
+                seen.tell(flag)
             }
             seen.tellReading(of: .flags, at: node.name)
         }
@@ -180,18 +224,15 @@ struct LabWatch: Sendable {
                         node: node.name, at: seen.now, height: height, hash: hash,
                         round: certificate["round"]?.unsigned ?? 0,
                         sealers: (certificate["seals"]?.items ?? []).compactMap { $0["validator"]?.address }))
+                seen.tellProgress(to: height, round: nil)
             }
-            notebook.reached(height, round: 0, isOver: true)
         }
     }
 
     // MARK: Counts
 
     private func readCounts(_ node: NodeRecord, _ client: RPCClient) async throws(RPCClientError) {
-        let answers = try await client.batch([
-            RPCRequest.rangerStatus, RPCRequest.councilScores, RPCRequest.injections,
-        ])
-        for part in Observations.Part.all(in: try answers[2].value(), of: node.name) { notebook.heard(part) }
+        let answers = try await client.batch([RPCRequest.rangerStatus, RPCRequest.councilScores])
         let status = try answers[0].value()
         notebook.tell { seen in
             if let reports = status["rejectedReports"]?.unsigned, let peers = status["penalisedPeers"]?.unsigned {

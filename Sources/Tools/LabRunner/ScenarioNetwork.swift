@@ -77,7 +77,11 @@ package final class ScenarioNetwork: Sendable {
     }
 
     /// The nodes that took part in the injected faults so far.
-    package var faultyNodes: [String] { notebook.observations.acts.filter { $0.fault != nil }.flatMap(\.culprits) }
+    package var faultyNodes: [String]? {
+        let injections: [Observations.Act] = notebook.observations.acts.filter { $0.fault != nil }
+        // The culprits are known only once a fault's turn has come.
+        return injections.contains { $0.effect == nil } ? nil : injections.flatMap(\.culprits)
+    }
 
     /// Keeps a value for later steps.
     package func note(_ value: some Sendable) { state.withLock { $0.notes.append(value) } }

@@ -1,5 +1,7 @@
 internal import ChainClient
 internal import Configuration
+internal import IncidentClient
+internal import Incidents
 internal import JSON
 public import Lab
 public import Launcher
@@ -68,14 +70,12 @@ public struct ScenarioRunner: Sendable {
         // One more for a twin.
         wishes.basePort = try Ports.freeBase(nodes: scenario.council + scenario.rangers + 1)
         let (network, _) = try await Up(folder, executable: executable, deadline: Self.upDeadline).run(wishes) { _ in }
-        let genesisPath = folder.genesisPath
-        let genesis = try configured { () throws(ConfigurationError) in try GenesisFile(file: genesisPath).genesis }
         let notebook = LabNotebook(
             nodes: network.record.nodes.map {
                 Observations.Node(name: $0.name, isRanger: $0.role == .ranger, address: $0.address)
             })
         let hands = LabHands(
-            network: network, executable: executable, scenario: scenario, genesis: genesis, notebook: notebook,
+            network: network, executable: executable, scenario: scenario, notebook: notebook,
             shared: ScenarioNetwork(network, executable: executable, notebook: notebook))
         let proofs = ProofReader(network: network, notebook: notebook, check: check)
         await withTaskGroup(of: Void.self) { group in
@@ -90,7 +90,18 @@ public struct ScenarioRunner: Sendable {
             group.cancelAll()
         }
         if Task.isCancelled { notebook.tell { $0.trouble("the run was interrupted") } }
-        return assess(scenario, await proofs.run())
+        var seen: Observations = await proofs.run()
+        await seen.readRecordsOfAccused(among: network.record.nodes.filter(network.isRunning))
+        var assessment: Assessment = assess(scenario, seen)
+        guard !assessment.isGreen, !Task.isCancelled else { return assessment }
+        do {
+            assessment.explanation = try await FaultLab(network).inquiry().explanation(
+                of: assessment.heightInQuestion(seen)
+            ).lines
+        } catch {
+            assessment.explanation = ["The nodes cannot explain it: \(error.readableDescription)"]
+        }
+        return assessment
     }
 
     // MARK: Steps

@@ -1,5 +1,6 @@
 internal import ChainClient
 internal import Configuration
+internal import IncidentClient
 package import JSON
 package import Misconduct
 internal import Primitives
@@ -8,6 +9,7 @@ internal import Primitives
 extension FaultLab {
     /// For a relative height: a fast chain may reach the block before all nodes know of the fault.
     private static let attemptsMax: Height = 10
+    private static let checkMargin: Height = 1_000
 
     private enum Attempt {
         case scheduled(Scheduled)
@@ -15,46 +17,88 @@ extension FaultLab {
         case tooLate(for: Height, TestnetError)
     }
 
-    /// Sends the order to every running node, so that each knows its part: the acting node commits the fault,
+    /// Sends the order to the running nodes, so that each knows its part: the acting node commits the fault,
     /// and for level S a quorum skips its checks at that height.
     public func inject(_ order: FaultOrder) async throws(TestnetError) -> Scheduled {
-        let nodes: [NodeRecord] = network.record.nodes.filter { network.isRunning($0) }
-        let actor: NodeRecord? = try actor(of: order, among: nodes)
-        if let actor, !nodes.contains(actor) { throw .notRunning(node: actor.name) }
-        guard !nodes.isEmpty else { throw network.isDown }
+        let running: [NodeRecord] = network.record.nodes.filter { network.isRunning($0) }
+        let actor: NodeRecord? = try actor(of: order, among: running)
+        if let actor, !running.contains(actor) { throw .notRunning(node: actor.name) }
+        guard !running.isEmpty else { throw network.isDown }
+        var plan: InjectionPlan = InjectionPlan(order: order, actor: actor, nodes: running, all: network.record.nodes)
+        if try await keepRecords(running) { plan.id = .random(in: 1..<1 << 48) }
+        guard plan.id != 0 || !order.repeats else {
+            throw .operation(
+                "cannot repeat a fault", reason: "a node runs an older version, or allows no fault injection")
+        }
+        plan = try await avoidingPartition(plan)
         var (failures, earliest): (Height, Height) = (0, 0)
         while true {
-            let head: Height = try await head(of: nodes)
+            let head: Height = try await head(of: plan.nodes)
             let margin: Height = (1 << failures) - 1
             let height: Height = max(order.height.height(from: head) + margin, earliest)
             guard height > head else { throw Self.cannotInject(at: height, "block \(head) is already sealed") }
-            switch try await attempt(order, at: height, after: head, by: actor, telling: nodes) {
+            switch try await attempt(plan, at: height, after: head) {
             case .scheduled(let scheduled): return scheduled
             case .tooLate(let missed, let error):
                 (failures, earliest) = (failures + 1, missed + 1)
-                guard failures < Self.attemptsMax, case .ahead = order.height else { throw error }
+                guard failures < Self.attemptsMax, order.height.isFlexible else { throw error }
             }
         }
+    }
+
+    /// Nodes of earlier releases do not, and refuse the fields that came with the records.
+    private func keepRecords(_ nodes: [NodeRecord]) async throws(TestnetError) -> Bool {
+        try await refusals(of: .injectionRecords(from: .max), at: nodes).isEmpty
+    }
+
+    /// Leaves out the nodes that are cut off, unless the fault needs them. It then occurs if the partition ends in time.
+    private func avoidingPartition(_ plan: InjectionPlan) async throws(TestnetError) -> InjectionPlan {
+        let cut: [Links.Edge: Links.Disturbance] = Links(network).cut
+        guard !cut.isEmpty, plan.id != 0, plan.order.custom?.messages.isEmpty != false else { return plan }
+        let side: [String] = largestSide(of: plan.nodes.filter { $0.role == .council }.map(\.name)) {
+            cut[Links.Edge($0, $1)] != nil
+        }
+        var smaller: InjectionPlan = plan
+        smaller.nodes = plan.nodes.filter { node in
+            side.contains { node.role == .council ? $0 == node.name : cut[Links.Edge($0, node.name)] == nil }
+        }
+        guard !side.isEmpty, plan.actor.map(smaller.nodes.contains) != false else { return plan }
+        // Far enough ahead that the chain cannot overtake the check.
+        let height: Height = plan.order.height.height(from: try await head(of: smaller.nodes) + Self.checkMargin)
+        return try await refusals(of: .inject(smaller.request(at: height, onlyChecking: true)), at: smaller.nodes)
+            .isEmpty ? smaller : plan
+    }
+
+    private func refusals(of request: RPCRequest, at nodes: [NodeRecord]) async throws(TestnetError) -> [RPCRefusal] {
+        try await together(nodes) { node throws(TestnetError) -> RPCRefusal? in
+            let results: [Result<JSONTree, RPCRefusal>] = try await ask(node) { client throws(RPCClientError) in
+                try await client.batch([request])
+            }
+            return if case .failure(let refusal) = results[0] { refusal } else { nil }
+        }.compactMap(\.self)
     }
 
     /// The response to `testnet_dryRun`.
     package func dryRun(_ order: FaultOrder) async throws(TestnetError) -> JSONTree {
         guard let node = network.record.council.first(where: network.isRunning) else { throw network.isDown }
-        return try await call(.dryRun(order.request(at: 1, by: nil, false)), on: [node])[0]
+        return try await call(
+            .dryRun(InjectionPlan(order: order, actor: nil, nodes: [], all: []).request(at: 1, onlyChecking: false)),
+            on: [node])[0]
     }
 
     private func attempt(
-        _ order: FaultOrder, at wanted: Height, after head: Height, by actor: NodeRecord?, telling nodes: [NodeRecord]
+        _ plan: InjectionPlan, at wanted: Height, after head: Height
     ) async throws(TestnetError) -> Attempt {
+        let (order, actor, nodes): (FaultOrder, NodeRecord?, [NodeRecord]) = (plan.order, plan.actor, plan.nodes)
         var height: Height = wanted
         func send(to nodes: [NodeRecord], onlyChecking: Bool = false) async throws(TestnetError) -> [JSONTree] {
-            try await call(.inject(order.request(at: height, by: actor, onlyChecking)), on: nodes)
+            try await call(.inject(plan.request(at: height, onlyChecking: onlyChecking)), on: nodes)
         }
         do throws(TestnetError) {
             // If one node would refuse the order, none gets it.
             var previews: [JSONTree] = try await send(to: nodes, onlyChecking: true)
             // A chain that has advanced during the check will also advance while the nodes get the order.
-            if case .ahead = order.height, case let now = try await self.head(of: nodes), now > head {
+            if order.height.isFlexible, case let now = try await self.head(of: nodes), now > head {
                 height = max(height, now + 2 + 2 * (now - head))
                 previews = try await send(to: nodes, onlyChecking: true)
             }
@@ -69,11 +113,21 @@ extension FaultLab {
                 Scheduled(
                     height: height, round: responses.compactMap { $0["round"]?.unsigned }.max() ?? 0,
                     level: responses.compactMap { $0["level"]?.text }.first ?? order.level ?? "",
-                    isAtOnce: actor?.role == .ranger, actor: actor?.address, nodes: nodes.map(\.name)))
+                    isAtOnce: actor?.role == .ranger, actor: actor?.address, nodes: nodes.map(\.name), id: plan.id,
+                    mayMove: responses.contains { $0["mayMove"] == true }))
         } catch {
-            guard case .ahead = order.height, try await self.head(of: nodes) >= height else { throw error }
-            return .tooLate(for: height, error)
+            if order.height.isFlexible, try await self.head(of: nodes) >= height { return .tooLate(for: height, error) }
+            guard case .unanswered(_, .refused(let refusal)) = error else { throw error }
+            throw .operation("cannot inject \(order.fault)", reason: explain(refusal.message))
         }
+    }
+
+    /// Nodes know only the addresses of the others, and not why they are absent.
+    private func explain(_ refusal: String) -> String {
+        let text: String = network.record.nodes.filter { !network.isRunning($0) }.reduce(refusal) { text, node in
+            text.replacing(node.address.short, with: "\(node.name) (\(network.process(node).state.rawValue))")
+        }
+        return network.record.nodes.naming(text)
     }
 
     private static func lateness(in responses: [JSONTree]) -> Attempt? {
@@ -99,31 +153,8 @@ extension FaultLab {
     }
 }
 
-extension FaultOrder {
-    /// The parameter of `testnet_inject`.
-    fileprivate func request(at height: Height, by actor: NodeRecord?, _ onlyChecking: Bool) -> JSONTree {
-        var request: [String: JSONTree] = [
-            "fault": .string(fault), "height": .string(height.quantity), "seed": .string(seed.quantity),
-        ]
-        if let level { request["level"] = .string(level) }
-        if let round { request["round"] = .string(round.quantity) }
-        if let actor { request["node"] = .string(actor.address.hex) }
-        if onlyChecking { request["check"] = .bool(true) }
-        let own: [String] = ["height", "level", "round"]
-        for (path, value) in custom?.settings ?? [:] where !own.contains(path.lowercased()) {
-            request[path] = .string(value)
-        }
-        if let custom {
-            (request["level"], request["round"]) = (
-                .string(level ?? custom.level.rawValue), .string((round ?? custom.round ?? 0).quantity)
-            )
-        }
-        return .object(request)
-    }
-}
-
 extension FaultDefinition {
     package func resolved(in network: LocalNetwork) throws(FaultFileError) -> FaultDefinition {
-        try resolved(among: network.record.nodes.map { ($0.name, $0.address, $0.role == .council) })
+        try resolved(among: network.record.nodes.map { ($0.name, $0.address, $0.role == .council, $0.rewardAddress) })
     }
 }

@@ -1,5 +1,6 @@
 internal import ChainClient
 internal import Configuration
+package import IncidentClient
 public import JSON
 package import Misconduct
 public import Primitives
@@ -16,6 +17,8 @@ public struct FaultOrder: Sendable {
     public var round: UInt64?
     public var seed: UInt64
     package var custom: FaultDefinition?
+    /// Whether it occurs at every turn until it is cancelled.
+    public var repeats: Bool = false
 
     public init(
         fault: String, level: String?, node: String?, height: HeightWish, round: UInt64? = nil, seed: UInt64
@@ -29,6 +32,8 @@ public struct FaultOrder: Sendable {
 public enum HeightWish: Hashable, Sendable {
     case absolute(Height)
     case ahead(UInt64)
+    /// That block, or the first later one in which the fault can occur.
+    case earliest(Height)
 
     /// Nothing further ahead can be ordered.
     public static let aheadMax: UInt64 = 1_000_000
@@ -47,8 +52,11 @@ public enum HeightWish: Hashable, Sendable {
         switch self {
         case .absolute(let height): height
         case .ahead(let count): head + count
+        case .earliest(let height): max(height, head + 2)
         }
     }
+
+    public var isFlexible: Bool { if case .absolute = self { false } else { true } }
 }
 
 /// Orders faults and reads what rangers found.
@@ -71,6 +79,10 @@ public struct FaultLab: Sendable {
         package let actor: Address?
         /// Nodes that took the order.
         public let nodes: [String]
+        /// Zero if a node runs a release without injection records.
+        public var id: UInt64 = 0
+        /// Whether `height` is only the earliest one, because committees are drawn.
+        public var mayMove: Bool = false
     }
 
     /// Withdraws every fault that was ordered and has not begun, at every running node.
@@ -80,6 +92,23 @@ public struct FaultLab: Sendable {
         let nodes = network.record.nodes.filter { network.isRunning($0) }
         guard !nodes.isEmpty else { throw network.isDown }
         return try await call(.cancelInjections, on: nodes).compactMap(\.unsigned).max() ?? 0
+    }
+
+    /// Sets a node's clock ahead, or behind if `skew` is negative.
+    public func skewClock(of name: String, by skew: Duration) async throws(TestnetError) {
+        let node: NodeRecord = try network.record.node(name)
+        guard network.isRunning(node) else { throw .notRunning(node: node.name) }
+        _ = try await call(.setClockSkew(skew), on: [node])
+    }
+
+    package func inquiry() throws(TestnetError) -> NetworkInquiry {
+        guard network.record.nodes.contains(where: network.isRunning) else { throw network.isDown }
+        return NetworkInquiry(
+            network.record.nodes.map {
+                .init(
+                    name: $0.name, address: $0.address, rpc: $0.rpc,
+                    absence: network.isRunning($0) ? nil : network.process($0).state.rawValue)
+            })
     }
 
     func call(
@@ -146,7 +175,7 @@ public struct FaultLab: Sendable {
 
         /// Nodes may have different proofs of one fault, and keep none against a proposer that has also sealed the block.
         func covers(_ other: Flag) -> Bool {
-            height == other.height && isUndone == other.isUndone
+            height == other.height && era == other.era && isDrill == other.isDrill
                 && (kind == other.kind || fault["block"] == other.fault["block"])
                 && Set(fault["guilty"]?.items ?? []).isSuperset(of: other.fault["guilty"]?.items ?? [])
         }
@@ -174,9 +203,20 @@ public struct FaultLab: Sendable {
         /// Whether a rollback has undone the fault, so that nobody is slashed for it.
         package var isUndone: Bool { fault["undone"] == true }
 
+        /// Whether a recovery or a rollback has discarded its height.
+        var isDiscarded: Bool { fault["discarded"] == true || isUndone }
+
+        /// Faults that halt the chain rank highest, then the latest ones, and at one height the most severe.
+        var rank: [UInt64] {
+            let severity: UInt64 = kind == "FORK" ? 2 : fault["sealed"] == true ? 1 : 0
+            return [severity > 0 && !isDiscarded ? 1 : 0, era ?? 0, height, severity, UInt64(guiltyCount)]
+        }
+
+        var era: UInt64? { fault["era"]?.unsigned }
+
         /// One line for people: who did what. A node of an earlier version has no words for it.
         var summary: String {
-            (isDrill ? "A drill: " : isUndone ? "Undone by a rollback: " : "")
+            (isDrill ? "A drill: " : isUndone ? "Undone by a rollback: " : isDiscarded ? "Recovered: " : "")
                 + (fault["summary"]?.text ?? "\(kind) \(rule) at height \(height)")
         }
     }
@@ -202,25 +242,17 @@ public struct FaultLab: Sendable {
         return own + others.filter { other in !own.contains { $0.covers(other) } }
     }
 
-    /// A response has a limited number of faults.
-    private static let faultPagesMax = 1_000
-
     private func flags(of node: NodeRecord) async throws(TestnetError) -> [Flag] {
-        var flags: [Flag] = []
-        for _ in 0..<Self.faultPagesMax {
-            let page =
-                try await call(.faults(from: UInt64(flags.count)), on: [node])[0].items ?? []
-            guard !page.isEmpty else { return flags }
-            flags += page.map { Flag(ranger: node.name, fault: $0) }
+        try await ask(node) { client throws(RPCClientError) in try await client.provenFaults() }.map {
+            Flag(ranger: node.name, fault: $0)
         }
-        throw .operation("cannot list the faults", reason: "\(node.name) has more than \(flags.count.grouped)")
     }
 
-    /// What the fault means whose id begins with `id`, or the gravest one, in lines for people, from a ranger that has
+    /// What the fault means whose id begins with `id`, or the first in rank, in lines for people, from a ranger that has
     /// it.
     public func explanation(_ id: String?) async throws(TestnetError) -> (id: String, answer: JSONTree) {
         let flags = try await flags()
-        guard let wanted = id ?? flags.filter({ !$0.isDrill }).gravest?.id else {
+        guard let wanted = id ?? flags.filter({ !$0.isDrill }).ranked.first?.id else {
             throw .operation("nothing to explain", reason: "no fault is known to \(observers.map(\.name).enumeration)")
         }
         let match = try match(wanted, among: flags)
@@ -288,10 +320,7 @@ public struct FaultLab: Sendable {
 }
 
 extension [FaultLab.Flag] {
-    /// The one with the most culprits: who sealed a wrong block before who proposed it.
-    var gravest: FaultLab.Flag? {
-        self.max { ($0.guiltyCount, $1.height) < ($1.guiltyCount, $0.height) }
-    }
+    var ranked: [FaultLab.Flag] { sorted { $1.rank.lexicographicallyPrecedes($0.rank) } }
 }
 
 extension JSONTree {

@@ -189,11 +189,14 @@ public struct Links: Sendable {
         }
     }
 
+    /// The links that are cut, or as good as cut.
+    var cut: [Edge: Disturbance] {
+        inForce.filter { countsAsCut(isCut: $1.isCut, delay: $1.delay + $1.jitter, lossPercent: $1.lossPercent) }
+    }
+
     /// The running nodes in groups that no partition divides. The group with the most validators comes first.
     var groups: [[NodeRecord]] {
-        let cut: [Edge: Disturbance] = inForce.filter {
-            countsAsCut(isCut: $1.isCut, delay: $1.delay + $1.jitter, lossPercent: $1.lossPercent)
-        }
+        let cut: [Edge: Disturbance] = cut
         var groups: [[NodeRecord]] = []
         for node in network.record.nodes where network.isRunning(node) {
             let linked: [[NodeRecord]] = groups.filter {

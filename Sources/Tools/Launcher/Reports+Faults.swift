@@ -3,7 +3,7 @@ internal import Primitives
 
 // What commands print of faults.
 extension Reports {
-    /// One line a fault, with the id that `faults show` takes; who sealed a wrong block before who proposed it.
+    /// One line for each incident, with the id that `faults show` takes. The unresolved one comes first.
     public static func flags(_ flags: [FaultLab.Flag], _ network: LocalNetwork) -> [String] {
         let observers = FaultLab(network).observers
         let isUnguarded = !observers.contains { $0.role == .ranger }
@@ -17,33 +17,34 @@ extension Reports {
             return ["No fault is known to \(observers.map(\.name).enumeration)."] + caution
         }
         var table = Table("ID", "KNOWN TO", "PROOF", "FAULT")
-        for (flag, rangers) in unique(flags) {
+        let incidents: [[FaultLab.Flag]] = incidents(flags)
+        for proofs in incidents {
+            let flag: FaultLab.Flag = proofs[0]
+            let rangers: [String] = network.record.nodes.map(\.name).filter { name in
+                proofs.contains { $0.ranger == name && $0.covers(flag) }
+            }
             let words = network.record.nodes.naming(flag.summary)
             table.add(
                 String(flag.id.prefix(10)), rangers.joined(separator: ", "),
                 WatchFrame.cut(flag.proofName, 60), WatchFrame.cut(words, 400))
         }
-        let hints = flags.gravest.map { gravest in
-            let isAlone = flags.allSatisfy { $0.id == gravest.id }
-            let command = network.command("faults show \(gravest.id.prefix(10))")
-            return ["", "\(command) explains \(isAlone ? "it" : "the most severe one")."]
-        }
-        return table.lines + (hints ?? []) + caution
+        let command: String = network.command("faults show \(incidents[0][0].id.prefix(10))")
+        return table.lines + ["", "\(command) explains \(incidents.count == 1 ? "it" : "the first one")."] + caution
     }
 
-    /// Each fault once, with all who know it: in the order of heights, those with the most culprits first.
-    private static func unique(_ flags: [FaultLab.Flag]) -> [(flag: FaultLab.Flag, rangers: [String])] {
-        var faults: [(flag: FaultLab.Flag, rangers: [String])] = []
-        var places: [String: Int] = [:]
-        for flag in flags {
-            if let place = places[flag.id] {
-                faults[place].rangers.append(flag.ranger)
-            } else {
-                places[flag.id] = faults.count
-                faults.append((flag, [flag.ranger]))
+    /// Each has its most severe proof first. The conflicting votes of a fork belong to the fork.
+    private static func incidents(_ flags: [FaultLab.Flag]) -> [[FaultLab.Flag]] {
+        var incidents: [[FaultLab.Flag]] = []
+        for flag in flags.ranked {
+            let index: Int? = incidents.lastIndex { proofs in
+                let first: FaultLab.Flag = proofs[0]
+                return first.covers(flag)
+                    || first.kind == "FORK" && flag.kind == "PAIR" && first.height == flag.height
+                        && first.era == flag.era
             }
+            if let index { incidents[index].append(flag) } else { incidents.append([flag]) }
         }
-        return faults.sorted { ($0.flag.height, -$0.flag.guiltyCount) < ($1.flag.height, -$1.flag.guiltyCount) }
+        return incidents
     }
 
     /// The faults that can be injected, and what their levels mean.

@@ -148,7 +148,7 @@ extension JSONField {
             expectations.append(try field.expectation(in: outline))
         }
         var step: Scenario.Step = Scenario.Step(moment, action, expecting: expectations)
-        step.edits = edits?.settings
+        (step.edits, step.repeats) = (edits?.settings, try self["repeat"].present?.bool() ?? false)
         return step
     }
 
@@ -159,7 +159,7 @@ extension JSONField {
             // The nodes have no addresses yet, so this only checks the names.
             _ = try definition.resolved(
                 among: (validators + (0..<outline.manifest.rangers).map { "rn\($0 + 1)" }).map {
-                    ($0, .zero, validators.contains($0))
+                    ($0, .zero, validators.contains($0), .zero)
                 })
             return definition
         } catch {
@@ -209,6 +209,8 @@ extension JSONField {
                 jitter: try self["jitter"].present?.duration() ?? .zero)
         case .lose: return .lose(try self["links"].links(), percent: try self["percent"].unsigned(1...100))
         case .heal: return .heal
+        case .skew: return .skew(try self["node"].string(), by: try clockSkew())
+        case .cancel: return .cancel
         case .tearVoteLog: return .tearVoteLog(try self["node"].string())
         case .twin: return .twin(of: try self["node"].string())
         case .garbageFrames: return .garbageFrames(to: try self["node"].string(), connections: try connections())
@@ -239,6 +241,16 @@ extension JSONField {
     ) throws(ConfigurationError) -> Choice {
         let names = type.allCases.map { (key: $0.rawValue, value: $0) } + aliases
         return try choice(among: names, by: \.key).value
+    }
+
+    private func clockSkew() throws(ConfigurationError) -> Duration {
+        let (ahead, behind): (Duration?, Duration?) = try (
+            self["ahead"].present?.duration(), self["behind"].present?.duration()
+        )
+        guard ahead == nil || behind == nil, let amount = ahead ?? behind, amount <= Injection.clockSkewMax else {
+            throw fault("either \"ahead\" or \"behind\", of at most one day")
+        }
+        return ahead ?? .zero - amount
     }
 
     private func connections() throws(ConfigurationError) -> Int {
@@ -280,8 +292,9 @@ extension Disruption.Kind {
     /// The keys of a step that describe such a disruption.
     fileprivate var keys: [String] {
         switch self {
-        case .nothing, .heal, .snapshot: []
-        case .inject: ["fault", "level", "by", "edits"]
+        case .nothing, .heal, .snapshot, .cancel: []
+        case .skew: ["node", "ahead", "behind"]
+        case .inject: ["fault", "level", "by", "edits", "repeat"]
         case .kill, .start, .pause, .resume, .restart: ["nodes"]
         case .partition: ["sides"]
         case .delay: ["links", "by", "jitter"]

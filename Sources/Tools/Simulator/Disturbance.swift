@@ -1,5 +1,6 @@
 package import Misconduct
 import Node
+import Primitives
 
 /// Links disturbed by hand, between pairs of machines: for scenarios of the lab.
 struct Disturbance: Sendable {
@@ -73,8 +74,11 @@ extension World {
     package mutating func order(_ injection: Injection) {
         if injection.level == .sealed { oracle.laxHeights.insert(injection.height) }
         if injection.level == .fork { oracle.expectsForks = true }
-        oracle.liars.formUnion(actors(of: injection))
-        for index in machines.indices where machines[index].isOn {
+        for turn in 0..<Height(injection.repeats ? scenario.council : 1) {
+            oracle.liars.formUnion(actors(of: injection.moved(to: injection.height + turn)))
+        }
+        for index in machines.indices where machines[index].isOn && !injection.absent.contains(machines[index].address)
+        {
             agenda.plan(.order(injection, machine: index, life: machines[index].life), at: now)
         }
     }

@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import Incidents
 import Lab
 import Misconduct
 import Node
@@ -27,13 +28,25 @@ extension LabRun {
         case .restart:
             for index in named { kill(index) }
             for name in step.disruption.names { start(name, byStep: act.step) }
-        case .partition(let sides): cut(sides.map { $0.map { index(of: $0) } })
+        case .partition(let sides):
+            self.sides = sides
+            cut(sides.map { $0.map { index(of: $0) } })
         case .delay(let links, let delay, let jitter):
             world.disturb(pairs(links)) {
                 ($0.delay, $0.jitter) = (UInt64(delay.milliseconds), UInt64(jitter.milliseconds))
             }
         case .lose(let links, let percent): world.disturb(pairs(links)) { $0.lossPercent = percent }
-        case .heal: world.healLinks()
+        case .heal:
+            sides = []
+            world.healLinks()
+        case .skew(let name, let skew):
+            guard running.contains(named[0]) else { return "\(name) is not running" }
+            world.befall(.clockSet(machine: named[0], by: skew.milliseconds))
+        case .cancel:
+            for index in running {
+                world.perform(world.machines[index].byzantine?.callOff(at: time) ?? [], of: index)
+                world.befall(.clockSet(machine: index, by: 0))
+            }
         case .tearVoteLog(let name):
             guard world.tearVoteLog(of: named[0]) else { return "\(name) is running, or its vote log is empty" }
             torn.append(named[0])
@@ -53,6 +66,9 @@ extension LabRun {
 
     private mutating func kill(_ index: Int) {
         guard world.machines[index].isOn else { return }
+        let durable: [Injection] = world.machines[index].byzantine?.durableInjections ?? []
+        world.machines[index].disk.injections = durable
+        world.machines[index].clockError = 0
         world.powerOff(index)
         // The next process is not paused, and has no torn record to repair.
         world.resume(index)
@@ -141,20 +157,49 @@ extension LabRun {
         do {
             custom = try scenario.steps[act.step].edits.map {
                 try FaultDefinition($0).resolved(
-                    among: world.machines.map { ($0.name, $0.address, !world.isRanger($0.index)) })
+                    among: world.machines.map {
+                        (
+                            $0.name, $0.address, !world.isRanger($0.index),
+                            world.genesis.council.member($0.address)?.rewardAddress
+                        )
+                    })
             }
         } catch { return "\(error)" }
-        let injection = Injection(
+        var injection = Injection(
             fault: kind, level: place, height: height, round: round, actor: actor, seed: scenario.seed, custom: custom)
-        for index in indices {
-            if let refusal = world.machines[index].byzantine?.refusal(of: injection) { return refusal }
-        }
+        injection.id = UInt64(act.step + 1)
+        injection.setTiming(
+            isFlexible: moment != .height(height, round: round), repeats: scenario.steps[act.step].repeats)
+        if let refusal = schedule(&injection) { return views(of: nil).naming(refusal) }
         world.order(injection)
-        (act.height, act.round, act.isConfirmed) = (height, injection.round, false)
-        act.culprits = world.actors(of: injection).compactMap { name(of: $0) }
+        act.arm(fault, id: injection.id, height: injection.height, round: injection.round, actor: actor)
         act.isAtAnyHeight = custom?.forgesHeights == true
         // A ranger needs no turn: it lies at once.
         if kind == .lyingRanger { act.effect = seen.now }
         return nil
+    }
+
+    func isCut(_ one: String, _ other: String) -> Bool { sides.count { $0.contains(one) || $0.contains(other) } == 2 }
+
+    var running: [Int] { indices.filter { world.machines[$0].isOn && !world.paused.contains($0) } }
+
+    /// Chooses the nodes and the height as the launcher does: without those that are cut off, if that is possible.
+    ///
+    /// - Returns: Why nodes refuse it, or nil.
+    private func schedule(_ injection: inout Injection) -> String? {
+        let side: [String] = largestSide(of: running.filter { !world.isRanger($0) }.map(world.name), isCut: isCut)
+        let preferred: [Int] = running.filter { world.isRanger($0) || side.contains(world.name($0)) }
+        var refusal: String? = "the selected node is not running"
+        for chosen in injection.custom?.messages.isEmpty == false ? [running] : [preferred, running] {
+            let nodes: [ByzantineNode<SimulatedScheme>] = chosen.compactMap { world.machines[$0].byzantine }
+            injection.absent = indices.filter { !chosen.contains($0) }.map { world.machines[$0].address }
+            guard let first = nodes.first, injection.actor.map(injection.absent.contains) != true else { continue }
+            let moved: Injection = injection.moved(to: first.effectiveHeight(of: injection))
+            refusal = nodes.compactMap { $0.refusal(of: moved) }.first
+            guard refusal == nil else { continue }
+            injection = moved
+            break
+        }
+        return refusal
     }
 }

@@ -1,6 +1,7 @@
 import Chain
 import Consensus
 import FaultProofs
+import Incidents
 import Lab
 import Misconduct
 import Node
@@ -17,11 +18,11 @@ extension LabRun {
             readBlocks(place, name, index)
             readFlags(place, name, index)
             readNode(place, name, index)
+            readInjections(place, index)
             for oracle in [Observations.Oracle.blocks, .flags, .scores, .rejections, .notices] {
                 seen.tellReading(of: oracle, at: name)
             }
         }
-        followActs()
     }
 
     // MARK: Blocks
@@ -45,10 +46,11 @@ extension LabRun {
     private mutating func readFlags(_ place: Int, _ name: String, _ index: Int) {
         let faults = world.machines[index].disk.faults
         for (id, fault) in faults.dropFirst(progress[place].faults) {
-            seen.tell(
-                Observations.Flag(
-                    node: name, at: seen.now, id: id, kind: fault.kind.name, rule: fault.rule, height: fault.height,
-                    block: fault.block, guilty: fault.guilty))
+            var flag: Observations.Flag = Observations.Flag(
+                node: name, at: seen.now, id: id, kind: fault.kind.name, rule: fault.rule, height: fault.height,
+                block: fault.block, guilty: fault.guilty)
+            flag.era = fault.era
+            seen.tell(flag)
             check(id)
         }
         progress[place].faults = faults.count
@@ -118,39 +120,19 @@ extension LabRun {
         notesRead = world.notes.count
     }
 
-    // MARK: Acts
+    // MARK: Injections
 
-    /// Looks whether what was ordered has come about, and what those say who were to do it.
-    private mutating func followActs() {
-        for act in seen.acts where act.refusal == nil && (act.effect == nil || !act.isConfirmed) {
-            guard case .inject(let fault, _, _) = scenario.steps[act.step].disruption else { continue }
-            var act = act
-            if act.effect == nil, hasBegun(act) { act.effect = seen.now }
-            for index in indices {
-                for report in world.machines[index].injectionReports
-                where report.injection.fault.rawValue == fault {
-                    switch report.status {
-                    case .applied: act.isConfirmed = true
-                    case .missed(let why)
-                    where report.injection.height == act.height && report.matches.values.contains(0): act.refusal = why
-                    case .missed(let why): act.missed = why
-                    case .waiting, .bystander: break
-                    }
-                }
-            }
-            seen.tell(act)
+    private mutating func readInjections(_ place: Int, _ index: Int) {
+        guard let byzantine = world.machines[index].byzantine, case let node = byzantine.node else { return }
+        if case let records = byzantine.injectionRecords, records != progress[place].records {
+            progress[place].records = records
+            seen.tell(records, of: node.address)
         }
-    }
-
-    /// A round has begun for whoever has its proposal or has left the one before.
-    private func hasBegun(_ act: Observations.Act) -> Bool {
-        guard let height = act.height else { return false }
-        return indices.contains { index in
-            guard let node = world.machines[index].node else { return false }
-            if max(node.tail.height, node.followedHead) >= height { return true }
-            guard !node.isRanger, node.consensus.height == height else { return false }
-            let summary = node.consensus.summary
-            return summary.round >= act.round ?? 0 && (summary.round > 0 || summary.proposed != nil)
+        guard seen.acts.contains(where: { $0.effect == nil }) else { return }
+        seen.tellProgress(to: node.followedHead, round: nil)
+        // A round has begun for a validator that has its proposal or has left the one before.
+        if !node.isRanger, case let summary = node.consensus.summary, summary.round > 0 || summary.proposed != nil {
+            seen.tellProgress(to: summary.height, round: summary.round)
         }
     }
 }

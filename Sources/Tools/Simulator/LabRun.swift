@@ -1,6 +1,8 @@
 import Chain
 import Consensus
+import Crypto
 import FaultProofs
+import Incidents
 public import Lab
 import Misconduct
 import Node
@@ -57,7 +59,7 @@ struct LabRun {
     let scenario: Scenario
     var world: World
     var seen: Observations
-    /// By the lab's order of names, the index of the machine: cn1 proposes the block of height 1.
+    /// By the lab's order of names, the index of the machine.
     let indices: [Int]
     var start = Duration.zero
     var time = Duration.zero
@@ -67,6 +69,8 @@ struct LabRun {
     var nextTransfer = Duration.zero
     /// Machines whose vote logs were torn.
     var torn: [Int] = []
+    /// The sides of the present partition.
+    var sides: [[String]] = []
 
     /// What was told about one node.
     struct Progress {
@@ -74,6 +78,7 @@ struct LabRun {
         var followed = 0
         var faults = 0
         var penalties: UInt64 = 0
+        var records: [InjectionRecord] = []
     }
 
     init(_ scenario: Scenario) throws(LabRefusal) {
@@ -85,15 +90,13 @@ struct LabRun {
         (setting.council, setting.rangers) = (scenario.council, scenario.rangers)
         (setting.blockTime, setting.delay, setting.transfers) = (scenario.blockTime, 1...3, 0)
         setting.safetyPhase = scenario.patience + Self.startPatience
+        // The launcher numbers validators by address, and turns follow that order.
+        let addresses: [Address] = (0..<scenario.council).map { SimulatedNetwork.nodeKey($0).address }
+        setting.councilNames = addresses.map { own in "cn\(addresses.count { $0 <= own })" }
         var world = World(setting)
         world.keepsProofs = true
-        let committee = world.origin.committee(at: 1)
         let machines = world.machines
-        let council = (0..<scenario.council).map { place in
-            let address = committee.proposer(height: 1, round: UInt64(place)).address
-            return machines.firstIndex { $0.address == address } ?? place
-        }
-        let places = council + Array(scenario.council..<scenario.council + scenario.rangers)
+        let places: [Int] = scenario.nodeNames.compactMap { name in machines.firstIndex { $0.name == name } }
         let isRanger = (0..<places.count).map { $0 >= scenario.council }
         seen = Observations(
             nodes: places.indices.map { place in
@@ -130,8 +133,6 @@ struct LabRun {
         scenario.nodeNames.firstIndex(of: name).map { indices[$0] } ?? 0
     }
 
-    func name(of address: Address) -> String? { seen.name(of: address) }
-
     // MARK: Steps
 
     mutating func runSteps() -> Assessment {
@@ -141,7 +142,9 @@ struct LabRun {
         }
         perform()
         if let violation = world.oracle.violation { seen.trouble("\(violation)") }
-        return assess(scenario, seen)
+        var assessment: Assessment = assess(scenario, seen)
+        if !assessment.isGreen { assessment.explanation = explanation(of: assessment.heightInQuestion(seen)).lines }
+        return assessment
     }
 
     private mutating func begin() -> Bool {

@@ -4,7 +4,7 @@ import Crypto
 import FaultProofs
 public import Misconduct
 import Node
-public import Primitives
+import Primitives
 import Validation
 
 extension SimulatedScenario {
@@ -38,8 +38,13 @@ extension SimulatedScenario {
     }
 
     /// The nodes of `drawnMutation`.
-    public static var mutationNodes: [(name: String, address: Address, isValidator: Bool)] {
-        (0..<6).map { ($0 < 4 ? "cn\($0 + 1)" : "rn\($0 - 3)", SimulatedNetwork.nodeKey($0).address, $0 < 4) }
+    public static var mutationNodes: [FaultDefinition.NamedNode] {
+        (0..<6).map {
+            (
+                $0 < 4 ? "cn\($0 + 1)" : "rn\($0 - 3)", SimulatedNetwork.nodeKey($0).address, $0 < 4,
+                SimulatedNetwork.member($0).rewardAddress
+            )
+        }
     }
 
     var sealsCustomBlock: Bool { injections.contains { $0.fault == .custom && $0.level == .sealed } }

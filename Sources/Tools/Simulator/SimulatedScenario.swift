@@ -38,6 +38,8 @@ public struct SimulatedScenario: Sendable, Hashable {
     public var conspiracy: Conspiracy?
     /// Changes of the council, ascending; none in most runs.
     public var handovers: [Handover] = []
+    /// By machine, the validators' names. Empty to number them as the machines are.
+    var councilNames: [String] = []
     public var frames = Frames.values
     var initialMining: ChainClock.Rhythm = .configured
     /// Whether members have stakes, rangers claim what they find, and a thief tries to take it from them.

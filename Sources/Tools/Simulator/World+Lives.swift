@@ -25,7 +25,7 @@ extension World {
             let applied: Set<UInt64> = Set(disk.blocks.flatMap(\.block.extension.cheats.overrides).map(\.id))
             plan(.overridden(disk.overrides.filter { !applied.contains($0.id) }), for: index, at: now)
         }
-        for injection in disk.injections where injection.height > disk.store.tail.height {
+        for injection in disk.injections where injection.height > disk.store.tail.height || injection.slack > 0 {
             agenda.plan(.order(injection, machine: index, life: machines[index].life), at: now)
         }
         // Who has sealed something wrong and was sent back has been told once.

@@ -167,7 +167,8 @@ public struct World: Sendable {
     }
 
     private static func name(of index: Int, in scenario: SimulatedScenario) -> String {
-        index < scenario.council ? "cn\(index + 1)" : "rn\(index + 1 - scenario.council)"
+        guard index < scenario.council else { return "rn\(index + 1 - scenario.council)" }
+        return scenario.councilNames.isEmpty ? "cn\(index + 1)" : scenario.councilNames[index]
     }
 
     private mutating func plan() {
@@ -277,7 +278,7 @@ public struct World: Sendable {
         perform(machines[index].byzantine?.handle(event, at: now) ?? [], of: index)
     }
 
-    private mutating func perform(_ actions: [Action], of index: Int) {
+    mutating func perform(_ actions: [Action], of index: Int) {
         for (position, action) in actions.enumerated() {
             if let crash = machines[index].crash {
                 guard crash.actions > 0 else {

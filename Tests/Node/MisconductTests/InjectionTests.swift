@@ -221,11 +221,50 @@ import Testing
         let foreign = Injection(fault: .silentValidator, level: .conduct, height: 1, actor: other)
         let lie = Injection(fault: .lyingRanger, level: .conduct, height: 1)
         for injection in [late, own, foreign, lie] { _ = node.inject(injection, at: .zero) }
+        #expect(node.injectionReports.map(\.injection) == [late, own, foreign, lie])
         #expect(
-            node.injectionReports == [
-                InjectionReport(late, .missed("height 0 was sealed before the injection request arrived")),
-                InjectionReport(own),
-                InjectionReport(foreign, .bystander), InjectionReport(lie, .bystander),
+            node.injectionReports.map(\.status) == [
+                .missed("height 0 was sealed before the injection request arrived"), .waiting, .bystander, .bystander,
+            ])
+    }
+
+    @Test(arguments: 4...10)
+    func `with one validator absent, every fault moves to a height at which the others can cause it`(count: Int) throws
+    {
+        let (node, committee) = (try node(council: count), try Self.council(of: count).whole)
+        for fault in Injection.Fault.builtIn where ![.nonceReplay, .lyingRanger].contains(fault) {
+            for absent in committee.members.map(\.address) {
+                var order = Injection(fault: fault, level: fault.levels[0], height: 5)
+                (order.id, order.absent) = (1, [absent])
+                order.setTiming(isFlexible: true, repeats: false)
+                order = order.moved(to: node.effectiveHeight(of: order))
+                // These need more running validators than a quorum.
+                if count - 1 == committee.quorum, order.level == .fork || fault == .silentValidator {
+                    #expect(node.refusal(of: order)?.contains(absent.short) == true, "\(fault)")
+                    continue
+                }
+                let liars = try #require(InjectionCast(order, in: committee)).liars
+                let isProposer = liars[0] == committee.proposer(height: order.height, round: order.round).address
+                #expect(node.refusal(of: order) == nil && !liars.contains(absent), "\(fault)")
+                #expect(isProposer == (fault.isByProposer || fault == .tooFewSeals), "\(fault)")
+            }
+        }
+    }
+
+    @Test func `a stored injection keeps its schedule, and one of an earlier release has none`() throws {
+        var order = Injection(fault: .hiddenMint, level: .sealed, height: 9, seed: 3)
+        #expect(try Injection(rlp: Bytes(hex: "0xd18b68696464656e2d6d696e745309800380")) == order)
+        (order.id, order.absent, order.custom) = (7, [.zero], try FaultDefinition(["header.gasUsed": "+1"]))
+        order.setTiming(isFlexible: true, repeats: true)
+        #expect(try Injection(rlp: order.rlp) == order)
+    }
+
+    @Test func `a fault file takes amounts with units, and a bare number stays in peb`() {
+        #expect(ValueEdit("+1.5 KLAY", bits: 256) == .add(1_500_000_000_000_000_000))
+        #expect(ValueEdit("25gwei", bits: 256) == .set(25_000_000_000) && ValueEdit("5", bits: 256) == .set(5))
+        #expect(
+            [ValueEdit("1.5", bits: 256), ValueEdit("5 DOGE", bits: 256), ValueEdit("1 KLAY", bits: 64)] == [
+                nil, nil, nil,
             ])
     }
 

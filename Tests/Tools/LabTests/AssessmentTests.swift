@@ -1,3 +1,4 @@
+import Incidents
 import Lab
 import Primitives
 import Testing
@@ -99,17 +100,32 @@ private func goodRun(_ expectation: Expectation = flagged()) -> Run {
 }
 
 struct AssessmentTests {
-    @Test
-    func `orders for one fault at one height are told apart by whom they name`() {
-        let (one, other) = (Run.address("cn1"), Run.address("cn4"))
-        var act = Observations.Act(step: 0, at: .zero, height: 9, effect: nil)
-        act.fault = "double-commit"
-        func part(_ actor: Address) -> Observations.Part {
-            Observations.Part(node: "cn2", fault: "double-commit", height: 9, actor: actor, outcome: .bystander)
+    @Test(arguments: [
+        (InjectionRecord.Status.applied, InjectionVerdict.undetected), (.missed("late", .timing), .missed),
+    ])
+    func `colluders alone do not make a sealed fault occur`(proposer: InjectionRecord.Status, verdict: InjectionVerdict)
+    {
+        let records = zip(liars, [proposer, .applied, .applied]).map { name, status in
+            var record = InjectionRecord(node: Run.address(name), fault: "overspend", height: 9, status: status)
+            (record.id, record.level, record.culprits) = (7, "S", liars.map(Run.address))
+            return record
         }
-        #expect(act.isMeant(by: part(one)) && act.isMeant(by: part(other)))
-        act.actor = one
-        #expect(act.isMeant(by: part(one)) && !act.isMeant(by: part(other)))
+        #expect(InjectionOutcome(records)?.verdict(given: [], after: .nothing) == verdict)
+    }
+
+    @Test
+    func `injections of one fault are told apart by their id, or else by their round and whom they name`() {
+        let (one, other) = (Run.address("cn1"), Run.address("cn4"))
+        var act = Observations.Act(step: 0, at: .zero, effect: nil)
+        func isMeant(id: UInt64 = 0, height: Height = 9, round: UInt64 = 0, _ actor: Address) -> Bool {
+            var record = InjectionRecord(node: one, fault: "double-commit", height: height, status: .bystander)
+            (record.id, record.round, record.actor) = (id, round, actor)
+            return act.isMeant(by: record)
+        }
+        act.arm("double-commit", id: 0, height: 9, round: 0, actor: one)
+        #expect(isMeant(one) && !isMeant(other) && !isMeant(round: 1, one) && !isMeant(id: 7, one))
+        act.arm("double-commit", id: 7, height: 9, round: 0, actor: one)
+        #expect(isMeant(id: 7, height: 12, one) && !isMeant(id: 8, one) && !isMeant(id: 7, height: 8, one))
     }
 
     @Test

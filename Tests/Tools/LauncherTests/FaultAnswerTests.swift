@@ -1,4 +1,5 @@
 import Configuration
+import Incidents
 import JSON
 import Lab
 import Primitives
@@ -17,6 +18,13 @@ struct `The answer to a fault` {
         Address(Bytes(repeating: UInt8(1 + (names.firstIndex(of: name) ?? 9)), count: 20))
     }
 
+    private static func record(_ name: String, _ status: InjectionRecord.Status) -> InjectionRecord {
+        var record = InjectionRecord(node: address(name), fault: "double-commit", height: 9, status: status)
+        (record.id, record.era, record.culprits) = (7, 0, [address("cn1")])
+        record.blocks = status == .applied ? [.zero] : []
+        return record
+    }
+
     /// cn1 commits to two blocks at height 9, `noticed` by some.
     private func answer(
         noticed: [(by: String, after: Int, guilty: String)], applied: Bool = true, isStuck: Bool = false,
@@ -33,12 +41,13 @@ struct `The answer to a fault` {
             nodes: running.map {
                 Observations.Node(name: $0, isRanger: $0.hasPrefix("rn"), address: Self.address($0))
             })
-        var act = Observations.Act(
-            step: 0, at: .zero, height: 9, culprits: applied ? ["cn1"] : [], effect: isStuck ? nil : .zero,
-            isConfirmed: applied)
-        (act.fault, act.missed) = ("double-commit", applied ? nil : "cn1: it was called off")
+        var act = Observations.Act(step: 0, at: .zero, effect: isStuck ? nil : .zero)
+        act.arm("double-commit", id: 7, height: 9, round: 0, actor: nil)
         seen.tell(act)
-        seen.tell(Observations.Part(node: "cn2", fault: "double-commit", height: 9, outcome: .bystander))
+        seen.tell(
+            [Self.record("cn1", applied ? .applied : .missed("it was called off", .cancelled))], of: Self.address("cn1")
+        )
+        seen.tell([Self.record("cn2", .bystander)], of: Self.address("cn2"))
         for (index, notice) in noticed.enumerated() {
             seen.now = .milliseconds(notice.after)
             let id = Hash32(Bytes(repeating: UInt8(index), count: 32))
@@ -68,6 +77,27 @@ struct `The answer to a fault` {
                 #expect(answer.missing == silent && answer.json["require"]?.text == requirement.rawValue)
             }
         }
+    }
+
+    @Test
+    func `does not count a proof about another block or era`() {
+        var (otherBlock, otherEra) = (Self.record("cn1", .applied), Self.record("cn1", .applied))
+        (otherBlock.blocks, otherEra.era) = ([Hash32(Bytes(repeating: 1, count: 32))], 1)
+        for record in [otherBlock, otherEra] {
+            let answer = answer(noticed: [("rn1", 5, "cn1")]) { seen in
+                seen.forgetRecords(of: seen.acts[0])
+                seen.tell([record], of: record.node)
+            }
+            #expect(!answer.isNoticed && answer.verdict == .undetected)
+        }
+    }
+
+    @Test(arguments: [(InjectionRecord.MissCause.timing, true), (.impossible, false), (.cancelled, false)])
+    func `is tried again only if consensus went past the turn`(cause: InjectionRecord.MissCause, isRetried: Bool) {
+        let answer = answer(noticed: []) {
+            $0.tell([Self.record("cn1", .missed("why", cause))], of: Self.address("cn1"))
+        }
+        #expect(answer.isWorthRetrying == isRetried && answer.verdict == (cause == .cancelled ? .cancelled : .missed))
     }
 
     @Test
@@ -102,7 +132,8 @@ struct `The answer to a fault` {
         #expect(wrong.assessment.wrongAccusations == ["rn1 accuses cn2, which is honest: PAIR E1"])
         for (height, isNoticed) in [(Height(9), true), (8, false)] {
             let two = answer(noticed: notices) { seen in
-                seen.tell(Observations.Part(node: "cn2", fault: "amnesia", height: height, outcome: .applied))
+                let node = Self.address("cn2")
+                seen.tell([InjectionRecord(node: node, fault: "amnesia", height: height, status: .applied)], of: node)
             }
             #expect(two.isNoticed == isNoticed)
         }
@@ -112,7 +143,7 @@ struct `The answer to a fault` {
     func `asks an accused node about injections that the last poll missed`(status: String, isNoticed: Bool) async throws
     {
         let server = try await StubServer.start { _ in
-            .ok(#"{"jsonrpc":"2.0","id":1,"result":[{"fault":"amnesia","height":"0x9","status":"\#(status)"}]}"#)
+            .ok(#"[{"jsonrpc":"2.0","id":0,"result":[{"fault":"amnesia","height":"0x9","status":"\#(status)"}]}]"#)
         }
         let accused = NodeRecord(
             name: "cn2", role: .council, address: Self.address("cn2"), rewardAddress: nil, rpc: server.endpoint,
@@ -120,7 +151,7 @@ struct `The answer to a fault` {
         let notices = [(by: "rn1", after: 5, guilty: "cn1"), (by: "rn1", after: 6, guilty: "cn2")]
         var seen = Observations(nodes: [])
         #expect(!answer(noticed: notices) { seen = $0 }.isNoticed)
-        await seen.readOtherInjections(from: [accused])
+        await seen.readRecordsOfAccused(among: [accused])
         #expect(answer(noticed: notices) { $0 = seen }.isNoticed == isNoticed)
         try await server.stop()
     }

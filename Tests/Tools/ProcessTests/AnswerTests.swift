@@ -216,11 +216,11 @@ extension Processes {
                 let vote = try await run(network, "inject", "double-commit", "--height", "\(itsTurn)", "--wait", "20s")
                 #expect(vote.status == 0, "\(vote.testDescription)")
 
-                // It is a member of the colluding quorum.
+                // It would be next in turn for the colluding quorum.
                 let block = try await run(
                     network, "inject", "wrong-state-root", "--node", names[0], "--wait", "20s", "--json")
                 let answer = try block.json()
-                #expect(block.status == 1 && answer["didNotHappen"]?.text != nil, "\(block.testDescription)")
+                #expect(block.status == 0 && answer["convicted"]?.items?.count == 3, "\(block.testDescription)")
                 #expect(answer["wrongAccusations"]?.items == [], "\(block.testDescription)")
             }
         }

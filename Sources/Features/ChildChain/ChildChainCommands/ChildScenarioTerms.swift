@@ -4,6 +4,8 @@ import ChainClient
 import ChildChainAgents
 import ChildChainContracts
 import Configuration
+import IncidentClient
+import Incidents
 import JSON
 import LabRunner
 import Launcher
@@ -117,36 +119,18 @@ struct ForgeAction: ScenarioAction {
         ).received
         network.note(Forgery(child: child, identity: standing.identity, received: received))
         let order = FaultOrder(fault: fault, level: "S", node: nil, height: .ahead(Self.blocksAhead), seed: 1)
-        let height = try await FaultLab(chain).inject(order).height
-        let parent = try network.client(of: child.parent)
+        let scheduled: FaultLab.Scheduled = try await FaultLab(chain).inject(order)
         try await chain.wait(
-            within: Self.timeout, orSay: "the fault did not occur", "no validator injected it at height \(height)"
+            within: Self.timeout, orSay: "the fault did not occur",
+            "no validator injected it at height \(scheduled.height)"
         ) { () throws(TestnetError) in
-            // The rollback that follows makes nodes forget their injections.
-            let now = try await onChain { () throws(ChainError) in
-                try await parent.registration(of: chain.record.chainID)
+            let inquiry: NetworkInquiry = try FaultLab(chain).inquiry()
+            let summary: InjectionSummary? = try await onChain { () throws(ChainError) in
+                try await inquiry.injection(scheduled.id, from: scheduled.height)
             }
-            if now?.identity != standing.identity { return true }
-            return try await isInjected(at: height, on: chain)
+            if let reason = summary?.reason { throw .operation("the fault did not occur", reason: reason) }
+            return summary?.outcome.hasOccurred == true
         }
-    }
-
-    /// - Throws: If the proposer could not inject the fault, for example because it needs a transaction.
-    private func isInjected(at height: Height, on chain: LocalNetwork) async throws(TestnetError) -> Bool {
-        var reports: [JSONTree] = []
-        for node in chain.record.council where chain.isRunning(node) {
-            let client = chain.client(node)
-            defer { client.close() }
-            do throws(RPCClientError) { reports += try await client.call(.injections).items ?? [] } catch {
-                throw .unanswered(node: node.name, error)
-            }
-        }
-        reports.removeAll { $0["fault"]?.text != fault || $0["height"]?.unsigned != height }
-        if reports.contains(where: { $0["status"] == "applied" }) { return true }
-        guard !reports.contains(where: { $0["status"] == "waiting" }),
-            let missed = reports.first(where: { $0["status"] == "missed" })
-        else { return false }
-        throw .operation("the fault did not occur", reason: missed["reason"]?.text ?? "no reason was given")
     }
 }
 

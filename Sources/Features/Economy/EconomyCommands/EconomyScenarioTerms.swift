@@ -90,7 +90,9 @@ struct SlashedCondition: ScenarioCondition {
         for case .convicted(_, _, _, let guilty, _, _) in events {
             slashed.formUnion(guilty.map { network.root.record.name(of: $0.hex) })
         }
-        let expected = Set(nodes ?? network.faultyNodes)
+        guard let expected = (nodes ?? network.faultyNodes).map({ Set($0) }) else {
+            return "the fault has not occurred"
+        }
         guard slashed != expected else { return nil }
         return "it has slashed \(Self.text(slashed.sorted())), expected \(Self.text(expected.sorted()))"
     }

@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import Incidents
 import Node
 import Primitives
 
@@ -99,7 +100,11 @@ extension ByzantineNode {
             activeRules[index].held.removeAll { $0.untilRound <= round }
             orders.setMatches(active.matches, of: injection)
             if let unmatched = active.rules.first(where: { active.matches[$0.path] == 0 }) {
-                if isSealed { report(injection, .missed("the rule \(unmatched.path) never matched at \(node.name)")) }
+                if isSealed {
+                    report(
+                        injection, .missed("the rule \(unmatched.path) never matched at \(node.name)"),
+                        cause: .impossible)
+                }
             } else if active.isLastPart {
                 report(injection, .applied(height: injection.height, round: injection.round))
             }

@@ -5,6 +5,9 @@ import Validation
 
 /// A checked fault file: edits of one block, and rules for the messages of its height (custom-faults.md).
 public struct FaultDefinition: Hashable, Sendable {
+    /// `account` is the one that gets the node's rewards.
+    public typealias NamedNode = (name: String, address: Address, isValidator: Bool, account: Address?)
+
     private static let rulesMax: Int = 64
 
     public let settings: FaultSettings
@@ -27,6 +30,8 @@ public struct FaultDefinition: Hashable, Sendable {
     let blockExtension: FieldEdits
     /// How the proposer and its colluders execute the block.
     private(set) var conduct: Conduct = Conduct()
+    /// By path, the names of validators that `resolved` has yet to replace by their reward accounts.
+    public private(set) var namedAccounts: [String: String] = [:]
     private let chosenLevel: Injection.Level?
 
     public init(_ settings: FaultSettings) throws(FaultFileError) {
@@ -67,6 +72,7 @@ public struct FaultDefinition: Hashable, Sendable {
         }
         conduct.shiftsFee = try reader.flag("execution.feeFromFund") ?? false
         try reader.rejectUnknown()
+        namedAccounts = reader.namedAccounts
         guard editsBlock || !messages.isEmpty else {
             throw FaultFileError("", "the fault has no edit and no message rule")
         }
@@ -96,6 +102,8 @@ public struct FaultDefinition: Hashable, Sendable {
         messages.contains { if case .alter(let fields, _, _) = $0.effect { fields["height"] != nil } else { false } }
     }
 
+    public var replaysTransaction: Bool { transactions.contains { $0.operation == .previous } }
+
     public var hasOverrides: Bool { conduct.state.contains { $0.record == .override } }
 
     /// Whether colluders cannot tell the block by its roots.
@@ -114,15 +122,15 @@ public struct FaultDefinition: Hashable, Sendable {
             "a block with another \(field) cannot be sealed, because no node would take it for the next block: use level proposal"
     }
 
-    /// The same with addresses in place of the signers' names.
+    /// The same with addresses in place of the names of signers and accounts.
     ///
     /// - Throws: If it names a node that the network does not have.
-    public func resolved(among nodes: [(name: String, address: Address, isValidator: Bool)]) throws(FaultFileError)
+    public func resolved(among nodes: [NamedNode]) throws(FaultFileError)
         -> FaultDefinition
     {
         func address(_ selector: NodePattern, at path: String, signs: Bool) throws(FaultFileError) -> String {
             if selector.roundsLater != nil { return selector.text }
-            let known: [(name: String, address: Address, isValidator: Bool)] = nodes.filter { $0.isValidator || !signs }
+            let known: [NamedNode] = nodes.filter { $0.isValidator || !signs }
             if let node = known.first(where: { [$0.name.lowercased(), $0.address.hex].contains(selector.text) }) {
                 return node.address.hex
             }
@@ -139,6 +147,13 @@ public struct FaultDefinition: Hashable, Sendable {
         var result: FaultSettings = settings.filter { !$0.key.lowercased().hasPrefix("signers") }
         for (index, selector) in signers.enumerated() {
             result["signers.\(index)"] = try address(selector, at: "signers", signs: true)
+        }
+        for (path, name) in namedAccounts.sorted(by: { $0.key < $1.key }) {
+            guard let account = nodes.first(where: { $0.name == name })?.account else {
+                let known: String = nodes.filter { $0.account != nil }.map(\.name).joined(separator: ", ")
+                throw FaultFileError(path, "expected an address or one of \(known), found \(name.debugDescription)")
+            }
+            result[path] = account.hex
         }
         return try FaultDefinition(result)
     }

@@ -20,6 +20,8 @@ struct FaultReader {
     /// By path in lower case.
     private var unread: [String: (path: String, text: String)] = [:]
     private var asked: [String] = []
+    /// By path, the validators whose names stand for their reward accounts.
+    private(set) var namedAccounts: [String: String] = [:]
 
     init(_ settings: FaultSettings) throws(FaultFileError) {
         guard settings.count <= Self.settingsMax else {
@@ -64,7 +66,17 @@ struct FaultReader {
     }
 
     mutating func address(_ path: String) throws(FaultFileError) -> Address? {
-        try value(path, "an address") { try? Address(hex: $0.lowercased()) }
+        takeNodeName(path)
+            ? .zero : try value(path, "an address or the name of a validator") { try? Address(hex: $0.lowercased()) }
+    }
+
+    /// Takes a value such as "cn2". The caller uses a placeholder until `FaultDefinition.resolved` replaces the name.
+    mutating func takeNodeName(_ path: String) -> Bool {
+        guard let entry = unread[path.lowercased()], case let name = entry.text.lowercased(),
+            ["cn", "rn"].contains(name.prefix(2)), UInt(name.dropFirst(2)) != nil
+        else { return false }
+        namedAccounts[entry.path] = text(path)?.lowercased()
+        return true
     }
 
     /// The paths of an array's items, in their order.

@@ -20,7 +20,10 @@ public enum ValueEdit: Hashable, Sendable {
             return
         }
         let sign: Character? = text.first.flatMap { "+-^".contains($0) ? $0 : nil }
-        guard let number = UInt256(decimalOrHex: text.dropFirst(sign == nil ? 0 : 1)),
+        let digits: Substring = text.dropFirst(sign == nil ? 0 : 1)
+        // Without a unit, an amount is in peb.
+        let amount: UInt256? = bits == 256 && digits.last?.isLetter == true ? UInt256(typedKLAY: String(digits)) : nil
+        guard let number = UInt256(decimalOrHex: digits) ?? amount,
             bits == 256 || number >> bits == 0
         else { return nil }
         self = sign == nil ? .set(number) : sign == "^" ? .xor(number) : .add(sign == "+" ? number : 0 &- number)
@@ -114,7 +117,11 @@ extension Editable {
 
 extension FaultReader {
     mutating func edit(_ path: String, bits: Int = 256) throws(FaultFileError) -> ValueEdit? {
-        try value(path, "a number of at most \(bits) bits, which may follow +, - or ^, or one of hash and previous") {
+        if bits == 160, takeNodeName(path) { return .set(0) }
+        let amount: String = bits == 256 ? " or an amount such as 5 KLAY" : ""
+        return try value(
+            path, "a number of at most \(bits) bits\(amount), which may follow +, - or ^, or one of hash and previous"
+        ) {
             ValueEdit($0, bits: bits)
         }
     }

@@ -20,10 +20,10 @@ func rangerMethods(_ context: RPCContext) -> [RPCMethod] {
             .asking { arguments, writer throws(RPCError) in
                 let (start, limit) = try context.listed(arguments)
                 let faults = await context.node.faults(from: start, limit: limit)
-                let isUndone = await context.undoneFaults()
+                let standing = await context.faultStanding()
                 writer.beginArray()
                 for fault in faults {
-                    writer.fault(fault, isDrill: context.isDrill(fault), isUndone: isUndone?(fault.fault))
+                    writer.fault(fault, isDrill: context.isDrill(fault), standing: standing?(fault.fault))
                     try writer.checkSize()
                 }
                 writer.endArray()
@@ -35,9 +35,9 @@ func rangerMethods(_ context: RPCContext) -> [RPCMethod] {
             [.required("id", .hash)], result: "fault or null",
             .asking { arguments, writer throws(RPCError) in
                 guard let found = await context.node.fault(try arguments.hash(0)) else { return writer.null() }
-                let isUndone = await context.undoneFaults()?(found.fault)
+                let standing = await context.faultStanding()?(found.fault)
                 writer.fault(
-                    found, isDrill: context.isDrill(found), isUndone: isUndone,
+                    found, isDrill: context.isDrill(found), standing: standing,
                     evidence: await context.node.evidence(of: found))
             }),
         RPCMethod(
@@ -77,6 +77,9 @@ func rangerMethods(_ context: RPCContext) -> [RPCMethod] {
     ]
 }
 
+/// A recovery discards the height of a fault, but does not undo the fault: its culprits can still be slashed.
+typealias FaultStanding = (isUndone: Bool, isDiscarded: Bool)
+
 extension RPCContext {
     /// Whether the block that a fault is about was a drill, as far as its author has said so; nil where there are none.
     package func isDrill(_ record: FaultRecord) -> Bool? {
@@ -90,8 +93,8 @@ extension RPCContext {
         }
     }
 
-    /// Tests whether a rollback has undone a fault; nil on a chain that others run.
-    fileprivate func undoneFaults() async -> ((ProvenFault) -> Bool)? {
+    /// Tests what rollbacks have done to a fault; nil on a chain that others run.
+    fileprivate func faultStanding() async -> ((ProvenFault) -> FaultStanding)? {
         guard case .own(let chain) = profile.rules, let eras = await node.watchReport().eras else { return nil }
         let sealed = await node.faults(from: 0, limit: limits.faultsListedMax).map(\.fault).filter(\.isSealed)
         let isChild = chain.rules.parent != nil
@@ -103,7 +106,9 @@ extension RPCContext {
             let isPunished =
                 isChild && next?.keepsTransactions == true
                 && known.contains { $0.isSealed && ($0.era, $0.height) == (fault.era, fault.height) }
-            return !isPunished && eras.hasUndone(fault, among: known)
+            return (
+                !isPunished && eras.hasUndone(fault, among: known), fault.recovery != eras.recovery(at: fault.height)
+            )
         }
     }
 
@@ -117,15 +122,21 @@ extension RPCContext {
 
 extension JSONWriter {
     /// `isDrill` is nil on a chain without an economy.
-    mutating func fault(_ record: FaultRecord, isDrill: Bool? = nil, isUndone: Bool? = nil, evidence: Bytes? = nil) {
+    mutating func fault(
+        _ record: FaultRecord, isDrill: Bool? = nil, standing: FaultStanding? = nil, evidence: Bytes? = nil
+    ) {
         beginObject()
         if let isDrill {
             name("drill")
             bool(isDrill)
         }
-        if let isUndone {
+        if let standing {
             name("undone")
-            bool(isUndone)
+            bool(standing.isUndone)
+            name("discarded")
+            bool(standing.isDiscarded)
+            name("sealed")
+            bool(record.fault.isSealed)
         }
         name("id")
         hex(record.id)

@@ -16,7 +16,8 @@ func testnetMethods(_ context: RPCContext, _ testnet: any TestnetService) -> [RP
             }),
         RPCMethod(
             "testnet_inject",
-            "Injects a fault into this node: {fault, level?, height?, round?, seed?, node?, check?}. With check, "
+            "Injects a fault into this node: {fault, level?, height?, round?, seed?, node?, check?, id?, absent?, "
+                + "flexible?, repeat?}. With check, "
                 + "only reports what would happen. Send it to the response's initiator last, which sets tooLate "
                 + "if the block is already proposed.",
             [.required("fault", .fault)], result: "the scheduled fault",
@@ -97,7 +98,7 @@ private func linkOrder(_ value: JSONValue) throws(ArgumentError) -> LinkOrder {
 }
 
 extension RPCContext {
-    /// Reads `{fault, level, height, round, seed, node, check}`. The height is a quantity, or "+2" for two above the
+    /// Reads the parameter of `testnet_inject`. The height is a quantity, or "+2" for two above the
     /// head; the next height by default.
     package func faultRequest(
         _ arguments: Arguments
@@ -105,8 +106,12 @@ extension RPCContext {
         let head = chain.headHeight
         return try arguments.read(0) { value throws(ArgumentError) in
             guard let object = value.object else { throw ArgumentError("expected an object, found \(value.kind)") }
-            let known = ["fault", "level", "height", "round", "seed", "node", "check"]
-            let edits: [String: String] = JSONTree(value).valuesByPath.filter { !known.contains($0.key) }
+            let known = [
+                "fault", "level", "height", "round", "seed", "node", "check", "id", "absent", "flexible", "repeat",
+            ]
+            let edits: [String: String] = JSONTree(value).valuesByPath.filter {
+                !known.contains($0.key) && !$0.key.hasPrefix("absent.")
+            }
             let name: String? = object["fault"]?.string ?? (edits.isEmpty ? nil : "custom")
             if name != "custom", let stranger = object.members.first(where: { !known.contains($0.name) }) {
                 throw ArgumentError("unknown field \(stranger.name.prefix(RPCError.echoedTextMax))")
@@ -121,6 +126,13 @@ extension RPCContext {
                 seed: try object["seed"].present.map(quantityArgument) ?? 0,
                 actor: try object["node"].present.map(addressArgument))
             request.edits = edits
+            request.id = try object["id"].present.map(quantityArgument) ?? 0
+            request.absent = try object["absent"].present.map(validatorsArgument) ?? []
+            request.isFlexible = try object["flexible"].present.map(flagArgument) ?? false
+            request.repeats = try object["repeat"].present.map(flagArgument) ?? false
+            guard request.id != 0 || !(request.isFlexible || request.repeats) else {
+                throw ArgumentError("flexible and repeat need an id other than 0")
+            }
             return (request, try object["check"].present.map(flagArgument) ?? false)
         }
     }
@@ -134,6 +146,13 @@ extension JSONValue? {
 private func flagArgument(_ value: JSONValue) throws(ArgumentError) -> Bool {
     guard case .bool(let flag) = value else { throw ArgumentError("expected true or false, found \(value.kind)") }
     return flag
+}
+
+private func validatorsArgument(_ value: JSONValue) throws(ArgumentError) -> [Address] {
+    guard let items = value.array, items.count <= LinkOrder.ordersMax else {
+        throw ArgumentError("absent: expected an array of at most \(LinkOrder.ordersMax.grouped) addresses")
+    }
+    return try items.map(addressArgument)
 }
 
 private func levelArgument(_ value: JSONValue?) throws(ArgumentError) -> FaultLevel? {
@@ -192,6 +211,10 @@ extension JSONWriter {
             string(initiator.hex)
             name("tooLate")
             bool(request.isTooLate)
+        }
+        if request.mayMove {
+            name("mayMove")
+            bool(true)
         }
     }
 

@@ -40,6 +40,13 @@ public struct FaultRequest: Sendable, Hashable {
     public var isTooLate: Bool = false
     /// The other fields of a custom fault, by key path.
     public var edits: [String: String] = [:]
+    // These are described in `Injection`.
+    public var id: UInt64 = 0
+    public var absent: [Address] = []
+    public var isFlexible: Bool = false
+    public var repeats: Bool = false
+    /// In a response: the committee is yet to be drawn, so the fault may occur at a later height.
+    public var mayMove: Bool = false
 
     public init(
         fault: String, level: FaultLevel?, height: Height, round: UInt64?, seed: UInt64, actor: Address? = nil

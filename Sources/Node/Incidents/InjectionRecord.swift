@@ -1,0 +1,64 @@
+public import Primitives
+
+/// What one node has recorded about one turn of an injection.
+public struct InjectionRecord: Sendable, Hashable {
+    public enum Status: Sendable, Hashable {
+        case waiting
+        /// The node had no part in it.
+        case bystander
+        case applied
+        case missed(String, MissCause)
+    }
+
+    public enum MissCause: String, Sendable, Hashable {
+        /// Consensus went past the turn, so another attempt may succeed.
+        case timing
+        case impossible
+        /// By the user, a restart or a rollback.
+        case cancelled
+    }
+
+    public let node: Address
+    /// The same at every node. Zero if the client has not chosen one.
+    public var id: UInt64 = 0
+    public let fault: String
+    /// "P", "S", "F", "G" or "C".
+    public var level: String = ""
+    /// Nil if the node runs a release that does not report it.
+    public var era: UInt64?
+    public let height: Height
+    public var round: UInt64 = 0
+    /// The node that the user has named.
+    public var actor: Address?
+    public var status: Status
+    /// The nodes that misbehave, the initiator first. Nil until this node knows the committee of the height.
+    public var culprits: [Address]?
+    /// The blocks that this node has signed and sent as a culprit.
+    public var blocks: [Hash32] = []
+    /// Whether this node has validated its edited block, and found that it breaks no rule.
+    public var isHarmless: Bool = false
+    /// Whether the node has proposed the faulty block, or run the message rules, of a turn that was then missed.
+    public var hasProposed: Bool = false
+    /// By the path of each of its message rules: how many messages that has matched.
+    public var matches: [String: UInt64] = [:]
+    /// Whether it signs votes for other heights than its own.
+    public var forgesHeights: Bool = false
+    /// The rule that the fault file expects in a proof, or "none".
+    public var expectedRule: String?
+    public var repeats: Bool = false
+    /// Whether a rollback has discarded its height.
+    public var isDiscarded: Bool = false
+
+    public init(node: Address, fault: String, height: Height, status: Status) {
+        (self.node, self.fault, self.height, self.status) = (node, fault, height, status)
+    }
+
+    public func isOfSameInjection(as other: InjectionRecord) -> Bool {
+        guard id == 0, other.id == 0 else { return id == other.id }
+        return (fault, height, round) == (other.fault, other.height, other.round) && actor == other.actor
+            && (era == nil || other.era == nil || era == other.era)
+    }
+
+    /// Whether the node has sent something that can be proven against it.
+    public var hasMisbehaved: Bool { status == .applied || hasProposed || !blocks.isEmpty }
+}

@@ -1,0 +1,21 @@
+public import Primitives
+
+/// A proven fault as a node lists it, without the evidence.
+public struct ProofSummary: Sendable, Hashable {
+    public let id: Hash32
+    public let rule: String
+    public let era: UInt64
+    public let height: Height
+    public let block: Hash32
+    public let guilty: [Address]
+    public var headline: String = ""
+    public var expected: String = ""
+    public var found: String = ""
+    /// Whether a rollback has discarded its height.
+    public var isDiscarded: Bool = false
+
+    public init(id: Hash32, rule: String, era: UInt64, height: Height, block: Hash32, guilty: [Address]) {
+        (self.id, self.rule, self.era) = (id, rule, era)
+        (self.height, self.block, self.guilty) = (height, block, guilty)
+    }
+}

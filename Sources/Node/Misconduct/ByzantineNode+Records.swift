@@ -1,0 +1,76 @@
+import Chain
+import Consensus
+public import Incidents
+import Node
+import Primitives
+
+// What a node records about its part in each injection.
+extension ByzantineNode {
+    /// The block hashes in one record. A culprit signs one or two in each round.
+    private static var recordedBlocksMax: Int { 32 }
+
+    var era: UInt64 { node.eras.latest?.era ?? 0 }
+
+    /// Changes whenever the host must store `injectionRecords` and `durableInjections` before it performs the actions.
+    public var injectionRevision: UInt64 { orders.revision }
+
+    public var injectionRecords: [InjectionRecord] {
+        orders.reports.map { report in
+            let injection: Injection = report.injection
+            let status: InjectionRecord.Status =
+                switch report.status {
+                case .waiting: .waiting
+                case .bystander: .bystander
+                case .applied: .applied
+                case .missed(let reason): .missed(reason, report.missCause)
+                }
+            var record: InjectionRecord = InjectionRecord(
+                node: address, fault: injection.fault.rawValue, height: injection.height, status: status)
+            (record.id, record.level, record.era) = (injection.id, injection.level.rawValue, report.era)
+            (record.round, record.actor, record.repeats) = (injection.round, injection.actor, injection.repeats)
+            (record.culprits, record.blocks, record.isHarmless) = (report.culprits, report.blocks, report.isHarmless)
+            (record.hasProposed, record.matches) = (report.hasProposed, report.matches.mapValues { UInt64($0) })
+            (record.forgesHeights, record.expectedRule) = (
+                injection.custom?.forgesHeights == true, injection.custom?.expectedRule
+            )
+            return record
+        }
+    }
+
+    mutating func recordSending(_ message: Message) {
+        guard let signed = message.signedVote, signed.validator == address, signed.vote.block != .zero else { return }
+        for report in orders.reports where report.injection.height == signed.vote.height {
+            guard report.culprits?.contains(address) == true, !report.blocks.contains(signed.vote.block),
+                report.blocks.count < Self.recordedBlocksMax, report.missCause != .cancelled,
+                report.injection.includes(signed.vote)
+            else { continue }
+            orders.update(report.injection) { $0.blocks.append(signed.vote.block) }
+        }
+    }
+
+    /// Has the host validate an edited block as an honest node would, because an edit may change nothing.
+    mutating func examineOwn(_ proposal: Proposal) {
+        guard stage?.spoiled.contains(proposal.block.hash) == true, ownProposals[proposal.vote] == nil,
+            let injection = blockEdit(in: proposal.vote.vote.round), injection.id != 0,
+            injection.custom?.hasOverrides != true, injection.custom?.messages.isEmpty != false,
+            node.objection(to: proposal.block) == nil, (try? Block(rlp: proposal.block.rlp)) != nil
+        else { return }
+        ownProposals[proposal.vote] = injection
+        perform(.examine(node.examination(of: proposal, isKnown: false)))
+    }
+
+    /// Returns false if the honest node has asked for this result.
+    mutating func finishExaminingOwn(_ proposal: Proposal, _ result: ExaminationResult) -> Bool {
+        guard let injection = ownProposals.removeValue(forKey: proposal.vote) else { return false }
+        if case .valid = result { orders.update(injection) { $0.isHarmless = true } }
+        return true
+    }
+}
+
+extension Injection {
+    /// Whether a culprit's vote at its height is part of the fault. An invalid block belongs to one round.
+    fileprivate func includes(_ vote: Vote) -> Bool {
+        guard level == .proposal || level == .sealed, custom?.messages.isEmpty != false else { return true }
+        return vote.round == round && (level == .sealed || vote.kind == .proposal)
+    }
+}

@@ -1,0 +1,51 @@
+package import Incidents
+package import JSON
+import Primitives
+
+/// The present state of one injection, by node name.
+package struct InjectionSummary: Sendable {
+    package let outcome: InjectionOutcome
+    package let verdict: InjectionVerdict
+    package let culprits: [String]
+    /// Why it has not occurred.
+    package let reason: String?
+    private let proofs: [ProofSummary]
+    private let holders: [String]
+
+    init(_ outcome: InjectionOutcome, _ views: [HeightView]) {
+        proofs = views.flatMap(\.proofs).filter(outcome.covers)
+        (self.outcome, verdict, culprits) = (outcome, outcome.verdict(given: proofs), outcome.culprits.map(views.name))
+        reason = outcome.miss.map { views.naming("\(views.name(of: $0.node)): \($0.reason)") }
+        holders = views.filter { $0.proofs.contains(where: outcome.covers) }.map(\.name)
+    }
+
+    package var text: String {
+        let rules: String = proofs.map(\.rule).distinct.enumeration
+        let state: String =
+            switch verdict {
+            case .armed: "armed"
+            case .cancelled, .missed: "did not occur (\(reason ?? verdict.rawValue))"
+            case .occurred, .undetected, .observed: "occurred, without a proof"
+            case .harmless: "harmless: the block is valid"
+            case .proven: "proven (\(rules))"
+            case .provenOtherwise: "proven (\(rules)), but not as expected"
+            }
+        if outcome.needsRecovery { return "\(state); not recovered" }
+        if outcome.hasOccurred, outcome.isDiscarded { return "\(state); rolled back" }
+        return outcome.injection.repeats && outcome.isArmed ? "\(state); repeats" : state
+    }
+
+    package var json: JSONTree {
+        let injection: InjectionRecord = outcome.injection
+        return [
+            "id": .count(injection.id), "fault": .string(injection.fault), "level": .string(injection.level),
+            "era": injection.era.map { .count($0) } ?? .null, "height": .count(injection.height),
+            "round": .count(injection.round),
+            "verdict": .string(verdict.rawValue), "armed": .bool(outcome.isArmed),
+            "discarded": .bool(outcome.isDiscarded),
+            "culprits": .texts(culprits), "blocks": .texts(outcome.blocks.map(\.hex)),
+            "proofs": .texts(proofs.map(\.id.hex).distinct), "knownTo": .texts(holders),
+            "reason": reason.map { .string($0) } ?? .null, "text": .string(text),
+        ]
+    }
+}

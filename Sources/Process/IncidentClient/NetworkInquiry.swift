@@ -1,0 +1,146 @@
+package import ChainAccess
+import ChainClient
+import Consensus
+package import Incidents
+import JSON
+package import Primitives
+
+/// Asks all nodes of a network what happened. Commands and JSON-RPC methods share it, so that they give one answer.
+package struct NetworkInquiry: Sendable {
+    package struct Member: Sendable {
+        let name: String
+        let address: Address
+        let rpc: Endpoint
+        let absence: String?
+
+        /// - Parameter absence: Why it cannot be asked, such as "stopped". Nil if it may be running.
+        package init(name: String, address: Address, rpc: Endpoint, absence: String?) {
+            (self.name, self.address, self.rpc, self.absence) = (name, address, rpc, absence)
+        }
+    }
+
+    private typealias Answer = (view: HeightView, records: [InjectionRecord])
+
+    private static let timeout: Duration = .seconds(5)
+
+    private let members: [Member]
+
+    package init(_ members: [Member]) { self.members = members }
+
+    /// - Parameter height: Nil for the height of the present halt or stall, or else that of the latest block.
+    package func explanation(of height: Height?) async throws(ChainError) -> HeightExplanation {
+        guard let height else {
+            let heads: [Answer] = try await ask { client, answer throws(ChainError) in
+                try await answer.view.readStatus(client)
+            }
+            let next: HeightExplanation = try await explanation(of: heads.map(\.view).currentHeight)
+            return next.isUneventful ? try await explanation(of: next.height - 1) : next
+        }
+        let answers: [Answer] = try await ask { client, answer throws(ChainError) in
+            try await answer.view.readStatus(client)
+            try await answer.view.readConsensus(at: height, client)
+            try await answer.view.readProofs(client)
+        }
+        return HeightExplanation(of: height, answers.map(\.view))
+    }
+
+    /// The unresolved injections first, and otherwise the latest first.
+    package func injections() async throws(ChainError) -> [InjectionSummary] {
+        let answers: [Answer] = try await ask { client, answer throws(ChainError) in
+            try await answer.view.readProofs(client)
+            answer.records = try await client.injectionRecords(of: answer.view.address)
+        }
+        return InjectionOutcome.all(in: answers.flatMap(\.records)).map { InjectionSummary($0, answers.map(\.view)) }
+    }
+
+    /// Whether one injection has occurred. Its summary has no proofs.
+    package func injection(_ id: UInt64, from height: Height) async throws(ChainError) -> InjectionSummary? {
+        let answers: [Answer] = try await ask { client, answer throws(ChainError) in
+            answer.records = try await client.injectionRecords(of: answer.view.address, from: height)
+        }
+        return InjectionOutcome(answers.flatMap(\.records).filter { $0.id == id && $0.height >= height })
+            .map { InjectionSummary($0, answers.map(\.view)) }
+    }
+
+    /// A node that fails counts as absent.
+    ///
+    /// - Throws: If no node has answered.
+    private func ask(
+        _ read: @escaping @Sendable (RPCClient, inout Answer) async throws(ChainError) -> Void
+    ) async throws(ChainError) -> [Answer] {
+        var answers: [Answer] = members.map { (HeightView(name: $0.name, address: $0.address), []) }
+        var failure: ChainError?
+        await withTaskGroup(of: (Int, Result<Answer, ChainError>).self) { group in
+            for (index, member) in members.enumerated() {
+                answers[index].view.absence = member.absence
+                guard member.absence == nil else { continue }
+                group.addTask { [empty = answers[index]] in
+                    let client: RPCClient = RPCClient(member.rpc, timeout: Self.timeout)
+                    defer { client.close() }
+                    var answer: Answer = empty
+                    do throws(ChainError) { try await read(client, &answer) } catch { return (index, .failure(error)) }
+                    return (index, .success(answer))
+                }
+            }
+            for await (index, result) in group {
+                switch result {
+                case .success(let answer): answers[index] = answer
+                case .failure(let error): (answers[index].view.absence, failure) = ("not responding", error)
+                }
+            }
+        }
+        if let failure, answers.allSatisfy({ $0.view.absence != nil }) { throw failure }
+        return answers
+    }
+}
+
+extension HeightView {
+    fileprivate mutating func readStatus(_ client: RPCClient) async throws(ChainError) {
+        // This block is on disk, so its certificate can be read.
+        head = try await client.result(of: .blockNumber).uint64()
+        let status: JSONTree = try await client.result(of: .liveness)
+        peers = try status.addresses("peers")
+        guard let stop = status["stopped"]?.nonNull else { return }
+        halt = try (stop.field("lastGoodHeight").uint64(), stop["cause"] == "fork", stop.field("reason").string())
+    }
+
+    fileprivate mutating func readConsensus(at height: Height, _ client: RPCClient) async throws(ChainError) {
+        if height <= head, let sealed = try await client.result(of: .certificate(of: .height(height))).nonNull,
+            try sealed.field("height").uint64() == height
+        {
+            certificate = try Certificate(
+                round: sealed.field("round").uint64(), block: sealed.field("block").hash32(),
+                signers: sealed.list("seals") { seal throws(ChainError) in try seal.field("validator").accountAddress()
+                })
+        }
+        guard let members = try await client.result(of: .members(at: height)).nonNull else { return }
+        let quorum: Int = Int(clamping: try members.field("quorum").uint64())
+        committee = (try members.addresses("committee"), quorum)
+        for item in try await client.result(of: .rounds(height))["rounds"]?.items ?? [] {
+            var round: RoundSummary = try RoundSummary(
+                height: height, round: item.field("round").uint64(), proposer: item.field("proposer").accountAddress(),
+                proposed: item["proposal"]?.nonNull?.hash32(), prepares: item.addresses("preparesFrom"),
+                commits: item.addresses("commitsFrom"), quorum: quorum, isDecided: item["verdict"] == "sealed")
+            round.otherPrepares = Int(clamping: try item.countOrZero("otherPrepares"))
+            round.otherCommits = Int(clamping: try item.countOrZero("otherCommits"))
+            round.rejection = item["rejection"]?.text
+            rounds.append(round)
+        }
+    }
+
+    fileprivate mutating func readProofs(_ client: RPCClient) async throws(ChainError) {
+        let faults: [JSONTree]
+        do throws(RPCClientError) { faults = try await client.provenFaults() } catch {
+            throw .unavailable(reason: error.description)
+        }
+        for fault in faults where fault["drill"] != true {
+            var proof: ProofSummary = try ProofSummary(
+                id: fault.field("id").hash32(), rule: fault.field("rule").string(), era: fault.countOrZero("era"),
+                height: fault.field("height").uint64(), block: fault.field("block").hash32(),
+                guilty: fault.addresses("guilty"))
+            (proof.expected, proof.found) = try (fault.field("expected").string(), fault.field("found").string())
+            (proof.headline, proof.isDiscarded) = (fault["summary"]?.text ?? proof.rule, fault["discarded"] == true)
+            proofs.append(proof)
+        }
+    }
+}

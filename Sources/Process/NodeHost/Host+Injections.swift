@@ -1,0 +1,99 @@
+import Chain
+import Configuration
+import EthRPC
+import Incidents
+import Logging
+import Misconduct
+import Node
+import Primitives
+import Waiting
+
+// Arms, cancels and records injections.
+extension Host {
+    /// Arms the injection at its effective height, or says why it cannot take effect.
+    func inject(_ injection: Injection, onlyChecking: Bool) -> Result<FaultRequest, FaultRefusal> {
+        let effective: Injection = injection.moved(to: byzantine.effectiveHeight(of: injection))
+        if let reason = byzantine.refusal(of: effective) { return .failure(FaultRefusal(reason)) }
+        var response: FaultRequest = FaultRequest(effective)
+        response.initiator = byzantine.initiator(of: effective)
+        response.isTooLate = byzantine.isTooLateToInitiate(effective)
+        response.mayMove = effective.slack > 0 && byzantine.drawsCommittees
+        guard !onlyChecking else { return .success(response) }
+        guard !response.isTooLate else {
+            declineAsLate(effective)
+            return .success(response)
+        }
+        if effective.isDurable {
+            do throws(ConfigurationError) {
+                try injections.store(byzantine.durableInjections + [effective], era: node.eras.identity.genesis)
+            } catch {
+                return .failure(FaultRefusal("cannot store the injection: \(error)"))
+            }
+        }
+        obey([effective])
+        return .success(response)
+    }
+
+    /// - Returns: How many injections were withdrawn. A skewed clock counts as one.
+    func callOff() -> Int {
+        let before: [Injection] = waitingInjections
+        withdrawOrders()
+        let withdrawn: [Injection] = before.filter { !waitingInjections.contains($0) }
+        let wasSkewed: Bool = clockSkew != .zero
+        if wasSkewed { setClockSkew(.zero) }
+        // A repeating injection can be waiting for two turns.
+        return Set(withdrawn.map(\.id)).subtracting([0]).count + withdrawn.count { $0.id == 0 } + (wasSkewed ? 1 : 0)
+    }
+
+    private var waitingInjections: [Injection] {
+        byzantine.injectionReports.filter { $0.status == .waiting }.map(\.injection)
+    }
+
+    func injectionReports() -> [InjectionReport] { byzantine.injectionReports }
+
+    /// Oldest first.
+    var injectionRecords: [InjectionRecord] {
+        (injections.past + byzantine.injectionRecords).map { record in
+            var record: InjectionRecord = record
+            record.isDiscarded = record.era != node.eras.recovery(at: record.height)?.era ?? 0
+            return record
+        }
+    }
+
+    /// The first block of its chain that this node has accepted as a colluder, and that is proven invalid.
+    var firstInvalidHeight: Height? {
+        injectionRecords.filter { record in
+            record.level == "S" && record.status == .applied && !record.isDiscarded
+                && record.blocks.contains { byzantine.hasProof(against: $0, at: record.height) }
+        }.map(\.height).min()
+    }
+
+    /// Takes up the records and the durable injections of the previous process.
+    func resume(_ resumed: [Injection]) {
+        do { try injections.load(for: node.address, resuming: resumed) } catch {
+            log.error("the records of earlier injections are lost: \(error)")
+        }
+        obey(resumed)
+    }
+
+    func storeInjections() {
+        (injections.revision, injections.version) = (byzantine.injectionRevision, injections.version + 1)
+        do throws(ConfigurationError) {
+            try injections.store(byzantine.durableInjections, era: node.eras.identity.genesis)
+            try injections.store(byzantine.injectionRecords)
+        } catch {
+            log.error("after a restart, an injection may be forgotten or take effect again: \(error)")
+        }
+        consensusEvents.notify()
+    }
+
+    func setClockSkew(_ skew: Duration) {
+        log.warning("the clock is skewed by \(skew.milliseconds) ms")
+        clockSkew = skew
+        readClock()
+    }
+
+    func readClock() {
+        handle(.clockSet(UInt64(clamping: Int64(clamping: WallClock.milliseconds) + clockSkew.milliseconds)))
+    }
+}

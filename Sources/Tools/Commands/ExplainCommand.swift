@@ -1,0 +1,31 @@
+import ArgumentParser
+import IncidentClient
+import Incidents
+import JSON
+import Launcher
+
+struct ExplainCommand: ResultCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "explain", abstract: "Show what happened at one height, or why the chain has halted or stalled.",
+        discussion: """
+            For each round, it names the proposer, the validators that rejected the block and why, and the missing votes. \
+            Validators keep the votes of the latest 64 heights.
+            """)
+
+    @Argument(help: "A block number (default: that of the present halt or stall, or else the latest block).")
+    var height: UInt64?
+    @OptionGroup var options: FolderOptions
+    @OptionGroup var format: FormatOptions
+
+    func result() async throws -> JSONTree {
+        let network: LocalNetwork = try options.network()
+        let explanation: HeightExplanation = try await FaultLab(network).inquiry().explanation(of: height)
+        for line in explanation.lines { say(line) }
+        if [.invalid, .forked].contains(explanation.ending),
+            let advice = await NetworkRollback(network).recoveryAdvice()
+        {
+            say("\n\(advice)")
+        }
+        return explanation.json
+    }
+}

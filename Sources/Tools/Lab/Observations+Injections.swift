@@ -1,0 +1,88 @@
+public import Incidents
+public import Primitives
+
+// Runners report the nodes' records and the chain's progress. Where an injection occurred, and by whom, follows from those.
+extension Observations {
+    struct Sighting: Sendable, Hashable {
+        let height: Height
+        let round: UInt64
+        let at: Duration
+    }
+
+    /// Takes all records that a node has. Finished ones are kept if the node forgets them.
+    public mutating func tell(_ new: [InjectionRecord], of node: Address) {
+        records.removeAll { old in
+            old.node == node
+                && (old.status == .waiting || new.contains { $0.height == old.height && $0.isOfSameInjection(as: old) })
+        }
+        for record in new { add(record, to: \.records) }
+        followInjections()
+    }
+
+    /// A node has begun this round, or has the sealed block if `round` is nil.
+    public mutating func tellProgress(to height: Height, round: UInt64?) {
+        let sighting: Sighting = Sighting(height: height, round: round ?? .max, at: now)
+        for (index, act) in acts.enumerated() where act.fault != nil && act.effect == nil && height >= act.earliest {
+            if let last = act.sightings.last, (last.height, last.round) >= (height, sighting.round) { continue }
+            if act.sightings.count < Self.entriesMax { acts[index].sightings.append(sighting) }
+            followInjections()
+        }
+    }
+
+    package mutating func forgetRecords(of act: Act) { records.removeAll(where: act.isMeant) }
+
+    public func outcome(of act: Act) -> InjectionOutcome? { InjectionOutcome(records.filter(act.isMeant)) }
+
+    mutating func followInjections() {
+        for (index, var act) in acts.enumerated() where act.fault != nil {
+            guard let outcome = outcome(of: act), outcome.isPlaced else { continue }
+            let height: Height = outcome.injection.height
+            (act.height, act.culprits, act.isConfirmed) = (
+                height, outcome.culprits.compactMap(name), outcome.hasOccurred
+            )
+            act.missed = outcome.miss.map { naming("\($0.node.short): \($0.reason)") }
+            act.effect = act.effect ?? act.sightings.first { ($0.height, $0.round) >= (height, act.round ?? 0) }?.at
+            // An automatic recovery can be faster than the runner.
+            if outcome.hasOccurred, outcome.isDiscarded { act.effect = act.effect ?? now }
+            acts[index] = act
+        }
+    }
+
+    private func naming(_ text: String) -> String {
+        nodes.reduce(text) { $0.replacing($1.address.short, with: $1.name) }
+    }
+
+    /// The message rules of an injection that have matched nothing, each with its node.
+    package func unmatchedRules(of act: Act) -> [String] {
+        (outcome(of: act)?.unmatchedRules ?? []).map { naming("\($0.path) at \($0.node.short)") }.distinct.sorted()
+    }
+
+    /// Whether the node has recorded that it misbehaved where the flag says so, for this run or for another command.
+    func admits(_ flag: Flag, _ node: Address) -> Bool {
+        records.contains { record in
+            record.node == node && record.hasMisbehaved && record.culprits?.contains(node) != false
+                && (record.forgesHeights || record.height == flag.height) && record.era ?? flag.era == flag.era
+        }
+    }
+}
+
+extension Observations.Act {
+    /// Makes it the act of an injection that nodes have accepted.
+    public mutating func arm(_ fault: String, id: UInt64, height: Height, round: UInt64, actor: Address?) {
+        (self.fault, injectionID, self.actor, isConfirmed) = (fault, id, actor, false)
+        (earliest, self.height, self.round) = (height, height, round)
+    }
+
+    /// An attempt that came too late has the same id, and a lower height. Nodes of earlier releases have no ids.
+    public func isMeant(by record: InjectionRecord) -> Bool {
+        guard record.id == injectionID, record.fault == fault else { return false }
+        return injectionID != 0
+            ? record.height >= earliest : record.height == earliest && record.round == round && record.actor == actor
+    }
+}
+
+extension Observations.Flag {
+    public var summary: ProofSummary {
+        ProofSummary(id: id, rule: rule, era: era, height: height, block: block, guilty: guilty)
+    }
+}

@@ -1,0 +1,45 @@
+import Chain
+import Consensus
+import FaultProofs
+import Incidents
+import Node
+import Primitives
+import Ranger
+
+extension LabRun {
+    /// - Parameter height: Nil for the height of the present halt or stall, or else that of the latest block.
+    func explanation(of height: Height?) -> HeightExplanation {
+        if let height { return HeightExplanation(of: height, views(of: height)) }
+        let next: HeightExplanation = explanation(of: views(of: nil).currentHeight)
+        return next.isUneventful ? explanation(of: next.height - 1) : next
+    }
+
+    /// What `NetworkInquiry` reads from processes.
+    func views(of height: Height?) -> [HeightView] {
+        indices.map { index in
+            let machine: SimulatedMachine = world.machines[index]
+            var view: HeightView = HeightView(name: machine.name, address: machine.address)
+            guard let node = machine.node, !world.paused.contains(index) else {
+                view.absence = machine.isOn ? "paused" : "stopped"
+                return view
+            }
+            view.head = node.tail.height
+            view.peers = node.peers.filter { !isCut(machine.name, $0.hello?.name ?? "") }.map(\.address)
+            view.halt = node.standstill.map { ($0.lastGood, $0.1.cause == .fork, $0.1.reason) }
+            guard let height else { return view }
+            view.committee = node.committee(at: height).map { ($0.members.map(\.address), $0.quorum) }
+            view.certificate = machine.chain.map(\.certificate).first { $0.height == height }
+                .map { HeightView.Certificate(round: $0.round, block: $0.block, signers: $0.signers) }
+            view.rounds = node.roundSummaries(at: height)
+            view.proofs = machine.disk.faults.map { id, fault in
+                var proof: ProofSummary = ProofSummary(
+                    id: id, rule: fault.rule, era: fault.era, height: fault.height, block: fault.block,
+                    guilty: fault.guilty)
+                (proof.headline, proof.expected, proof.found) = (fault.headline, fault.expected, fault.found)
+                proof.isDiscarded = fault.recovery != node.eras.recovery(at: fault.height)
+                return proof
+            }
+            return view
+        }
+    }
+}

@@ -1,0 +1,94 @@
+import Incidents
+import Lab
+import Primitives
+import Testing
+
+@testable import Simulator
+
+/// An injection occurs whenever it can, and a scenario is green only if all of its injections have.
+struct InjectionScenarioTests {
+    private static let progress = Lab.Expectation(.progress(blocks: 2, by: .everyRanger), within: .seconds(15))
+
+    private static func overspend(
+        _ level: Lab.Level, at moment: Scenario.Moment = .afterwards(), expecting: [Lab.Expectation]? = nil
+    ) -> Scenario.Step {
+        let proof = Lab.Expectation(.flagged(.init(kinds: ["EXEC"], guilty: .culprits)), within: .seconds(5))
+        return .init(moment, .inject(fault: "overspend", level: level, by: .proposer), expecting: expecting ?? [proof])
+    }
+
+    private static func then(_ disruption: Disruption, _ expectations: Lab.Expectation...) -> Scenario.Step {
+        .init(.afterwards(), disruption, expecting: expectations)
+    }
+
+    private func run(_ steps: [Scenario.Step], council: Int = 4, seed: UInt64 = 1) throws -> (
+        run: LabRun, result: Assessment
+    ) {
+        var run = try LabRun(
+            Scenario(
+                name: "test", summary: "", fault: nil, level: nil, council: council, rangers: 1,
+                blockTime: .milliseconds(200),
+                seed: seed, steps: steps))
+        let result = run.runSteps()
+        return (run, result)
+    }
+
+    @Test(arguments: ["cn1", "cn2", "cn3", "cn4"])
+    func `the other three seal an invalid block while one validator is away`(away: String) throws {
+        let others = ["cn1", "cn2", "cn3", "cn4"].filter { $0 != away }
+        for outage: Disruption in [.kill([away]), .pause([away]), .partition([[away], others])] {
+            let result = try run([Self.then(outage), Self.overspend(.sealed)]).result
+            #expect(result.reasons == [] && result.convicted == others, "\(outage)")
+        }
+    }
+
+    @Test func `the honest third of a council of six does not end the round of a sealed fault`() throws {
+        // The colluders of height 6 are cn1 to cn4. The round changes of the others overtake the proposal.
+        let slow = Self.then(.delay(.between("cn1", "cn2"), by: .milliseconds(100), jitter: .zero))
+        let result = try run([slow, Self.overspend(.sealed, at: .height(6))], council: 6).result
+        #expect(result.reasons == [] && result.convicted == ["cn1", "cn2", "cn3", "cn4"])
+    }
+
+    @Test func `faults in two rounds of one height both occur, and the explanation names each rejection`() throws {
+        let (run, result) = try run([
+            Self.overspend(.proposal, at: .height(5, round: 0), expecting: []),
+            Self.overspend(.proposal, at: .height(5, round: 1), expecting: [Self.progress]),
+        ])
+        #expect(result.reasons == [] && run.seen.acts.map(\.culprits) == [["cn2"], ["cn3"]])
+        let explanation = run.explanation(of: 5)
+        #expect(explanation.ending == .sealed && explanation.rounds.map(\.proposer) == ["cn2", "cn3", "cn4"])
+        #expect(
+            explanation.rounds.map { $0.rejections.flatMap(\.nodes) } == [
+                ["cn1", "cn3", "cn4"], ["cn1", "cn2", "cn4"], [],
+            ])
+    }
+
+    @Test func `a scenario is red if the second of two equal faults does not occur`() throws {
+        let (run, result) = try run([
+            Self.overspend(.proposal, at: .height(3)), Self.overspend(.proposal, at: .height(8), expecting: []),
+            Self.then(.kill(["cn1"]), .init(.progress(blocks: 4, by: .everyRanger), within: .seconds(15))),
+        ])
+        #expect(!result.isGreen && run.seen.acts.map(\.isConfirmed) == [true, false, true])
+        #expect(result.heightInQuestion(run.seen) == 8)
+    }
+
+    @Test func `a repeating fault occurs at each turn, also after a restart, until it is cancelled`() throws {
+        var step = Scenario.Step(
+            .height(4), .inject(fault: "overspend", level: .proposal, by: .node("cn1")), expecting: [])
+        step.repeats = true
+        let (run, result) = try run([
+            step, .init(.height(9), .restart(["cn1"]), expecting: []), .init(.height(17), .cancel, expecting: []),
+            .init(.height(24), .nothing, expecting: [Self.progress]),
+        ])
+        #expect(result.reasons == [] && Set(run.seen.flags.map(\.height)) == [4, 8, 12, 16])
+    }
+
+    @Test(arguments: [Disruption.kill(["cn3", "cn4"]), .partition([["cn1", "cn2"], ["cn3", "cn4"]])])
+    func `a stall is explained by the validators that cannot vote`(outage: Disruption) throws {
+        let (run, result) = try run([
+            Self.then(outage, .init(.progress(blocks: 3, by: .everyRanger), within: .seconds(2)))
+        ])
+        let explanation = run.explanation(of: nil)
+        #expect(explanation.ending == .noQuorum && explanation.unavailable.map(\.node) == ["cn3", "cn4"])
+        #expect(result.explanation == explanation.lines)
+    }
+}
