@@ -113,6 +113,8 @@ export interface InjectOptions {
   height?: number | bigint | `+${number}`;
   level?: "sealed" | "proposal" | "fork" | "gossip" | "conduct";
   round?: number;
+  /** Repeats the fault at every turn until `inject --cancel`. */
+  repeat?: boolean;
   /** Selects a variant of the fault. */
   seed?: number;
   /** Which honest nodes must detect the fault. Default: "any", which includes validators. */
@@ -130,6 +132,10 @@ export interface FaultReport {
   fault: string;
   height: number;
   round: number;
+  verdict: "armed" | "cancelled" | "missed" | "occurred" | "harmless" | "undetected" | "observed" | "proven" | "provenOtherwise";
+  /** The names of the nodes that misbehaved, and the blocks that they signed. */
+  culprits: string[];
+  blocks: Hex[];
   /** Whether the required nodes detected the fault, and no honest node was accused. */
   noticed: boolean;
   /** The nodes that detected the fault, and after how many milliseconds. */

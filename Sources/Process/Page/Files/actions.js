@@ -51,10 +51,10 @@ export function forThisChain(command) {
 export const sleep = (milliseconds) => new Promise((resolve) => setTimeout(resolve, milliseconds));
 
 /**
- * Runs a `firetower` command through a node that the command does not affect.
+ * Runs a `firetower` command through a node that the command does not affect. Returns null if it has not ended.
  * @param {string[]} words
  */
-export async function runCommand(words) {
+export async function commandOutput(words) {
   const free = respondingNodes().filter(({ url, process }) => process === "running" && !busyUrls.has(url));
   const stopsNode = ["pause", "kill", "stop", "restart"].includes(words[0]);
   const node = free.find(({ name }) => !words.includes(name)) ?? (stopsNode ? null : free[0]);
@@ -64,11 +64,21 @@ export async function runCommand(words) {
     busyUrls.delete(node.url),
   );
   if (stopsNode && network.nodes.some(({ name, url }) => url === connection.url && words.includes(name))) disconnect();
-  if (exitCode === null) return "The command is still running.";
+  if (exitCode === null) return null;
   if (number(exitCode) !== 0) throw new Error(text.trim());
+  return String(text);
+}
+
+/**
+ * Runs a command, and returns its last line.
+ * @param {string[]} words
+ */
+export async function runCommand(words) {
+  const text = await commandOutput(words);
+  if (text === null) return "The command is still running.";
   // Lines that start with a backtick suggest other commands.
   return (
-    String(text)
+    text
       .trim()
       .split("\n")
       .filter((line) => !line.startsWith("`"))

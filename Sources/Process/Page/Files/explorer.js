@@ -8,6 +8,7 @@ import { card, chip, columns, copyable, el, facts, heading, hint, link, separate
 import { redraw } from "./events.js";
 import { register } from "./extensions.js";
 import { dateTime, grouped, hex, isAddress, isHash, klay, messageOf, number, plural, range, unique } from "./format.js";
+import { drawExplanation } from "./height-explanation.js";
 import { accountLink, fullAccount, knownName, nodeLink, serviceAccounts } from "./names.js";
 import { isRejected, network } from "./network.js";
 import { call, tryCall } from "./rpc.js";
@@ -176,7 +177,12 @@ function drawBlock([argument = "", pageText]) {
   const page = /^\d{1,6}$/.test(pageText) ? Math.max(0, Number(pageText) - 1) : 0;
   const entry = load(`block ${argument} ${page}`, () => readBlock(argument, page), network.height >= Number(argument));
   return whenLoaded(entry, (block) => {
-    if (!block) return notFound("Block not found", `The latest block of this node is ${grouped(network.height)}.`);
+    if (!block) {
+      return [
+        notFound("Block not found", `The latest block of this node is ${grouped(network.height)}.`),
+        /^\d{1,15}$/.test(argument) && drawExplanation(Number(argument)),
+      ];
+    }
     const { header, count, certificate, verdict, transactions } = block;
     const height = number(header.number);
     return [
@@ -215,6 +221,7 @@ function drawBlock([argument = "", pageText]) {
           ["Cheat codes", block.overrides?.map(drawOverride)],
         ]),
       ),
+      drawExplanation(height),
       card(
         "transactions",
         plural(count, "transaction"),

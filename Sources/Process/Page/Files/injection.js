@@ -1,12 +1,11 @@
 // Injecting a fault: the form, and the action that also waits until the fault has occurred.
 
-import { actionButton, commandAction, runCommand, signingObstacle, sleep, transact } from "./actions.js";
+import { actionButton, commandAction, commandOutput, signingObstacle, sleep, transact } from "./actions.js";
 import { load, whenLoaded } from "./cache.js";
 import { card, choice, el, hint } from "./dom.js";
 import { now, sentence } from "./format.js";
-import { withNames } from "./names.js";
 import { briefly, network, respondingNodes } from "./network.js";
-import { ask, call } from "./rpc.js";
+import { call, tryCall } from "./rpc.js";
 import { isRanger } from "./topology.js";
 
 const occurrenceSeconds = 30;
@@ -54,26 +53,22 @@ const levels = {
   C: ["Misconduct", "The chain stays live. Conflicting signatures can be proven, but silence cannot."],
 };
 
-/** Waits until the latest injected fault has occurred. Throws if it cannot, or has not in time. */
-async function awaitOccurrence() {
+/**
+ * Waits until the injection has occurred, and describes the result. Throws if it cannot occur, or has not in time.
+ * @param {number} id
+ */
+async function awaitOccurrence(id) {
   for (const deadline = now() + occurrenceSeconds; now() < deadline; await sleep(occurrenceInterval)) {
-    const answers = await Promise.all(
-      respondingNodes().map(({ url }) => ask(url, ["testnet_injections"]).catch(() => [])),
-    );
-    const latest = answers.map(([injections]) => injections?.at(-1)).filter(Boolean);
-    if (latest.some(({ status }) => status === "applied")) return;
-    if (latest.some(({ status }) => status === "waiting")) {
-      const isIdle = respondingNodes().some(({ status }) => status?.clock.blocks === "onDemand");
-      // An honest node never gets the faulty block, so the call that mines it fails. The next status tells the result.
-      if (isIdle) await briefly([call("evm_mine")]);
-      continue;
-    }
-    /** @type {string[]} */
-    const reasons = latest.filter(({ status }) => status === "missed").map(({ reason }) => reason);
-    // The node that was to begin knows why. The others only saw that nothing happened.
-    const reason = reasons.find((text) => !text.includes("without this node's participation")) ?? reasons[0];
-    if (reason) throw new Error(`The fault was not applied: ${withNames(reason)}.`);
-    return;
+    /** @type {{id: number, verdict: string, reason: string | null}[] | null} */
+    const injections = await tryCall("testnet_injectionStatus");
+    const injection = injections?.find((one) => one.id === id);
+    if (!injection) continue;
+    if (injection.reason) throw new Error(`The fault did not occur: ${injection.reason}.`);
+    if (injection.verdict === "harmless") return "The edit was harmless: the block is valid.";
+    if (injection.verdict !== "armed") return "The fault was injected.";
+    const isIdle = respondingNodes().some(({ status }) => status?.clock.blocks === "onDemand");
+    // An honest node never gets the faulty block, so the call that mines it fails. The next status tells the result.
+    if (isIdle) await briefly([call("evm_mine")]);
   }
   throw new Error(`The fault is scheduled, but the chain has not reached its block in ${occurrenceSeconds} seconds.`);
 }
@@ -86,9 +81,9 @@ export function injectAction(label, fault, ...options) {
     async run() {
       const [account] = network.accounts;
       if (needsTransaction) await transact({ from: account, to: account, value: 1n });
-      await runCommand(["inject", fault, ...options]);
-      await awaitOccurrence();
-      return "The fault was injected.";
+      const scheduled = await commandOutput(["inject", fault, ...options, "--json"]);
+      if (scheduled === null) throw new Error("The nodes have not accepted the fault in time.");
+      return awaitOccurrence(JSON.parse(scheduled).id);
     },
   };
 }
