@@ -6,7 +6,7 @@ public import Primitives
 public struct ShippedFile: Sendable {
     /// Without its folder and `.json`: "default", "overspend".
     public let name: String
-    /// Below `configs`: "", "scenarios" or "scenarios/features".
+    /// Below `configs`: "", "scenarios", or a directory below that.
     public let directory: String
     public var isScenario: Bool { directory.hasPrefix("scenarios") }
     /// What stands in it.

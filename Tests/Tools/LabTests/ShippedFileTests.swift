@@ -11,7 +11,7 @@ struct `The files in the program` {
 
     @Test
     func `are those of the folder configs`() throws {
-        for directory in ["", "scenarios", "scenarios/features"] {
+        for directory in ["", "scenarios", "scenarios/features", "scenarios/incidents"] {
             let folder = Self.configs.appending(path: directory)
             let names = try FileManager.default.contentsOfDirectory(atPath: folder.path).filter {
                 $0.hasSuffix(".json")
