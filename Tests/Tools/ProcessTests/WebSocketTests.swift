@@ -136,11 +136,9 @@ extension Processes {
                         for (subscription, flag) in zip(subscriptions, flags) {
                             let (ear, faults, verdicts) = subscription
                             try await until("\(ear.node.name) tells of the fault") {
-                                // Only a query says whether a rollback has undone the fault since.
+                                // Only a query says whether the fault is sealed and still stands.
                                 try ear.news(of: faults, in: "ranger").contains { news in
-                                    guard case .object(var fields) = flag, fields.removeValue(forKey: "undone") == false
-                                    else { return false }
-                                    return news == .object(fields)
+                                    news.setting(["undone": false, "discarded": false, "sealed": true]) == flag
                                 }
                             }
                             let told = try ear.news(of: faults, in: "ranger")
