@@ -39,7 +39,7 @@ struct Stage: Sendable {
 // Orders: when their height comes, who plays what, and what became of them.
 extension ByzantineNode {
     mutating func take(_ order: Injection) {
-        // After a restart, it goes on from the next height.
+        // After a restart, it resumes at the next height.
         let order: Injection = order.slack > 0 ? order.moved(to: max(order.height, node.tail.height + 1)) : order
         if order.id != 0 { withdraw(because: "a later attempt has replaced it") { $0.id == order.id } }
         guard orders.take(order, in: era) else { return }
