@@ -14,6 +14,7 @@ final class BlockSource: Sendable {
     }
 
     let node: any RemoteNode
+    let clock: any FollowClock
     private let network: FollowedNetwork
     private let manner = Mutex(Manner())
 
@@ -22,8 +23,8 @@ final class BlockSource: Sendable {
     /// A request whose answer takes longer was too large.
     private static let answerTime = Duration.seconds(2)
 
-    init(_ node: any RemoteNode, of network: FollowedNetwork) {
-        (self.node, self.network) = (node, network)
+    init(_ node: any RemoteNode, of network: FollowedNetwork, clock: any FollowClock) {
+        (self.node, self.network, self.clock) = (node, network, clock)
     }
 
     var batch: Int { manner.withLock(\.batch) }
@@ -63,10 +64,10 @@ final class BlockSource: Sendable {
     /// The blocks at `heights`, each checked against its own hash. If one cannot be decoded, those before it are
     /// returned, so that the failure comes when it is the first of a batch and is reported at its own height.
     func blocks(_ heights: Range<Height>) async throws(RemoteFailure) -> [PreparedBlock] {
-        let start = ContinuousClock.now
+        let start = clock.now
         do throws(RemoteFailure) {
             let blocks = try await fetch(heights)
-            let took = ContinuousClock.now - start
+            let took = clock.now - start
             manner.withLock { manner in
                 if took > Self.answerTime {
                     manner.batch = max(1, manner.batch / 2)

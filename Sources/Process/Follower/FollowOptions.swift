@@ -21,6 +21,7 @@ public struct FollowOptions: Sendable {
     /// Batches of blocks that are fetched, or wait to be executed. The nodes themselves limit how many they are asked for
     /// at once.
     public var batchesMax = 8
+    var clock: any FollowClock = RealFollowClock()
 
     public init() {}
 }

@@ -1,6 +1,5 @@
 import EthereumChain
 import Primitives
-import Waiting
 
 /// A block and what it led to, until nodes are asked about it.
 struct ExecutedBlock {
@@ -76,7 +75,7 @@ extension Follower {
         of source: BlockSource, about block: ExecutedBlock, isOrigin: Bool, within patience: Duration
     ) async -> Answer {
         let comparison = AnswerComparison(node: source.node, block: block.block, result: block.result)
-        let end = ContinuousClock.now + patience
+        let end = source.clock.now + patience
         var pause = Duration.milliseconds(50)
         while true {
             do throws(RemoteFailure) {
@@ -86,12 +85,12 @@ extension Follower {
                 return .success(try await comparison.outcome())
             } catch {
                 let rest = error.pause ?? pause
-                guard error.kind == .silent || error.kind == .tooMuch, ContinuousClock.now + rest < end,
+                guard error.kind == .silent || error.kind == .tooMuch, source.clock.now + rest < end,
                     !Task.isCancelled
                 else {
                     return .failure(error)
                 }
-                await Waiting.pause(rest)
+                await source.clock.wait(rest)
                 pause = min(pause * 2, .seconds(5))
             }
         }

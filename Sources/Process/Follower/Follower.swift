@@ -2,7 +2,6 @@ import Chain
 import EthereumChain
 public import Primitives
 public import Storage
-import Waiting
 
 /// Follows the chain of another network: fetches its blocks, goes over each, and says what does not agree.
 ///
@@ -55,7 +54,7 @@ public actor Follower {
     ) throws(StorageError) {
         precondition(!nodes.isEmpty, "there is a node to ask")
         (self.executor, self.network) = (executor, network)
-        sources = nodes.map { BlockSource($0, of: network) }
+        sources = nodes.map { BlockSource($0, of: network, clock: options.clock) }
         store = try network.store(at: path, progress: migrating)
         audit = try network.audit(keeping: store)
         (self.options, self.tell) = (options, tell)
@@ -86,14 +85,14 @@ public actor Follower {
     /// - Throws: Where our own disk fails.
     public func run() async throws(StorageError) -> FollowEnd {
         var isCaughtUp = false
-        var silence = ContinuousClock.now
+        var silence = options.clock.now
         // Nodes in turn that brought nothing.
         var tried = 0
         if isComplete {
             do throws(Setback) { try await compareHistories() } catch { try await settle(error) }
         }
         while !Task.isCancelled, !isComplete, doubt == nil, findings.count < Self.findingsMax {
-            if isCaughtUp { await pause(options.pause) }
+            if isCaughtUp { await options.clock.wait(options.pause) }
             isCaughtUp = true
             let before = audit.next
             let usual = current
@@ -115,12 +114,12 @@ public actor Follower {
             }
             try flush()
             if audit.next != before {
-                (silence, tried) = (.now, 0)
+                (silence, tried) = (options.clock.now, 0)
                 // If it fails again, that is news.
                 troubles = troubles.filter { !$0.hasPrefix("\(source.node.name) ") }
             }
-            guard ContinuousClock.now - silence >= options.patience else { continue }
-            (silence, tried, unreliable) = (.now, tried + 1, [])
+            guard options.clock.now - silence >= options.patience else { continue }
+            (silence, tried, unreliable) = (options.clock.now, tried + 1, [])
             current = (current + 1) % sources.count
             if options.last != nil, tried == sources.count { break }
         }
@@ -259,7 +258,7 @@ public actor Follower {
         say(failure, of: source)
         // Another may answer at once.
         if failure.kind == .silent, source === self.source { current = (current + 1) % sources.count }
-        if let delay = failure.pause { await pause(min(delay, options.patience)) }
+        if let delay = failure.pause { await options.clock.wait(min(delay, options.patience)) }
     }
 
     /// Says once what keeps us waiting.

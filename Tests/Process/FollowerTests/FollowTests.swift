@@ -200,7 +200,7 @@ struct FollowTests {
         let folder = try TemporaryFolder()
         defer { withExtendedLifetime(folder) {} }
         var options = FollowOptions()
-        (options.last, options.pause) = (9, .milliseconds(1))
+        (options.last, options.clock) = (9, VirtualClock())
         let served = try recovered.served()
         let end = try await Follower(
             chain.network, from: [node], keeping: "\(folder.path)/chain.sqlite", options,

@@ -213,11 +213,11 @@ extension JSONValue {
 /// Follows `nodes` up to `last`.
 func follow(
     _ network: FollowedNetwork, _ nodes: [any RemoteNode], in folder: TemporaryFolder, until last: Height,
-    _ compares: FollowOptions.Comparison = .all, patience: Duration = .zero
+    _ compares: FollowOptions.Comparison = .all, patience: Duration = .zero, clock: VirtualClock = VirtualClock()
 ) async throws -> FollowEnd {
     var options = FollowOptions()
     (options.last, options.compares) = (last, compares)
-    (options.patience, options.pause) = (patience, .milliseconds(1))
+    (options.patience, options.clock) = (patience, clock)
     let thread = MultiThreadedEventLoopGroup.singleton.next()
     return try await Follower(
         network, from: nodes, keeping: "\(folder.path)/chain.sqlite", options, on: thread.executor

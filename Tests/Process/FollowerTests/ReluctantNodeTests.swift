@@ -10,6 +10,17 @@ import Testing
 /// Nodes that answer late, little or not at all for a while, as those of other people do. None of it is a fault.
 struct ReluctantNodeTests {
     private static let height: Height = 12
+    private static let timeout = FollowOptions().patience
+
+    /// None of these nodes may make the follower wait for its timeout.
+    private func follow(_ chain: MadeChain, from nodes: [NearbyNode]) async throws -> FollowEnd {
+        let (folder, clock) = (try TemporaryFolder(), VirtualClock())
+        defer { withExtendedLifetime(folder) {} }
+        let end = try await FollowerTests.follow(
+            chain.network, nodes, in: folder, until: Self.height, patience: Self.timeout, clock: clock)
+        #expect(clock.elapsed < Self.timeout)
+        return end
+    }
 
     /// Follows a chain whose node answers by `change`, which also gets how many answers there were before.
     private func follow(
@@ -25,10 +36,7 @@ struct ReluctantNodeTests {
             }
             return change(before, method, parameters)
         }
-        let folder = try TemporaryFolder()
-        defer { withExtendedLifetime(folder) {} }
-        return try await FollowerTests.follow(
-            chain.network, [node], in: folder, until: Self.height, patience: .seconds(3_600))
+        return try await follow(chain, from: [node])
     }
 
     private static func number(_ parameters: [JSONValue]) -> Height {
@@ -69,11 +77,7 @@ struct ReluctantNodeTests {
     @Test func `where one node has stopped, blocks come from another at once`() async throws {
         let chain = try Landscape.chain(blocks: Self.height)
         let nodes = [try NearbyNode(try Landscape.chain(blocks: 4)), try NearbyNode(chain, name: "node two")]
-        let folder = try TemporaryFolder()
-        defer { withExtendedLifetime(folder) {} }
-        // Nobody's patience is needed for it.
-        let end = try await FollowerTests.follow(
-            chain.network, nodes, in: folder, until: Self.height, patience: .seconds(3_600))
+        let end = try await follow(chain, from: nodes)
         #expect(end.isComplete && end.findings.isEmpty, "\(end)")
     }
 
@@ -92,10 +96,7 @@ struct ReluctantNodeTests {
         nodes[1].change { method, _, _ in
             method == "eth_blockNumber" ? "\"0xff\"" : method == "debug_getRawBlock" ? "null" : nil
         }
-        let folder = try TemporaryFolder()
-        defer { withExtendedLifetime(folder) {} }
-        let end = try await FollowerTests.follow(
-            chain.network, nodes, in: folder, until: Self.height, patience: .seconds(3_600))
+        let end = try await follow(chain, from: nodes)
         #expect(end.isComplete && end.findings.isEmpty, "\(end)")
     }
 

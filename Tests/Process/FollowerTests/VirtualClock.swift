@@ -1,0 +1,14 @@
+import Synchronization
+
+@testable import Follower
+
+/// A clock that advances only when the follower waits.
+final class VirtualClock: FollowClock {
+    private let start = ContinuousClock.now
+    private let waited = Mutex(Duration.zero)
+
+    var elapsed: Duration { waited.withLock(\.self) }
+    var now: ContinuousClock.Instant { start + elapsed }
+
+    func wait(_ duration: Duration) async { waited.withLock { $0 += duration } }
+}
