@@ -153,7 +153,7 @@ extension ByzantineNode {
 
     /// Whether `message` is kept from the node: it comes from beyond a partition, or a liar has other use for it.
     mutating func isKeptFromNode(_ message: Message, from number: PeerNumber) -> Bool {
-        if case .sealed(let certificate) = message { return isNoNews(certificate, from: number) }
+        if let announcement = message.announcement { return isNoNews(announcement, from: number) }
         guard let signed = message.signedVote else { return false }
         let vote = signed.vote
         if let parted { return vote.height >= parted.height && parted.strangers.contains(signed.validator) }
@@ -186,13 +186,13 @@ extension ByzantineNode {
 
     /// Whether the news of a sealed block is none for this node: it comes from beyond a partition, rangers included, or
     /// tells a liar of the second block, which the second half was meant to seal.
-    private mutating func isNoNews(_ certificate: CommitCertificate, from number: PeerNumber) -> Bool {
+    private mutating func isNoNews(_ news: BlockAnnouncement, from number: PeerNumber) -> Bool {
         guard let sender = peer(number)?.address else { return false }
-        if let parted { return certificate.height >= parted.height && !parted.friends.contains(sender) }
-        guard let fork, certificate.height >= fork.height, certificate.block != fork.first else { return false }
+        if let parted { return news.height >= parted.height && !parted.friends.contains(sender) }
+        guard let fork, news.height >= fork.height, news.block != fork.first else { return false }
         // Rangers may have heard of it sooner than of the first.
-        guard fork.cast.secondHalf.contains(sender) else { return certificate.height == fork.height }
-        if certificate.height == fork.height, !fork.sealedBy.contains(sender) {
+        guard fork.cast.secondHalf.contains(sender) else { return news.height == fork.height }
+        if news.height == fork.height, !fork.sealedBy.contains(sender) {
             self.fork?.sealedBy.append(sender)
             reviewFork()
         }

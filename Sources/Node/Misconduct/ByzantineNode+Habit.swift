@@ -47,7 +47,7 @@ extension ByzantineNode {
             let vote = change.vote.vote
             return .roundChange(
                 RoundChange(vote: signed(.roundChange(height: vote.height, to: vote.round)), prepared: nil))
-        case .sealed: return nil
+        case .sealed, .announced: return nil
         default: return message
         }
     }
@@ -76,6 +76,11 @@ extension ByzantineNode {
                 height: certificate.height + (habit?.whims?.pick(1...1_000) ?? 1), round: 0, block: certificate.block,
                 seals: certificate.seals)
             send(.sealed(boast), to: [peer.number])
+        case .announced(let real) where hasWhim(10):
+            let boast: CommitCertificate = .init(
+                height: real.height + (habit?.whims?.pick(0...2) ?? 1), round: 0, block: keccak256(real.block),
+                seals: [])
+            send(.announced(BlockAnnouncement(boast)), to: [peer.number])
         default: send(message, to: [peer.number])
         }
     }

@@ -147,10 +147,7 @@ extension Message {
     }
 
     /// The height that a message tells something new of.
-    var heightTold: Height? {
-        if case .sealed(let certificate) = self { return certificate.height }
-        return signedVote?.vote.height
-    }
+    var heightTold: Height? { announcement?.height ?? signedVote?.vote.height }
 
     /// Whether `validator` speaks for itself, or tells that a block is sealed.
     func isBy(_ validator: Address) -> Bool { signedVote.map { $0.validator == validator } ?? true }

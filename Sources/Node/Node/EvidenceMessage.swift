@@ -3,8 +3,6 @@ public import FaultProofs
 public import Primitives
 
 /// How nodes reconcile their fault proofs (faults.md).
-///
-/// On the wire it is an access list of the zero hash. Earlier releases ignore that, and would reject a new kind.
 public enum EvidenceMessage: Sendable, Hashable {
     /// The ids of proofs that the receiver has not confirmed.
     case offer([Hash32])

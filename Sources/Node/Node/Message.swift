@@ -15,6 +15,10 @@ public indirect enum Message: Sendable, Hashable {
     case roundChange(RoundChange)
     /// "This block is sealed; ask me for it."
     case sealed(CommitCertificate)
+    /// The same without the seals.
+    case announced(BlockAnnouncement)
+    /// Answered by `sealed`, if the block is one of the receiver's latest.
+    case getCertificate(Height)
     case getBlocks(from: Height, count: UInt64)
     case blocks([CertifiedBlock])
     case fault(FaultProof)
@@ -106,7 +110,7 @@ extension Message {
         case .peers: 10
         case .votes: 11
         case .getAccessList: 12
-        case .accessList, .evidence: 13
+        case .accessList, .evidence, .announced, .getCertificate: 13
         case .decisions: 14
         case .getDecisions: 15
         case .overrides: 16
@@ -151,8 +155,14 @@ extension Message {
             list.append(list: decisions)
             list.append(areAll)
         case .evidence(let message):
-            list.append(Hash32.zero)
+            list.append(MessageTag.evidence)
             list.append(message.rlp)
+        case .announced(let announcement):
+            list.append(MessageTag.announcement)
+            list.append(announcement.rlp)
+        case .getCertificate(let height):
+            list.append(MessageTag.certificateRequest)
+            list.append(height)
         case .getDecisions: break
         case .overrides(let batch): list.append(batch)
         case .overridesReceived(let serial, let height):
@@ -211,7 +221,7 @@ extension Message {
         case 10: .peers(try endpoints(from: &list))
         case 11: .votes(try list.array(of: SignedVote.self, max: votesMax))
         case 12: .getAccessList(height: try list.uint64(), block: try list.hash())
-        case 13: try accessListOrEvidence(from: &list)
+        case 13: try accessListOrTagged(from: &list)
         case 14: .decisions(try list.array(of: Decision.self, max: Eras.countMax), areAll: try list.bool())
         case 15: .getDecisions
         case 16: .overrides(try OverrideBatch(from: &list))
@@ -220,11 +230,13 @@ extension Message {
         }
     }
 
-    private static func accessListOrEvidence(from list: inout RLPDecoder) throws(RLPError) -> Message {
-        let block: Hash32 = try list.hash()
-        return try block == .zero
-            ? .evidence(EvidenceMessage(rlp: list.bytes(max: FaultBundle.encodedBytesMax)))
-            : .accessList(block: block, list: list.bytes(max: accessListBytesMax))
+    private static func accessListOrTagged(from list: inout RLPDecoder) throws(RLPError) -> Message {
+        switch try list.hash() {
+        case MessageTag.evidence: try .evidence(EvidenceMessage(rlp: list.bytes(max: FaultBundle.encodedBytesMax)))
+        case MessageTag.announcement: try .announced(BlockAnnouncement(rlp: list.bytes(max: accessListBytesMax)))
+        case MessageTag.certificateRequest: try .getCertificate(list.uint64())
+        case let block: try .accessList(block: block, list: list.bytes(max: accessListBytesMax))
+        }
     }
 
     private static func envelopes(from list: inout RLPDecoder) throws -> [Bytes] {

@@ -243,7 +243,7 @@ extension Node {
         sync.headMoved(to: tail.height)
         // Peers that are ahead hear of the last block that was fetched, and not of each.
         let listeners = table.numbers.filter { sync.next == nil || table[$0]?.head ?? 0 <= tail.height }
-        send(.sealed(certificate), to: listeners)
+        announce(certificate, to: listeners)
         // The next blocks travel while those that wait are executed.
         if wasFull { requestBlocks() }
         tellFinds()
@@ -365,7 +365,7 @@ extension Node {
         let height = message.signedVote.vote.height
         if height <= tail.height, let certificate = tail.certificate {
             // Those who stay may all wait for what only those who left have sealed.
-            send(.sealed(certificate), to: [number])
+            announce(certificate, to: [number])
         } else if height > tail.height + 1 {
             keep(message, from: number)
             behind(number, of: height - 1)

@@ -82,6 +82,8 @@ extension Node {
         case .vote(let vote): fromCouncil(.vote(vote), peer)
         case .roundChange(let change): fromCouncil(.roundChange(change), peer)
         case .sealed(let certificate): heard(certificate, from: number)
+        case .announced(let announcement): heard(announcement, from: number)
+        case .getCertificate(let height): serveCertificate(at: height, to: number)
         case .getBlocks(let from, let count): serve(from: from, count: count, to: number)
         case .blocks(let blocks): receive(blocks, from: number)
         case .fault(let proof): receive(proof, from: number)

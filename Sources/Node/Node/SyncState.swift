@@ -23,6 +23,7 @@ struct SyncState: Sendable {
     private(set) var isValidating = false
     /// Peers that did not answer or had nothing, while there are others to ask.
     private var avoided: [PeerNumber] = []
+    private var certificateRequested: Height?
 
     var next: Verified<CertifiedBlock>? { queue.first }
     var isFull: Bool { queue.count + Message.blocksMax > Self.queueMax }
@@ -83,6 +84,12 @@ struct SyncState: Sendable {
     mutating func beginRequest(to peer: PeerNumber, from height: Height, at now: Duration) {
         precondition(request == nil && !isFull, "one request is open at a time, and only with room for its answer")
         request = Request(peer: peer, from: height, deadline: now + Self.patience)
+    }
+
+    /// Returns false if a peer has already been asked for the certificate of this height.
+    mutating func beginCertificateRequest(at height: Height) -> Bool {
+        defer { certificateRequested = height }
+        return certificateRequested != height
     }
 
     /// Blocks from a peer that was not asked leave the request open.

@@ -12,8 +12,6 @@ import Waiting
 ///
 /// Only a response that ends the wait is sent, so after silence the coordinator asks by JSON-RPC.
 struct PositionExchange {
-    /// Requests and responses travel as access lists of these blocks, which older nodes ignore.
-    fileprivate static let (requestTag, responseTag): (Hash32, Hash32) = (Hash32(0, 0, 0, 1), Hash32(0, 0, 0, 2))
     fileprivate static let timeout: Duration = .milliseconds(80)
     fileprivate static let bytesMax: Int = 64 << 10
     /// With more, the oldest is dropped.
@@ -37,7 +35,7 @@ extension Host {
         positionExchange.lastID += 1
         let id: Int64 = positionExchange.lastID
         positionExchange.asked[id] = (peer.number, nil)
-        send(["id": .integer(id), "request": request.json], as: PositionExchange.requestTag, to: peer.number)
+        send(["id": .integer(id), "request": request.json], as: MessageTag.positionRequest, to: peer.number)
         _ = await changes.wait(atMost: PositionExchange.timeout) { positionExchange.asked[id]?.report != nil }
         return positionExchange.asked.removeValue(forKey: id)?.report
     }
@@ -45,13 +43,13 @@ extension Host {
     /// Returns false if `message` is neither a position request nor a response.
     func exchangePosition(_ message: Message, with peer: PeerNumber) -> Bool {
         guard case .accessList(let tag, let bytes) = message,
-            tag == PositionExchange.requestTag || tag == PositionExchange.responseTag
+            tag == MessageTag.positionRequest || tag == MessageTag.positionResponse
         else { return false }
         guard bytes.count <= PositionExchange.bytesMax, positionExchange.isOpen, !hasStopped else { return true }
         do {
             let json: JSONTree = JSONTree(try JSONParser.parse(bytes))
             let id: JSONTree = try json.field("id")
-            if tag == PositionExchange.requestTag {
+            if tag == MessageTag.positionRequest {
                 let request: PositionRequest = try PositionRequest(json.field("request"))
                 if positionExchange.held.count == PositionExchange.heldRequestsMax {
                     positionExchange.held.removeFirst()
@@ -80,7 +78,7 @@ extension Host {
             }
             let response: JSONTree = ["id": entry.id, "report": currentReport(on: entry.request).json]
             let respond: @Sendable (isolated Host) -> Void = { [peer = entry.peer] in
-                $0.send(response, as: PositionExchange.responseTag, to: peer)
+                $0.send(response, as: MessageTag.positionResponse, to: peer)
             }
             if board.head < node.tail.height { onceStored(respond) } else { respond(self) }
         }

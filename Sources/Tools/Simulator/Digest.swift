@@ -36,6 +36,8 @@ extension Message {
         case .roundChange(let change): 5 ^ change.vote.digestWord
         case .sealed(let certificate):
             6 ^ certificate.height << 8 ^ certificate.block.word0 ^ UInt64(certificate.seals.count) << 56
+        case .announced(let announcement): 20 ^ announcement.height << 8 ^ announcement.block.word0
+        case .getCertificate(let height): 21 ^ height << 8
         case .getBlocks(let from, let count): 7 ^ from << 8 ^ count << 48
         case .blocks(let blocks): 8 ^ UInt64(blocks.count) << 8 ^ (blocks.last?.block.hash.word0 ?? 0)
         case .fault(let proof): 9 ^ proof.id.word0

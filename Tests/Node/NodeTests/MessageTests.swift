@@ -32,7 +32,8 @@ import Testing
             .votes([vote, vote]),
             .getAccessList(height: 5, block: keccak256([6])),
             .accessList(block: keccak256([6]), list: [1, 2, 3]),
-            .accessList(block: keccak256([6]), list: []),
+            .accessList(block: keccak256([6]), list: []), .getCertificate(7),
+            .announced(BlockAnnouncement(CommitCertificate(height: 7, round: 2, block: keccak256([6]), seals: []))),
         ]
     }
 

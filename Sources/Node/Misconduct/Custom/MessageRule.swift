@@ -62,8 +62,8 @@ public struct MessageRule: Hashable, Sendable {
 
     func matches(_ message: Message) -> Bool {
         let (name, found): (String, UInt64)
-        if case .sealed(let certificate) = message, !isForgery {
-            (name, found) = ("sealed", certificate.round)
+        if let announcement = message.announcement, !isForgery {
+            (name, found) = ("sealed", announcement.round)
         } else if let vote = message.signedVote?.vote {
             (name, found) = (
                 vote.kind == .proposal
