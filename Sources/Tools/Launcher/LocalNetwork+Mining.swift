@@ -1,5 +1,6 @@
 package import ChainAccess
 package import ChainClient
+internal import Configuration
 internal import JSON
 internal import Primitives
 internal import Waiting
@@ -30,12 +31,31 @@ extension LocalNetwork {
         return try sealsOnlyTransactions()
     }
 
-    /// Orders empty blocks until the task is canceled.
-    package func keepMining() async {
-        let chain = chainClient()
+    /// Whether blocks come only with transactions or on request.
+    package func needsMining() async throws(TestnetError) -> Bool {
+        try await miningMode() == "byHand" ? true : waitsForTransactions()
+    }
+
+    /// Requests empty blocks until the task is cancelled.
+    package func keepMining(every interval: Duration = .zero) async {
         repeat {
-            // It fails once the chain has halted or stalled, which the caller observes by itself.
-            _ = try? await chain.requestOnce(.mine)
-        } while await Poll(every: Self.miningInterval).next()
+            for node in (Links(self).groups.first ?? []).filter({ $0.role == .council }) {
+                if await hasMined(at: node) { break }
+            }
+        } while await Poll(every: max(interval, Self.miningInterval)).next()
+    }
+
+    /// It fails while the chain has halted or stalled, which the caller of `keepMining` observes by itself.
+    private func hasMined(at node: NodeRecord) async -> Bool {
+        let client: RPCClient = client(node)
+        defer { client.close() }
+        do throws(ChainError) {
+            // A node that has halted would hold the request until its timeout.
+            guard try await client.cancellableResult(of: .liveness)["stopped"]?.nonNull == nil else { return false }
+            _ = try await client.cancellableResult(of: .mine)
+            return true
+        } catch {
+            return false
+        }
     }
 }

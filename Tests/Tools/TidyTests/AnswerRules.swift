@@ -27,7 +27,7 @@ enum AnswerRules {
             "ChainClient+Parent": 2, "ChainClient+Waiting": 1, "EventFeed": 1, "FamilySurvey": 3,
             "FollowedFolder": 1, "Follower": 1, "Gateway+Answers": 2, "Gateway+Requests": 1,
             "HostileLink": 1, "LabHands+Chain": 1, "LabTraffic": 2, "LoadSender": 1, "LoadSenders": 2,
-            "LocalNetwork+Mining": 1, "NodeSelector": 1, "ParentLink": 1, "PeerNetwork": 1,
+            "NodeSelector": 1, "ParentLink": 1, "PeerNetwork": 1,
             "RPCServer": 7, "RootMonitor": 1, "ServiceClient": 1, "ServiceFolder": 1, "ShardFeature": 1,
             "ShardNetwork": 1, "ShardRouter+Following": 1, "ShardSimulation": 1, "UpstreamPool": 1, "Watch": 1,
         ])
