@@ -53,7 +53,10 @@ struct RecoverCommand: ResultCommand {
         let outcome = try await interruptible { () throws(TestnetError) in
             try await way.rollBack(from: fault.lastGood, without: guilty, keepsTransactions: true)
         }
-        say("block \(outcome.height + 1) reached \(outcome.nodes) after \(outcome.duration.seconds(digits: 2)) s")
+        say(
+            outcome.hasNextBlock
+                ? "block \(outcome.height + 1) reached \(outcome.nodes) after \(outcome.duration.seconds(digits: 2)) s"
+                : outcome.rollbackText)
         outcome.tellOfTransactions()
         for node in guilty {
             say("to add \(node.name) to the council again: \(network.command("add validator \(node.name)"))")
@@ -80,8 +83,7 @@ struct RollbackCommand: ResultCommand {
         let outcome = try await interruptible { () throws(TestnetError) in
             try await way.rollBack(from: height, keepsTransactions: keeps)
         }
-        say(
-            "rolled back to block \(outcome.height) on \(outcome.nodes) in \(outcome.duration.seconds(digits: 2)) s")
+        say(outcome.rollbackText)
         outcome.tellOfTransactions()
         return .object(outcome.fields)
     }
@@ -94,6 +96,10 @@ extension NetworkRollback.Outcome {
 
     fileprivate var nodes: String {
         absent.isEmpty ? "every running node" : "every node except \(absent.text)"
+    }
+
+    fileprivate var rollbackText: String {
+        "rolled back to block \(height) on \(nodes) in \(duration.seconds(digits: 2)) s"
     }
 
     fileprivate func tellOfTransactions() {

@@ -30,7 +30,9 @@ public struct NetworkRollback: Sendable {
     public struct Outcome: Sendable {
         /// The last block that stayed.
         public let height: Height
-        /// From the command until every running node had the block after it.
+        /// Whether the nodes have the block after it. With automine or manual mining, they have only rolled back.
+        public let hasNextBlock: Bool
+        /// From the command until every running node was there.
         public let duration: Duration
         /// Transactions of the blocks that were left, and how many of them wait for a block again or are in one.
         public let transactions: (left: Int, kept: Int)
@@ -120,14 +122,15 @@ public struct NetworkRollback: Sendable {
             let absent: [Absence] = try await chain.rollBack(
                 to: height, without: guilty.map(\.address), keepsTransactions: keepsTransactions)
             // If blocks come by themselves, the next one shows that the council works.
-            if NodeStatus.awaited(try await chain.councilStatus()) == nil {
+            let isTimed: Bool = NodeStatus.awaited(try await chain.councilStatus()) == nil
+            if isTimed {
                 for node in running
                 where network.record.hosts == nil ? !absent.contains(where: { $0.name == node.name }) : node == guide {
                     try await wait(for: node, above: height)
                 }
             }
             return Outcome(
-                height: height, duration: .now - start,
+                height: height, hasNextBlock: isTimed, duration: .now - start,
                 transactions: (discarded.count, try await chain.countKnown(discarded)), absent: absent)
         } catch {
             guard case .rejected(let rejection) = error else { throw TestnetError(error) }
